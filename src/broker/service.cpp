@@ -189,11 +189,10 @@ bool Service::has_room() const noexcept {
 
 // Of rows that free workers are to have, the claim under way has asked for all. Beside those of other subscriptions, a second one would only bring rows
 // to wait.
-bool Service::may_claim() const {
+bool Service::may_claim(ClaimPacer::Time at) const {
     const bool alone = around_.claims <= in_flight_ && ahead() >= setup_.options->workers;
     if (in_flight_ > 0 && claims_->runs_ahead() && !alone) return false;
-    const auto now = ClaimPacer::Time::clock::now();
-    return has_room() && pacer_->may_claim(now, in_flight_, exchanges_.hanging(now));
+    return has_room() && pacer_->may_claim(at, in_flight_, exchanges_.hanging(at));
 }
 
 std::size_t Service::asked_for() const noexcept {

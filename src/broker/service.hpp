@@ -182,7 +182,7 @@ private:
     [[nodiscard]] bool has_batches() const noexcept { return queue_ && queue_->batch > 1; }
     [[nodiscard]] std::size_t asked_for() const noexcept; // by the next claim
     [[nodiscard]] bool has_room() const noexcept;         // for more; a delivery that ends makes it
-    [[nodiscard]] bool may_claim() const;
+    [[nodiscard]] bool may_claim(ClaimPacer::Time at = ClaimPacer::Time::clock::now()) const;
     [[nodiscard]] bool wait(std::unique_lock<std::mutex>& lock, ClaimPacer::Time idle_since);
     [[nodiscard]] bool may_end(bool minds) const;
     [[nodiscard]] bool lacks_poll() const;

@@ -151,7 +151,9 @@ std::shared_ptr<Job> Service::settle_and_go_on(const std::shared_ptr<Job>& job, 
         return nullptr; // told; the row comes back by itself
     }
     if (!finished) return nullptr;
-    if (!claims_->runs_ahead()) {
+    // Partition keys allow one claim at a time, so a claim must not wait behind a blocked ack.
+    const bool would_block_others = queue_->table.keyed() && setup_.options->workers > 1;
+    if (!claims_->runs_ahead() && !would_block_others) {
         std::unique_lock lock(mutex_);
         const auto now = ClaimPacer::Time::clock::now();
         if (!stopping_ && !is_wary() && pacer_->backlog() && claimed_rows() <= limit() &&

@@ -195,10 +195,13 @@ bool Service::wait(std::unique_lock<std::mutex>& lock, ClaimPacer::Time idle_sin
     return true;
 }
 
-// Nobody will look when the next poll is due.
+// Whether a claim will be allowed at the next poll time, with no worker waiting for that time. This
+// must ask may_claim(): a worker that waits for a poll it may not make would spin.
 bool Service::lacks_poll() const {
-    const auto hanging = exchanges_.hanging(ClaimPacer::Time::clock::now());
-    return in_flight_ == hanging && has_room() && !idle_.polls_by(pacer_->next());
+    const auto now = ClaimPacer::Time::clock::now();
+    const auto poll = pacer_->next();
+    return in_flight_ == exchanges_.hanging(now) && may_claim(std::max(now, poll)) &&
+           !idle_.polls_by(poll);
 }
 
 // The last one only where somebody else can look for work.

@@ -7,6 +7,9 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <condition_variable>
+#include <csignal>
+#include <mutex>
 #include <new>
 #include <system_error>
 
@@ -24,6 +27,22 @@ bool is_no_fault_of_the_row(const std::error_code& code) {
            code == std::errc::too_many_files_open_in_system ||
            code == std::errc::not_enough_memory || code == std::errc::no_space_on_device ||
            code == std::errc::resource_unavailable_try_again || code == std::errc::broken_pipe;
+}
+
+// A service manager may send SIGTERM to the command and to rowq together, in either order, so this
+// waits briefly for rowq's own signal. Reading the stop token makes the broker release the job in
+// place if it is shutting down.
+bool ended_by_shutdown(const CommandEnd& end, const Delivery& delivery) {
+    constexpr int shell_sigterm_status = 128 + SIGTERM;
+    constexpr std::chrono::milliseconds max_signal_delay{500};
+    const bool terminated =
+        end.told_to_end || end.signal == SIGTERM || end.exit_code == shell_sigterm_status;
+    if (!terminated || end.timed_out || delivery.lost()) return false;
+    const auto stop = delivery.stop_token();
+    std::mutex mutex;
+    std::unique_lock lock(mutex);
+    std::condition_variable_any().wait_for(lock, stop, max_signal_delay, [] { return false; });
+    return stop.stop_requested();
 }
 
 } // namespace
@@ -71,12 +90,15 @@ Command Runner::command(std::string input, const Delivery& first) const {
 Outcome Runner::run(const Command& command, std::span<const Delivery> deliveries) const try {
     std::optional<std::chrono::steady_clock::time_point> last_moment;
     const auto is_lost = [](const Delivery& delivery) { return delivery.lost(); };
-    return outcome_of(run_command(keeper_, command, [&] {
+    const auto end = run_command(keeper_, command, [&] {
         if (std::all_of(deliveries.begin(), deliveries.end(), is_lost)) return Urgency::end;
         const auto now = std::chrono::steady_clock::now();
         if (!last_moment && options_.stops()) last_moment = now + options_.grace;
         return last_moment && now >= *last_moment ? Urgency::end : Urgency::none;
-    }));
+    });
+    if (ended_by_shutdown(end, deliveries.front()))
+        throw std::runtime_error("interrupted by shutdown");
+    return outcome_of(end);
 } catch (const std::system_error& error) {
     if (is_no_fault_of_the_row(error.code())) throw detail::NotBegun(error.what());
     throw;

@@ -43,6 +43,6 @@ int main() {
         "all five rows are due");
     support::expect(
         support::sql("SELECT group_concat(attempt) FROM (SELECT attempt FROM jobs ORDER BY id)") ==
-            "2,2,1,1,1",
-        "only the two that ran have spent an attempt");
+            "1,1,1,1,1",
+        "the two interrupted jobs have not spent an attempt");
 }

@@ -156,6 +156,9 @@ public:
     /// No new claims; unstarted rows go back at once, running handlers get the grace period and their stop token, the rest is released.
     /// Returns when nothing is in work, or after the grace period. A broker that has stopped cannot start again. A second call waits for
     /// the first.
+    ///
+    /// Called from an observer, a settle_async() callback or a std::stop_callback, stop() starts
+    /// the shutdown and returns without waiting; the `stopped` event marks its end.
     /// @throws Error declaration: called by a handler of this broker, which it would wait for; nothing has happened. That is request_stop().
     void stop();
 

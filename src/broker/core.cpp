@@ -2,6 +2,7 @@
 #include "broker/core.hpp"
 
 #include "broker/signals.hpp"
+#include "claim/callback_scope.hpp"
 #include "query/server_clock.hpp"
 
 #include <poll.h>
@@ -36,6 +37,20 @@ constexpr std::chrono::milliseconds time_to_release{3'000};
 // Keeps the deadline within the clock's range.
 constexpr std::chrono::milliseconds longest_grace = std::chrono::hours(24 * 365);
 
+// Calls the application's observer inside a CallbackScope.
+class ScopedObserver final : public Observer {
+public:
+    explicit ScopedObserver(std::shared_ptr<Observer> observer) : observer_(std::move(observer)) {}
+
+    void on(const Event& event) noexcept override {
+        const claim::CallbackScope callback;
+        observer_->on(event);
+    }
+
+private:
+    std::shared_ptr<Observer> observer_;
+};
+
 BrokerOptions checked(BrokerOptions options) {
     using namespace std::chrono_literals;
     if (options.pool_size_ == 1)
@@ -46,7 +61,8 @@ BrokerOptions checked(BrokerOptions options) {
         throw Error(ErrorCode::declaration, "time-outs are at least 1 ms");
     if (options.grace_ < 0ms)
         throw Error(ErrorCode::declaration, "a grace period cannot be negative");
-    if (!options.observer_) options.observer(log_observer());
+    options.observer(
+        options.observer_ ? std::make_shared<ScopedObserver>(options.observer_) : log_observer());
     if (!options.clock_) options.clock_ = std::make_shared<const Clock>();
     return options;
 }
@@ -96,7 +112,9 @@ BrokerCore::~BrokerCore() {
         const std::lock_guard lock(alive_mutex());
         std::erase(alive(), this);
     }
-    stop();
+    stop_and_wait();
+    std::call_once(stopper_started_, [] {}); // a late callback must not start the thread
+    if (stopper_.joinable()) stopper_.join();
     if (watcher_) watcher_->stop();                       // before those it calls back are gone
     for (const auto& service : services_) service->end(); // before the first is gone
     services_.clear();
@@ -253,6 +271,12 @@ void BrokerCore::run() {
 }
 
 void BrokerCore::stop() {
+    if (!claim::CallbackScope::active()) return stop_and_wait();
+    std::call_once(
+        stopper_started_, [this] { stopper_ = std::thread([this] { stop_and_wait(); }); });
+}
+
+void BrokerCore::stop_and_wait() {
     const bool in_handler =
         started_ && std::any_of(services_.begin(), services_.end(), [](const auto& service) {
             return service->calls_from_here();

@@ -17,6 +17,7 @@
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -55,6 +56,7 @@ public:
 private:
     enum class State { fresh, started, stopped };
 
+    void stop_and_wait();
     void listen();
     void watch();
     void go_deaf(std::string_view why) const;
@@ -75,6 +77,8 @@ private:
     std::atomic<std::size_t> idle_workers_ = 0;
     std::atomic<std::size_t> claims_ = 0;
     std::map<std::string, std::shared_ptr<claim::TableGate>> gates_;
+    std::once_flag stopper_started_;
+    std::thread stopper_;   // performs a stop() that a callback asked for
     std::mutex stop_mutex_; // held while stopping: whoever asks again waits until it is done
     std::mutex mutex_;      // of what follows
     State state_ = State::fresh;

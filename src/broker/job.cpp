@@ -39,6 +39,7 @@ void Job::settled(const std::exception_ptr& refused) noexcept {
         settled_ = true;
         told_.notify_all();
     }
+    const claim::CallbackScope callback;
     if (tell_) tell_(refusal_ ? &*refusal_ : nullptr);
 }
 
@@ -57,6 +58,11 @@ std::unique_ptr<claim::Held> Job::take() {
     const std::lock_guard lock(mutex_);
     if (held_ && transaction_) transaction_->close();
     return std::move(held_);
+}
+
+bool Job::keeps_session() const {
+    const std::lock_guard lock(mutex_);
+    return transaction_ && transaction_->lent();
 }
 
 std::shared_ptr<TxState> Job::open_transaction() {

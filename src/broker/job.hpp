@@ -75,7 +75,7 @@ public:
 
     [[nodiscard]] bool writes() const noexcept { return transaction_ != nullptr; }
     // The handler uses the session past this library, so nobody else may.
-    [[nodiscard]] bool keeps_session() const noexcept { return writes() && transaction_->lent(); }
+    [[nodiscard]] bool keeps_session() const;
 
     // Around the call of the handler, on its thread.
     void begin_call() noexcept { caller_ = std::this_thread::get_id(); }

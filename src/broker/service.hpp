@@ -270,6 +270,7 @@ private:
     void refused(const Id& id, const Error& error);
     void accepted();
     [[nodiscard]] bool was_refused(const Job& job);
+    [[nodiscard]] bool interrupted(const Job& job) const;
     [[nodiscard]] Outcome set_aside(Job& job);
     [[nodiscard]] Outcome settleable(Outcome outcome, const Job& job);
     [[nodiscard]] Outcome after_exception(Outcome outcome, const Job& job);

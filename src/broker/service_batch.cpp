@@ -61,7 +61,17 @@ void Service::call_batch(
     const auto job_of = [](const Delivery& delivery) {
         return static_cast<Job&>(delivery.state()).shared_from_this();
     };
+    // A handler that listens to the stop token of one job does so for the whole batch.
+    const auto spread_interruption = [&] {
+        if (!stop_.stop_requested()) return;
+        const auto stopped = [&](const Delivery& one) { return one && interrupted(*job_of(one)); };
+        if (std::ranges::none_of(deliveries, stopped)) return;
+        for (const auto& delivery : deliveries) {
+            if (delivery) static_cast<void>(delivery.stop_token());
+        }
+    };
     const auto failed = [&](const std::exception& error) {
+        spread_interruption();
         for (const auto& delivery : deliveries) {
             if (!delivery) continue; // told as unreadable
             const auto job = job_of(delivery);
@@ -76,6 +86,7 @@ void Service::call_batch(
                 unreadable.push_back(std::move(delivery));
                 decided.emplace_back(job, undecodable(error, *job));
             });
+        spread_interruption();
         for (std::size_t i = 0; i < outcomes.size(); ++i)
             decided.emplace_back(job_of(deliveries[i]), outcomes[i]);
     } catch (const NotBegun& error) {

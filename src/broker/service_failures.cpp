@@ -45,7 +45,9 @@ void Service::put_back(Job& job, const std::exception& why, std::chrono::millise
 std::optional<Outcome> Service::after_throw(
     const std::exception& error, const Delivery& delivery, const Job& job) {
     std::optional<Outcome> outcome;
-    if (delivery) {
+    if (interrupted(job) && (delivery || job.dropped_by_throw())) {
+        outcome = retry();
+    } else if (delivery) {
         outcome = after_exception(failure_outcome(error, delivery, job), job);
     } else if (job.dropped_by_throw()) {
         const Delivery dropped(std::make_unique<DroppedDelivery>(job));

@@ -196,6 +196,11 @@ std::optional<claim::Finished> Service::finish(const std::shared_ptr<Job>& job, 
         tell_error(error, job->attempt());
         throw Error(error);
     }
+    if (outcome == retry() && interrupted(*job)) {
+        hand_over(*job);
+        return claim::Finished{
+            std::move(held), {.kind = Outcome::Kind::retry, .unstarted = true}, job};
+    }
     outcome = settleable(outcome, *job);
     if (outcome.kind() == Outcome::Kind::dead_letter && setup_.options->dead_letter.empty()) {
         job->mistake = queue_->located(
@@ -333,7 +338,7 @@ void Service::give_up(Job& job) noexcept try {
     if (!held) return;
     begin_return(job.id());
     try {
-        claims_->give_back(*held, false);
+        claims_->give_back(*held, interrupted(job));
         tell({.kind = Event::Kind::given_back}, &job);
     } catch (...) {
         tell_error(caught("giving a row back", job.id()), job.attempt());

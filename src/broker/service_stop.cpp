@@ -56,6 +56,12 @@ void Service::begin_stop() {
     for (const auto& signal : signals) signal->request_stop();
 }
 
+// Whether shutdown has asked the job's handler to stop, and the handler listens. If such a handler
+// gives up, the job is not at fault: it is released in place and keeps its attempt.
+bool Service::interrupted(const Job& job) const {
+    return stop_.stop_requested() && job.signal()->observed();
+}
+
 void Service::give_back_ready() {
     Jobs ready;
     {
@@ -163,7 +169,9 @@ std::size_t Service::release_rest(std::chrono::steady_clock::time_point deadline
         while (!rest.empty()) {
             std::erase_if(rest, [&](auto& held) {
                 if (held->transaction && held->transaction->busy()) return false;
-                claims_->settle({std::move(held), {.kind = Outcome::Kind::retry}, release}, false);
+                claims_->settle(
+                    {std::move(held), {.kind = Outcome::Kind::retry, .unstarted = true}, release},
+                    false);
                 return true;
             });
             if (!rest.empty()) std::this_thread::sleep_for(std::chrono::milliseconds(1));
@@ -172,7 +180,7 @@ std::size_t Service::release_rest(std::chrono::steady_clock::time_point deadline
     }
     std::size_t released = 0;
     for (const auto& held : rest) {
-        if (!give_back(*held, false)) break;
+        if (!give_back(*held, true)) break;
         ++released;
     }
     return released;

@@ -1,6 +1,8 @@
 // How a delivery hears of what happens to its row.
 #pragma once
 
+#include "claim/callback_scope.hpp"
+
 #include <atomic>
 #include <mutex>
 #include <stop_token>
@@ -24,9 +26,16 @@ public:
         stop_requested_ = true;
         auto source = source_;
         lock.unlock(); // whoever is told may ask for more
+        const CallbackScope callback;
         source.request_stop();
     }
     [[nodiscard]] bool stop_requested() const noexcept { return stop_requested_; }
+
+    // Whether the handler has asked for the stop token.
+    [[nodiscard]] bool observed() {
+        const std::lock_guard lock(mutex_);
+        return source_.stop_possible();
+    }
 
     // What held the row is gone.
     void raise_lost() {

@@ -155,7 +155,7 @@ TEST_P(ProgramTest, commands_that_outlast_the_grace_period_are_ended_and_their_r
     const auto ended = worker->wait();
     EXPECT_EQ(ended.status, 0) << ended.err;
     EXPECT_NE(kill(static_cast<pid_t>(std::stol(lines("seen")[0])), 0), 0) << "it still runs";
-    EXPECT_NE(ended.err.find("ended before it was done"), std::string::npos)
+    EXPECT_NE(ended.err.find("interrupted by shutdown"), std::string::npos)
         << "its row went back first: " << ended.err;
     EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 1);
 }

@@ -33,6 +33,7 @@ private:
 [[nodiscard]] constexpr Outcome drop() noexcept { return Outcome{Outcome::Kind::drop}; }
 
 /// Not done: the row is due again at once, in its old place. Counts towards max_attempts.
+/// After five immediate redeliveries of one job, each further one is delayed by 20 ms to 1 s.
 [[nodiscard]] constexpr Outcome retry() noexcept { return Outcome{Outcome::Kind::retry}; }
 
 /// Not done: the row is due again after a delay. Counts towards max_attempts. Without a `retry_after` column the row comes back at once.

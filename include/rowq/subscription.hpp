@@ -96,7 +96,8 @@ public:
     }
 
     /// What follows when a row does not decode. Default: dead letter where declared, else a delayed retry where the table has
-    /// `retry_after`, else drop.
+    /// `retry_after`, else the job is reported and skipped for the longest backoff(). No default
+    /// deletes it.
     Subscription& on_undecodable(Outcome outcome) {
         return options_->on_undecodable = outcome, *this;
     }

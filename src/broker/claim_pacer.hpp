@@ -62,6 +62,8 @@ public:
     void full(Time now, std::size_t rows, std::size_t others) noexcept; // others: in flight
     // everywhere: else it looked only where rows were told of, and does not put off the next look.
     void fell_short(Time now, Ticket ticket, double share, bool everywhere = true) noexcept;
+    // Moves the next poll forward to `time` if it would come later.
+    void poll_by(Time time) noexcept { next_ = std::min(next_, time); }
     void failed(Time now, double share) noexcept;
     void locked(Time now, double share) noexcept; // the whole table, for now: no failure
 

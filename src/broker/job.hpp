@@ -78,7 +78,10 @@ public:
     [[nodiscard]] bool keeps_session() const;
 
     // Around the call of the handler, on its thread.
-    void begin_call() noexcept { caller_ = std::this_thread::get_id(); }
+    void begin_call() noexcept {
+        ran = true;
+        caller_ = std::this_thread::get_id();
+    }
     void end_call() noexcept { caller_ = std::thread::id{}; }
     [[nodiscard]] bool called_here() const noexcept {
         return caller_.load() == std::this_thread::get_id();
@@ -98,10 +101,13 @@ public:
 
     const std::weak_ptr<Service> service;     // it stays while somebody has it locked
     std::vector<std::shared_ptr<Job>> others; // of the batch that it leads
-    bool timed_out = false;   // its handler's statement, with which the row's lock ended
-    bool set_aside = false;   // no handler has seen it, so it returns with its attempt
-    bool started = false;     // from then on it counts as in work
-    bool handed_over = false; // to be settled while its worker goes on
+    bool timed_out = false;          // its handler's statement, with which the row's lock ended
+    bool set_aside = false;          // no handler has seen it, so it returns with its attempt
+    bool skipped = false;            // undecodable: released unchanged
+    bool ran = false;                // a handler was called with it
+    bool attempt_was_raised = false; // above the attempt in its row
+    bool started = false;            // from then on it counts as in work
+    bool handed_over = false;        // to be settled while its worker goes on
     bool hurries = false; // nothing else is to do: its worker settles it itself, which is sooner
 
     std::uint64_t place = 0; // in the order in which the service has claimed

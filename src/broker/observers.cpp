@@ -61,6 +61,8 @@ private:
                 outcome_name(event.outcome));
         case Event::Kind::undecodable:
             if (event.row == nullptr) return std::string(event.text);
+            if (!event.outcome)
+                return fmt::format("{} does not decode: {} (skipped)", row, event.text);
             return fmt::format(
                 "{} does not decode: {} ({} follows)", row, event.text,
                 outcome_name(event.outcome));

@@ -20,12 +20,12 @@ Outcome after_failure(
     return retry_after(delay * (1 - share / 2));
 }
 
-Outcome after_undecodable(
+std::optional<Outcome> after_undecodable(
     const Table& table, const SubscriptionOptions& options, int attempt, double share) noexcept {
     if (options.on_undecodable) return *options.on_undecodable;
     if (!options.dead_letter.empty()) return dead_letter();
     if (table.has(Role::retry_after)) return after_failure(table, options, attempt, share);
-    return drop();
+    return std::nullopt;
 }
 
 Outcome capped(Outcome outcome, const SubscriptionOptions& options, int attempt) noexcept {

@@ -7,6 +7,7 @@
 #include <rowq/subscription.hpp>
 
 #include <chrono>
+#include <optional>
 
 namespace rowq::detail::broker {
 
@@ -18,8 +19,8 @@ namespace rowq::detail::broker {
 [[nodiscard]] Outcome after_failure(
     const Table& table, const SubscriptionOptions& options, int attempt, double share) noexcept;
 
-// The decode policy in force.
-[[nodiscard]] Outcome after_undecodable(
+// The outcome for a job that cannot be decoded. Empty: skip the job and leave its row unchanged.
+[[nodiscard]] std::optional<Outcome> after_undecodable(
     const Table& table, const SubscriptionOptions& options, int attempt, double share) noexcept;
 
 // The outcome as it is settled: a row that has used up its attempts moves instead of being retried.

@@ -214,6 +214,7 @@ std::shared_ptr<Job> Service::claim(
     if (finished) exchanges_.begin(begun);
     if (!ready_.empty() || may_claim()) idle_.call();
     if (pacer_->polls(begun)) claims_->look_everywhere();
+    update_exclusions(begun);
     const Beginning beginning{pacer_->begin(), finished_, pass_keys(), is_wary()};
     lock.unlock();
     std::optional<Arrivals> arrivals;
@@ -300,6 +301,7 @@ Service::Accepted Service::accept(Arrivals arrivals, Beginning beginning) {
         pacer_->full(now, accepted.rows, in_flight_ - exchanges_.hanging(now));
     else
         pacer_->fell_short(now, beginning.ticket, share(), arrivals.everywhere);
+    pacer_->poll_by(redeliveries_.next_expiry());
     if (accepted.rows > 0) drained_ = false;
     accepted.idle = accepted.rows == 0 && ready_.empty() && nothing_in_work() && in_flight_ == 0;
     return accepted;

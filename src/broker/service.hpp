@@ -7,6 +7,7 @@
 #include "broker/idle_workers.hpp"
 #include "broker/job.hpp"
 #include "broker/key_lines.hpp"
+#include "broker/redelivery_tracker.hpp"
 #include "broker/threads.hpp"
 #include "claim/claims.hpp"
 #include "claim/opening.hpp"
@@ -238,7 +239,7 @@ private:
     void settle_batch(const Decided& decided);
     void wait_for_commit(const Job& job) const;
     [[nodiscard]] bool is_to_run(const std::shared_ptr<Job>& job, std::optional<Outcome>& decided);
-    [[nodiscard]] Outcome undecodable(const Undecodable& error, const Job& job);
+    [[nodiscard]] Outcome undecodable(const Undecodable& error, Job& job);
     [[nodiscard]] std::optional<Outcome> work_on(
         const std::shared_ptr<Job>& job, std::optional<Delivery>& delivery);
     [[nodiscard]] std::optional<Outcome> call_handler(Delivery& delivery, Job& job);
@@ -255,6 +256,12 @@ private:
     void begin_return(const Id& id);
     void end_return(const Id& id);
     [[nodiscard]] static bool returns(const Job& job);
+    [[nodiscard]] bool may_return(const Job& job) const;
+    void track_settlement(const Job& job, const Error* failure);
+    void track_return(const Job& job);
+    void track_attempt(const Job& job, bool conflict = false);
+    void update_exclusions(ClaimPacer::Time now);
+    [[nodiscard]] std::optional<int> tracked_attempt(const Job& job) const;
     [[nodiscard]] bool runs_before(Job& job) const;
     [[nodiscard]] bool keeps_place(const Job& job) const;
     [[nodiscard]] bool nothing_in_work() const noexcept {
@@ -304,6 +311,8 @@ private:
         repeats_;               // claimed again while a handler that has lost the row goes on
     std::uint64_t claimed_ = 0; // rows so far
     KeyLines<Job> keys_;
+    RedeliveryTracker redeliveries_;
+    std::atomic<bool> tracks_redeliveries_ = false;  // false: redeliveries_ is empty
     std::pmr::unsynchronized_pool_resource entries_; // they come and go with each message
     std::pmr::unordered_set<Job*, RowHash, SameRow> in_work_{&entries_};
     std::size_t settling_ = 0;    // jobs that were handed over

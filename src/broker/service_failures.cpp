@@ -3,7 +3,9 @@
 #include "broker/service.hpp"
 #include "table/one_line.hpp"
 
+#include <algorithm>
 #include <exception>
+#include <limits>
 #include <memory>
 #include <utility>
 
@@ -19,13 +21,95 @@ std::string said(const std::exception& error) {
 
 } // namespace
 
-Outcome Service::undecodable(const Undecodable& error, const Job& job) {
+Outcome Service::undecodable(const Undecodable& error, Job& job) {
+    using namespace std::chrono_literals;
     std::unique_lock lock(mutex_);
-    const auto outcome = after_exception(
-        after_undecodable(setup_.table, *setup_.options, job.attempt(), share()), job);
+    auto outcome = after_undecodable(setup_.table, *setup_.options, job.attempt(), share());
+    if (outcome) {
+        outcome = after_exception(*outcome, job);
+    } else {
+        const auto length =
+            std::clamp<std::chrono::milliseconds>(setup_.options->longest_backoff, 1s, 24h);
+        redeliveries_.skip(job.id(), ClaimPacer::Time::clock::now() + length);
+        tracks_redeliveries_ = true;
+        job.skipped = true;
+    }
     lock.unlock();
     tell({.kind = Event::Kind::undecodable, .outcome = outcome, .text = said(error)}, &job);
-    return outcome;
+    return outcome.value_or(retry());
+}
+
+// Records what a settlement means for the job's next delivery. failure: null if it was committed.
+void Service::track_settlement(const Job& job, const Error* failure) {
+    using Kind = Outcome::Kind;
+    if (!job.outcome) return;
+    if (failure != nullptr) {
+        track_attempt(job, job.writes() && failure->refusal() == Refusal::conflict);
+        return track_return(job);
+    }
+    const Kind kind = job.outcome->kind();
+    const bool custom = !queue_->statements.own[static_cast<std::size_t>(kind)].empty();
+    if (kind == Kind::retry || kind == Kind::retry_after) {
+        if (custom || job.attempt_was_raised) track_attempt(job);
+        if (keeps_place(job) || job.outcome->delay() < RedeliveryTracker::first_delay || custom)
+            track_return(job);
+    } else if (kind == Kind::dead_letter || custom) {
+        // Custom SQL may leave the job due, and another subscription may move a dead letter back.
+        track_return(job);
+        const std::lock_guard lock(mutex_);
+        redeliveries_.set_min_attempt(job.id(), 0, ClaimPacer::Time::clock::now());
+    } else if (tracks_redeliveries_) {
+        const std::lock_guard lock(mutex_);
+        redeliveries_.forget(job.id());
+    }
+}
+
+void Service::track_return(const Job& job) {
+    std::unique_lock lock(mutex_);
+    tracks_redeliveries_ = true;
+    if (!redeliveries_.record_return(job.id(), job.partition_key(), ClaimPacer::Time::clock::now()))
+        return;
+    lock.unlock();
+    const std::string text =
+        "job " + rowq::to_string(job.id()) +
+        " keeps being redelivered, so it is now delayed by up to 1 s each time; check its"
+        " handler, its dead letter and any custom SQL";
+    tell({.kind = Event::Kind::warning, .text = text}, &job);
+}
+
+// Counts a run towards max_attempts although the job's row may not show it.
+void Service::track_attempt(const Job& job, bool conflict) {
+    if (!job.ran || !setup_.options->max_attempts) return;
+    const std::lock_guard lock(mutex_);
+    const auto now = ClaimPacer::Time::clock::now();
+    tracks_redeliveries_ = true;
+    if (conflict && !redeliveries_.record_conflict(job.id(), now)) return;
+    const int attempt = std::min(job.attempt(), std::numeric_limits<int>::max() - 1);
+    redeliveries_.set_min_attempt(job.id(), attempt + 1, now);
+}
+
+// Sets the jobs that the next claim leaves out. The caller holds the lock.
+void Service::update_exclusions(ClaimPacer::Time now) {
+    if (!tracks_redeliveries_) return;
+    const bool some_expire = redeliveries_.next_expiry() <= now;
+    if (redeliveries_.advance(now)) {
+        const auto [all, skipped] = redeliveries_.exclusions();
+        const auto& dialect = queue_->dialect;
+        query::ExcludedIds lists{dialect.list_of(all), dialect.list_of(skipped)};
+        queue_->exclusions->set(
+            all.empty() ? nullptr : std::make_shared<query::ExcludedIds>(std::move(lists)));
+    }
+    if (some_expire) claims_->wake("");
+    tracks_redeliveries_ = !redeliveries_.empty();
+}
+
+// The job's attempt, including runs that its row does not show. Empty: the job is delayed or skipped,
+// and was taken by a claim that began earlier.
+std::optional<int> Service::tracked_attempt(const Job& job) const {
+    if (!tracks_redeliveries_) return job.attempt();
+    const std::lock_guard lock(mutex_);
+    if (redeliveries_.excludes(job.id())) return std::nullopt;
+    return std::max(job.attempt(), redeliveries_.min_attempt(job.id()));
 }
 
 // The next row would fare no better, so the next claim waits as after a refused settlement.

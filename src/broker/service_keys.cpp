@@ -22,6 +22,7 @@ std::size_t size_of(const Content& content) {
 bool Service::pass_keys() const {
     if (!queue_->table.keyed()) return false;
     auto keys = keys_.keys();
+    std::ranges::move(redeliveries_.delayed_keys(), std::back_inserter(keys));
     std::erase_if(keys, [](const Id& key) { return !db::is_text_id(std::get<std::string>(key)); });
     queue_->passed_keys->set(queue_->dialect.list_of(keys));
     return !keys_.empty();

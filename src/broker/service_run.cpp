@@ -70,8 +70,13 @@ bool Service::is_to_run(const std::shared_ptr<Job>& job, std::optional<Outcome>&
         give_back_unstarted({job});
         return false;
     }
+    const auto attempt = tracked_attempt(*job);
+    if (!attempt) {
+        give_back_unstarted({job});
+        return false;
+    }
     const auto& cap = setup_.options->max_attempts;
-    if (cap && job->attempt() > *cap) {
+    if (cap && *attempt > *cap) {
         tell(
             {.kind = Event::Kind::failed,
              .outcome = dead_letter(),
@@ -80,6 +85,9 @@ bool Service::is_to_run(const std::shared_ptr<Job>& job, std::optional<Outcome>&
         decided = dead_letter();
     } else if (was_refused(*job)) {
         decided = set_aside(*job);
+    } else if (*attempt > job->attempt()) {
+        job->content.attempt = *attempt;
+        job->attempt_was_raised = true;
     }
     return !decided;
 }
@@ -125,6 +133,7 @@ std::optional<Outcome> Service::call_handler(Delivery& delivery, Job& job) {
         job.timed_out = error.refusal() == Refusal::timeout;
         if (!job.writes() || error.refusal() != Refusal::conflict)
             return after_throw(error, delivery, job);
+        track_attempt(job, true);
         put_back(job, error, ClaimPacer::after_conflict);
         return std::nullopt;
     } catch (const std::exception& error) {
@@ -153,7 +162,7 @@ std::shared_ptr<Job> Service::settle_and_go_on(const std::shared_ptr<Job>& job, 
     if (!finished) return nullptr;
     // Partition keys allow one claim at a time, so a claim must not wait behind a blocked ack.
     const bool would_block_others = queue_->table.keyed() && setup_.options->workers > 1;
-    if (!claims_->runs_ahead() && !would_block_others) {
+    if (!claims_->runs_ahead() && !would_block_others && job->outcome) {
         std::unique_lock lock(mutex_);
         const auto now = ClaimPacer::Time::clock::now();
         if (!stopping_ && !is_wary() && pacer_->backlog() && claimed_rows() <= limit() &&
@@ -196,7 +205,7 @@ std::optional<claim::Finished> Service::finish(const std::shared_ptr<Job>& job, 
         tell_error(error, job->attempt());
         throw Error(error);
     }
-    if (outcome == retry() && interrupted(*job)) {
+    if (outcome == retry() && (job->skipped || interrupted(*job))) {
         hand_over(*job);
         return claim::Finished{
             std::move(held), {.kind = Outcome::Kind::retry, .unstarted = true}, job};
@@ -233,12 +242,20 @@ bool Service::returns(const Job& job) {
                             job.outcome->kind() != Outcome::Kind::drop);
 }
 
+// Whether a new delivery of the job must wait for the result of this settlement. Under row locks
+// that includes acks, because a failed ack has to be counted towards max_attempts first.
+bool Service::may_return(const Job& job) const {
+    if (returns(job)) return true;
+    return setup_.options->max_attempts &&
+           (job.writes() || (!spends_attempts() && !claims_->runs_ahead()));
+}
+
 // From here on it keeps no worker where the form runs ahead.
 void Service::hand_over(Job& job) {
-    if (!claims_->runs_ahead() && !returns(job)) return;
+    if (!claims_->runs_ahead() && !may_return(job)) return;
     const std::lock_guard lock(mutex_);
     if (job.worked) ahead_.worked(*job.worked);
-    if (returns(job)) returning_.insert(job.id());
+    if (may_return(job)) returning_.insert(job.id());
     if (claims_->runs_ahead()) free_worker(job);
 }
 
@@ -266,7 +283,8 @@ std::optional<Error> Service::settled(Job& job, const std::exception_ptr& refusa
         if (job.outcome->kind() == Outcome::Kind::dead_letter) wake_dead_letters();
         tell({.kind = Event::Kind::settled, .outcome = job.outcome}, &job);
     }
-    if (returns(job)) end_return(job.id());
+    track_settlement(job, refusal ? &*error : nullptr);
+    if (may_return(job)) end_return(job.id());
     const bool frees_group = queue_->table.all_groups();
     const bool due_again = job.outcome ? keeps_place(job) && !refusal : !runs_before(job);
     if (frees_group || due_again) wake(job.group());
@@ -336,6 +354,8 @@ void Service::accepted() {
 void Service::give_up(Job& job) noexcept try {
     const auto held = job.take();
     if (!held) return;
+    track_attempt(job);
+    track_return(job);
     begin_return(job.id());
     try {
         claims_->give_back(*held, interrupted(job));

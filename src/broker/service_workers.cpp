@@ -76,7 +76,8 @@ void Service::wake_for_due(std::string_view group) {
 
 std::optional<ClaimPacer::Ticket> Service::rests_since() const {
     const std::lock_guard lock(mutex_);
-    const bool rests = pacer_->rests() && ready_.empty() && in_flight_ == 0 && nothing_in_work();
+    const bool rests = pacer_->rests() && ready_.empty() && in_flight_ == 0 && nothing_in_work() &&
+                       !redeliveries_.has_delayed();
     return rests ? std::optional(pacer_->begin()) : std::nullopt;
 }
 
@@ -104,10 +105,11 @@ ClaimPacer::Ticket Service::begin_look() const {
 
 void Service::looked(bool due, ClaimPacer::Ticket begun) {
     const std::lock_guard lock(mutex_);
-    if (due) return wake_for_due();
+    if (due || redeliveries_.next_expiry() <= ClaimPacer::Time::clock::now()) return wake_for_due();
     if (!nobody_looks()) return;
     constexpr double as_early_as_can_be = 1; // the next tick after that is in time
     pacer_->fell_short(ClaimPacer::Time::clock::now(), begun, as_early_as_can_be);
+    pacer_->poll_by(redeliveries_.next_expiry());
     if (!pacer_->rests()) alert(); // woken meanwhile
 }
 

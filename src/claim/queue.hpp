@@ -11,6 +11,7 @@
 #include <rowq/error.hpp>
 
 #include <array>
+#include <atomic>
 #include <chrono>
 #include <memory>
 #include <mutex>
@@ -85,6 +86,28 @@ private:
     std::string list_;
 };
 
+// The jobs that a subscription's claims currently leave out. Thread safe.
+class ClaimExclusions {
+public:
+    using Ids = std::shared_ptr<const query::ExcludedIds>; // null: none
+
+    void set(Ids ids) {
+        const std::lock_guard lock(mutex_);
+        any_ = ids != nullptr;
+        ids_ = std::move(ids);
+    }
+    [[nodiscard]] Ids get() const {
+        if (!any_) return nullptr;
+        const std::lock_guard lock(mutex_);
+        return ids_;
+    }
+
+private:
+    mutable std::mutex mutex_;
+    std::atomic<bool> any_ = false; // avoids the lock in the usual case
+    Ids ids_;
+};
+
 struct Queue {
     db::Database& database;
     const sql::Dialect& dialect;
@@ -98,6 +121,7 @@ struct Queue {
     std::shared_ptr<TableGate> gate = std::make_shared<TableGate>(); // the broker's for the table
 
     std::shared_ptr<PassedKeys> passed_keys = std::make_shared<PassedKeys>(); // by claims
+    std::shared_ptr<ClaimExclusions> exclusions = std::make_shared<ClaimExclusions>();
 
     std::chrono::microseconds lease_step{1}; // of the column that holds its end
 
@@ -138,6 +162,7 @@ struct Queue {
         inputs.now = clock.now();
         inputs.destination = dead_letter;
         if (table.keyed()) inputs.partition_keys = passed_keys->list();
+        inputs.excluded = exclusions->get();
         return inputs;
     }
 

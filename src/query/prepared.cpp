@@ -58,6 +58,8 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
     case sql::Parameter::behind_retry_after: return behind(inputs).retry_after;
     case sql::Parameter::behind_id: return to_value(behind(inputs).id);
     case sql::Parameter::partition_keys: return inputs.partition_keys;
+    case sql::Parameter::excluded_ids: return inputs.excluded ? inputs.excluded->all : Value{};
+    case sql::Parameter::skipped_ids: return inputs.excluded ? inputs.excluded->skipped : Value{};
     case sql::Parameter::partition_key:
     case sql::Parameter::priority:
     case sql::Parameter::attempt:

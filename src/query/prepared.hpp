@@ -8,6 +8,7 @@
 #include <rowq/value.hpp>
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -31,6 +32,12 @@ struct Position {
     Id id = {};
 };
 
+// The values of Parameter::excluded_ids and Parameter::skipped_ids, as lists of the dialect.
+struct ExcludedIds {
+    std::string all;
+    std::string skipped;
+};
+
 // What a statement may ask for; a call sets what its statement uses.
 struct Inputs {
     Value group = {};
@@ -50,8 +57,9 @@ struct Inputs {
     std::string locks = {};
     Value version = {};
     std::string partition_keys = {};
-    const NewRow* row = nullptr;      // inserts only
-    const Position* behind = nullptr; // claims that start there
+    std::shared_ptr<const ExcludedIds> excluded = {}; // null: none
+    const NewRow* row = nullptr;                      // inserts only
+    const Position* behind = nullptr;                 // claims that start there
 };
 
 class Prepared {

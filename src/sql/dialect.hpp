@@ -184,6 +184,8 @@ public:
     [[nodiscard]] virtual BulkWords bulk_words() const noexcept = 0;
 
     [[nodiscard]] virtual ListWords not_listed() const noexcept = 0;
+    // Like not_listed(), for a list that has the type of the id column.
+    [[nodiscard]] virtual ListWords id_not_listed() const noexcept { return not_listed(); }
 
     // Around a list of ids, behind IN: for an id column of that type.
     [[nodiscard]] virtual std::pair<std::string, std::string> each_of_list(

@@ -32,6 +32,8 @@ enum class Parameter : std::uint8_t {
     version,         // of the row, as the claim returned it
     partition_key,   // of a new row: text, integer or NULL
     partition_keys,  // a list of those whose rows a claim leaves out, as text
+    excluded_ids,    // list of the jobs that a claim must not take; NULL: none
+    skipped_ids,     // list of the jobs that count as absent from the queue; NULL: none
     behind_priority, // a place in the claim order: that of a row as it was read
     behind_retry_after,
     behind_id,

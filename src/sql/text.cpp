@@ -76,7 +76,11 @@ std::vector<Output> outputs(const std::vector<ResultColumn>& columns) {
 }
 
 Pieces::Pieces(const Dialect& dialect, const Table& table, const Catalog& catalog, bool nulls_first)
-    : dialect_(dialect), table_(table), nulls_first_(nulls_first), passes_keys_(table.keyed()) {
+    : dialect_(dialect),
+      table_(table),
+      nulls_first_(nulls_first),
+      passes_keys_(table.keyed()),
+      excludes_ids_(true) {
     if (!table.has(Role::retry_after)) return;
     const auto* column = catalog.find(table.column(Role::retry_after));
     undated_ = column != nullptr && column->nullable;
@@ -153,6 +157,17 @@ void Pieces::due_in_group(
         condition() << "(" << column(Role::locked_until) << " IS NULL OR "
                     << column(Role::locked_until) << " <= " << Parameter::now << ")";
     if (!readable.empty()) condition() << readable;
+    if (excludes_ids_) id_not_in(condition(), Parameter::excluded_ids);
+}
+
+// COALESCE accepts NULL as the empty list, and keeps planners from choosing an index by the list.
+void Pieces::id_not_in(Writer& text, Parameter list) const {
+    const auto [before, after] = dialect_.id_not_listed();
+    text << "COALESCE(" << column(Role::id) << before << list << after << ", true)";
+}
+
+void Pieces::not_skipped(Writer& text) const {
+    if (!table_.has(Role::retry_after)) id_not_in(text << " AND ", Parameter::skipped_ids);
 }
 
 // An index cannot serve "NULL or not later than now" as one range: each of the two is read by itself, one after the other, as the
@@ -314,6 +329,7 @@ Statement Pieces::unfinished(std::string_view readable) const {
     Writer text(dialect_);
     text << "SELECT 1 FROM " << table() << " WHERE true";
     unfinished_rows(text, " AND ");
+    not_skipped(text);
     if (!readable.empty()) text << " AND " << readable;
     text << " LIMIT 1";
     return text.returns({Output::seen}).done();

@@ -121,6 +121,9 @@ public:
     [[nodiscard]] bool keeps_finished() const;
     // The rows of the queue that are not finished, due or not.
     void unfinished_rows(Writer& text, std::string_view glue) const;
+    // Appends " AND .." to leave out undecodable jobs that the subscription skips. Appends nothing if
+    // the table has retry_after, because such jobs are then delayed in the table.
+    void not_skipped(Writer& text) const;
     // Fifo: "(SELECT .. LIMIT 1)", the id of the group's head: of its first row that is not finished, due or not.
     void head(Writer& text, std::string_view readable) const;
     // Fifo, lease form: that no row of the group is in work. In the row lock form, whoever has one holds the group.
@@ -173,6 +176,7 @@ private:
     // The column's text.
     [[nodiscard]] std::string text_of(std::string_view column) const;
     // Which rows are read, the first condition after `glue`; behind one, " AND ".
+    void id_not_in(Writer& text, Parameter list) const;
     void in_groups(Writer& text, std::string_view& glue) const;
 
     // SET items that every way back into the queue shares: the lease cleared, or the attempt counted by the row lock form.
@@ -185,6 +189,7 @@ private:
     bool undated_ = false;
     bool nulls_first_ = false;
     bool passes_keys_ = false;
+    bool excludes_ids_ = false;
     Groups groups_ = Groups::one;
     std::string group_; // an expression; empty: the subscription's
 };

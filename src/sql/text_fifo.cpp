@@ -24,6 +24,7 @@ void Pieces::due_head(Writer& text, std::string_view readable) const {
 void Pieces::head(Writer& text, std::string_view readable) const {
     text << "(SELECT " << column(Role::id) << " FROM " << table();
     unfinished_rows(text, " WHERE ");
+    not_skipped(text);
     if (!readable.empty()) text << " AND " << readable;
     text << " ORDER BY " << (group_.empty() ? "" : column(Role::group) + ", ") << claim_order()
          << " LIMIT 1)";

@@ -18,7 +18,11 @@ protected:
         add({.id = 2, .payload = "{}"});
         subscription.poll_interval(often);
         broker.start();
-        ASSERT_TRUE(eventually_told(Event::Kind::settled, 2)) << recorder->troubles();
+        ASSERT_TRUE(eventually([&] {
+            return recorder->count(Event::Kind::settled) +
+                       recorder->count(Event::Kind::given_back) >=
+                   2;
+        })) << recorder->troubles();
         ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
         const auto told = recorder->all(Event::Kind::undecodable);
         ASSERT_GE(told.size(), 1U);
@@ -57,11 +61,11 @@ TEST_P(Decoding, failures_are_delayed_where_the_table_can) {
     EXPECT_EQ(reported()->kind(), Outcome::Kind::retry_after);
 }
 
-TEST_P(Decoding, failures_are_dropped_where_nothing_else_is_possible) {
+TEST_P(Decoding, failures_are_skipped_where_nothing_else_is_possible) {
     Broker broker = this->broker();
     run_bad_and_good(broker, broker.subscribe(jobs({.retry_after = false}), "q", ignore));
-    EXPECT_EQ(count(), 0);
-    EXPECT_EQ(reported(), drop());
+    EXPECT_EQ(count("id = 1"), 1);
+    EXPECT_EQ(reported(), std::nullopt);
 }
 
 TEST_P(Decoding, failures_follow_the_policy_that_was_given) {

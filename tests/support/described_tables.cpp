@@ -169,7 +169,7 @@ std::string ddl_of(Server server, const DescribedTable& described) {
 }
 
 std::string_view to_string(detail::sql::Parameter parameter) noexcept {
-    static constexpr std::array<std::string_view, 26> names{
+    static constexpr std::array<std::string_view, 28> names{
         "group",
         "queue",
         "channel",
@@ -193,6 +193,8 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
         "version",
         "partition key",
         "partition keys",
+        "excluded ids",
+        "skipped ids",
         "behind priority",
         "behind retry_after",
         "behind id"};

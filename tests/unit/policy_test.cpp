@@ -38,10 +38,10 @@ TEST(AfterFailure, DelaysWithUpToHalfTakenAwayWhereTheTableCanHoldADelay) {
     EXPECT_EQ(after_failure(without_delay, options, 3, 0.5), retry());
 }
 
-TEST(AfterUndecodable, DeadLetterElseDelayElseDropUnlessTold) {
+TEST(AfterUndecodable, DeadLetterElseDelayElseSkipByDefault) {
     SubscriptionOptions options;
     EXPECT_EQ(after_undecodable(with_delay, options, 1, 0), retry_after(1s));
-    EXPECT_EQ(after_undecodable(without_delay, options, 1, 0), drop());
+    EXPECT_EQ(after_undecodable(without_delay, options, 1, 0), std::nullopt);
     options.dead_letter = "failed";
     EXPECT_EQ(after_undecodable(without_delay, options, 1, 0), dead_letter());
     options.on_undecodable = ack();

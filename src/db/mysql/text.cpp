@@ -171,7 +171,7 @@ void append_statement(std::string& text, std::string_view statement, const Param
             expected = std::max(expected, number + 1);
             if (number >= parameters.size()) check();
             const Value& value = parameters.at(number);
-            if (!mark.empty())
+            if (!mark.empty() && !std::holds_alternative<Null>(value))
                 text += std::get<std::string>(value);
             else
                 std::visit(Append{text}, value);

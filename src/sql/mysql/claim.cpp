@@ -93,6 +93,7 @@ Statement due_rows(
         text << " FORCE INDEX (" << dialect.quote(index->name) << ")";
     if (table.fifo()) {
         pieces.unfinished_rows(text, " WHERE ");
+        pieces.not_skipped(text);
         text << " ORDER BY " << pieces.claim_order() << " LIMIT 1";
     } else {
         if (from == From::place) behind_place(text, table, pieces);

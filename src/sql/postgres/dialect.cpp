@@ -49,6 +49,7 @@ public:
     }
 
     ListWords not_listed() const noexcept override { return {" <> ALL(CAST(", " AS text[]))"}; }
+    ListWords id_not_listed() const noexcept override { return {" <> ALL(", ")"}; }
 
     Statements statements(
         const Table& table, const Catalog& catalog, std::string_view dead_letter) const override;

@@ -3,7 +3,7 @@
 -- before the claim
 SET @rowq_id = NULL;
 
--- before the claim: ?1 limit
+-- before the claim: ?1 excluded ids, ?2 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') || '/' || COALESCE(CAST(`cents` AS char), '') AS rowq_key, CASE WHEN
     CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
@@ -14,10 +14,11 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
     || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs`
-    FORCE INDEX (`claim`) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `id` LIMIT ?1) AS rowq_due
-    WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` =
-    rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') || '/' ||
-    COALESCE(CAST(`cents` AS char), '') AS binary) = rowq_key FOR UPDATE SKIP LOCKED), NOT
+    FORCE INDEX (`claim`) WHERE COALESCE(`id` NOT IN (?1...), true) HAVING IS_USED_LOCK(rowq_lock)
+    IS NULL ORDER BY `id` LIMIT ?2) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN
+    COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
+    COALESCE(CAST(`account` AS char), '') || '/' || COALESCE(CAST(`cents` AS char), '') AS binary) =
+    rowq_key AND COALESCE(`id` NOT IN (?1...), true) FOR UPDATE SKIP LOCKED), NOT
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim -> lock, id, payload
@@ -42,11 +43,11 @@ DELETE FROM `jobs` WHERE `id` = ?1;
 -- look: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups -> seen
-SELECT 0 FROM `jobs` LIMIT 1;
+-- due groups: ?1 excluded ids -> seen
+SELECT 0 FROM `jobs` WHERE COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
--- unfinished -> seen
-SELECT 1 FROM `jobs` WHERE true LIMIT 1;
+-- unfinished: ?1 skipped ids -> seen
+SELECT 1 FROM `jobs` WHERE true AND COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
 -- unlock: ?1 lock
 DO RELEASE_LOCK(?1);
@@ -77,7 +78,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 -- before the claim
 SET @rowq_id = NULL;
 
--- before the claim: ?1 group, ?2 now, ?3 limit
+-- before the claim: ?1 group, ?2 now, ?3 excluded ids, ?4 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -86,10 +87,11 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND `retry_after` <= ?2 HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `retry_after`, `id`
-    LIMIT ?3) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM
-    `jobs` WHERE `id` = rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS
-    binary) = rowq_key AND `queue` = ?1 AND `retry_after` <= ?2 FOR UPDATE SKIP LOCKED), NOT
+    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) HAVING IS_USED_LOCK(rowq_lock)
+    IS NULL ORDER BY `retry_after`, `id` LIMIT ?4) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock,
+    0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
+    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?1 AND `retry_after`
+    <= ?2 AND COALESCE(`id` NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- before the claim
@@ -118,9 +120,9 @@ UPDATE `jobs` SET `queue` = ?1 WHERE `id` = ?2;
 -- look: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2;
+    ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -160,7 +162,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 -- before the claim
 SET @rowq_id = NULL;
 
--- before the claim: ?1 group, ?2 now, ?3 limit
+-- before the claim: ?1 group, ?2 now, ?3 excluded ids, ?4 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -169,12 +171,12 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND (`retry_after` IS NULL OR `retry_after` <= ?2) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER
-    BY `retry_after`, `id` LIMIT ?3) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN
-    COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
-    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?1 AND (`retry_after`
-    IS NULL OR `retry_after` <= ?2) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT
-    1 INTO @rowq_id, @rowq_lock;
+    AND (`retry_after` IS NULL OR `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)
+    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `retry_after`, `id` LIMIT ?4) AS rowq_due WHERE
+    CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id
+    AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue`
+    = ?1 AND (`retry_after` IS NULL OR `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)
+    FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim -> lock, id, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `payload` FROM (SELECT 1) AS
@@ -192,9 +194,9 @@ UPDATE `jobs` SET `queue` = ?1 WHERE `id` = ?2;
 -- look: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND (`retry_after` IS
-    NULL OR `retry_after` <= ?2);
+    NULL OR `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true);
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -234,7 +236,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 -- before the claim
 SET @rowq_id = NULL;
 
--- before the claim: ?1 group, ?2 now, ?3 limit
+-- before the claim: ?1 group, ?2 now, ?3 excluded ids, ?4 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -243,12 +245,13 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND `retry_after` <= ?2 AND `processed_at` IS NULL HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER
-    BY `priority`, `retry_after`, `id` LIMIT ?3) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0)
-    = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
-    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?1 AND `retry_after`
-    <= ?2 AND `processed_at` IS NULL FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT
-    1 INTO @rowq_id, @rowq_lock;
+    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true)
+    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) AS
+    rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE
+    `id` = rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) =
+    rowq_key AND `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id`
+    NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
+    @rowq_id, @rowq_lock;
 
 -- before the claim
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
@@ -276,9 +279,9 @@ UPDATE `jobs` SET `queue` = ?1 WHERE `id` = ?2;
 -- look: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND `processed_at` IS NULL;
+    ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 AND `processed_at` IS NULL LIMIT 1;
@@ -355,7 +358,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 -- before the claim
 SET @rowq_id = NULL;
 
--- before the claim: ?1 group, ?2 partition keys, ?3 now, ?4 limit
+-- before the claim: ?1 group, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -364,12 +367,14 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 HAVING
-    IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) AS rowq_due
-    WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` =
-    rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND
-    `queue` = ?1 AND COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3
-    FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
+    AND COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND
+    COALESCE(`id` NOT IN (?4...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`,
+    `retry_after`, `id` LIMIT ?5) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN
+    COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
+    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?1 AND
+    COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND COALESCE(`id`
+    NOT IN (?4...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
+    @rowq_id, @rowq_lock;
 
 -- before the claim
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
@@ -397,9 +402,9 @@ UPDATE `jobs` SET `queue` = ?1 WHERE `id` = ?2;
 -- look: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2;
+    ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -440,7 +445,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 -- before the claim
 SET @rowq_id = NULL;
 
--- before the claim: ?1 now, ?2 limit
+-- before the claim: ?1 now, ?2 excluded ids, ?3 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -449,11 +454,12 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
     '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after`
-    <= ?1 HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?2)
-    AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE
-    `id` = rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) =
-    rowq_key AND `retry_after` <= ?1 FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT
-    1 INTO @rowq_id, @rowq_lock;
+    <= ?1 AND COALESCE(`id` NOT IN (?2...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY
+    `priority`, `retry_after`, `id` LIMIT ?3) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1
+    THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
+    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `retry_after` <= ?1 AND
+    COALESCE(`id` NOT IN (?2...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END
+    LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- before the claim
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
@@ -490,8 +496,8 @@ DELETE FROM `jobs` WHERE `id` = ?1;
 -- look: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 now -> seen
-SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 LIMIT 1;
+-- due groups: ?1 now, ?2 excluded ids -> seen
+SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) LIMIT 1;
 
 -- unfinished -> seen
 SELECT 1 FROM `jobs` WHERE true LIMIT 1;
@@ -552,7 +558,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`priority`, `retry_after`, `id`);
 -- before the claim
 SET @rowq_id = NULL;
 
--- before the claim: ?1 limit
+-- before the claim: ?1 excluded ids, ?2 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') || '/' || COALESCE(CAST(`cents` AS char), '') AS rowq_key, CASE WHEN
     CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
@@ -563,10 +569,11 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) ELSE
     SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
     || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs`
-    FORCE INDEX (`claim`) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `id` LIMIT ?1) AS rowq_due
-    WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` =
-    rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') || '/' ||
-    COALESCE(CAST(`cents` AS char), '') AS binary) = rowq_key FOR UPDATE SKIP LOCKED), NOT
+    FORCE INDEX (`claim`) WHERE COALESCE(`id` NOT IN (?1...), true) HAVING IS_USED_LOCK(rowq_lock)
+    IS NULL ORDER BY `id` LIMIT ?2) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN
+    COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
+    COALESCE(CAST(`account` AS char), '') || '/' || COALESCE(CAST(`cents` AS char), '') AS binary) =
+    rowq_key AND COALESCE(`id` NOT IN (?1...), true) FOR UPDATE SKIP LOCKED), NOT
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- before the claim
@@ -598,11 +605,11 @@ DELETE FROM `jobs` WHERE `id` = ?1;
 -- look: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups -> seen
-SELECT 0 FROM `jobs` LIMIT 1;
+-- due groups: ?1 excluded ids -> seen
+SELECT 0 FROM `jobs` WHERE COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
--- unfinished -> seen
-SELECT 1 FROM `jobs` WHERE true LIMIT 1;
+-- unfinished: ?1 skipped ids -> seen
+SELECT 1 FROM `jobs` WHERE true AND COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
 -- unlock: ?1 lock
 DO RELEASE_LOCK(?1);

@@ -1,16 +1,17 @@
 ---- lease_bare
 
--- candidates: ?1 now, ?2 limit -> id
+-- candidates: ?1 now, ?2 excluded ids, ?3 limit -> id
 SELECT `id` FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE (`locked_until` IS
-    NULL OR `locked_until` <= ?1)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON `id` =
-    rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) ORDER BY rowq_1 LIMIT ?2 FOR
-    UPDATE SKIP LOCKED;
+    NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due STRAIGHT_JOIN
+    `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <=
+    ?1) AND COALESCE(`id` NOT IN (?2...), true) ORDER BY rowq_1 LIMIT ?3 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind id, ?2 now, ?3 limit -> id
+-- candidates behind a row: ?1 behind id, ?2 now, ?3 excluded ids, ?4 limit -> id
 SELECT `id` FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE `id` > ?1 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?2)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX
-    (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?2) ORDER BY
-    rowq_1 LIMIT ?3 FOR UPDATE SKIP LOCKED;
+    (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS
+    rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS
+    NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1 LIMIT ?4
+    FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, payload
 SELECT `id`, `payload` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) AND `locked_until` =
@@ -58,11 +59,12 @@ UPDATE `jobs` FORCE INDEX (`claim`) SET `locked_until` = ?1 WHERE `id` IN (?2...
 SELECT `id`, `locked_until` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: ?1 now -> seen
-SELECT 0 FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) LIMIT 1;
+-- due groups: ?1 now, ?2 excluded ids -> seen
+SELECT 0 FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN
+    (?2...), true) LIMIT 1;
 
--- unfinished -> seen
-SELECT 1 FROM `jobs` WHERE true LIMIT 1;
+-- unfinished: ?1 skipped ids -> seen
+SELECT 1 FROM `jobs` WHERE true AND COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
 -- insert: ?1 payload
 INSERT INTO `jobs` (`payload`) VALUES (?1);
@@ -91,20 +93,21 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 
 ---- lease_usual
 
--- candidates: ?1 group, ?2 now, ?3 limit -> id, retry_after
+-- candidates: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after
 SELECT `id`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE
     INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR
-    `locked_until` <= ?2)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?1 AND
-    `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?2) ORDER BY rowq_1, rowq_2
-    LIMIT ?3 FOR UPDATE SKIP LOCKED;
+    `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs`
+    ON `id` = rowq_2 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR
+    `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1, rowq_2 LIMIT ?4
+    FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 now, ?5 limit -> id, retry_after
+-- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 now, ?5 excluded ids, ?6 limit -> id, retry_after
 SELECT `id`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE
     INDEX (`claim`) WHERE (`retry_after` > ?1 OR `retry_after` = ?1 AND `id` > ?2) AND `queue` = ?3
-    AND `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?4)) AS rowq_due
-    STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?3 AND `retry_after` <= ?4 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?4) ORDER BY rowq_1, rowq_2 LIMIT ?5 FOR UPDATE
-    SKIP LOCKED;
+    AND `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id`
+    NOT IN (?5...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?3 AND
+    `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT
+    IN (?5...), true) ORDER BY rowq_1, rowq_2 LIMIT ?6 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, attempt, payload
 SELECT `id`, `attempt` - 1, `payload` FROM `jobs` WHERE `id` IN (?1...) AND `locked_until` = ?2;
@@ -149,9 +152,9 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renewable: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?2);
+    ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true);
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -190,12 +193,13 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- lease_undated
 
--- candidates: ?1 group, ?2 now, ?3 limit -> id, retry_after
+-- candidates: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after
 SELECT `id`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE
     INDEX (`claim`) WHERE `queue` = ?1 AND (`retry_after` IS NULL OR `retry_after` <= ?2) AND
-    (`locked_until` IS NULL OR `locked_until` <= ?2)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` =
-    rowq_2 WHERE `queue` = ?1 AND (`retry_after` IS NULL OR `retry_after` <= ?2) AND (`locked_until`
-    IS NULL OR `locked_until` <= ?2) ORDER BY rowq_1, rowq_2 LIMIT ?3 FOR UPDATE SKIP LOCKED;
+    (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS
+    rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?1 AND (`retry_after` IS NULL OR
+    `retry_after` <= ?2) AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT
+    IN (?3...), true) ORDER BY rowq_1, rowq_2 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, payload
 SELECT `id`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND `locked_until` = ?2;
@@ -234,9 +238,10 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renewable: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND (`retry_after` IS
-    NULL OR `retry_after` <= ?2) AND (`locked_until` IS NULL OR `locked_until` <= ?2);
+    NULL OR `retry_after` <= ?2) AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND
+    COALESCE(`id` NOT IN (?3...), true);
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -285,14 +290,14 @@ UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at`
     `locked_until` <= ?2 AND @rowq_group_taken = 1 LIMIT 1000 FOR UPDATE SKIP LOCKED) AS rowq_ended
     STRAIGHT_JOIN `jobs` ON `id` = rowq_id SET `locked_until` = NULL;
 
--- candidates: ?1 group, ?2 now, ?3 limit -> id, priority, retry_after
+-- candidates: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `processed_at` IS NULL
     ORDER BY `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` =
     rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until`
-    IS NULL OR `locked_until` <= ?2) AND @rowq_group_taken = 1 AND NOT EXISTS (SELECT 1 FROM `jobs`
-    WHERE `queue` = ?1 AND `processed_at` IS NULL AND `locked_until` IS NOT NULL) ORDER BY rowq_1,
-    rowq_2, rowq_3 LIMIT ?3 FOR UPDATE SKIP LOCKED;
+    IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true) AND @rowq_group_taken =
+    1 AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?1 AND `processed_at` IS NULL AND
+    `locked_until` IS NOT NULL) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, attempt, headers, payload
 SELECT `id`, `attempt` - 1, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
@@ -339,9 +344,10 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renewable: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?2);
+    ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND
+    COALESCE(`id` NOT IN (?3...), true);
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 AND `processed_at` IS NULL LIMIT 1;
@@ -390,14 +396,14 @@ UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at`
     `locked_until` <= ?2 LIMIT 1000 FOR UPDATE SKIP LOCKED) AS rowq_ended STRAIGHT_JOIN `jobs` ON
     `id` = rowq_id SET `locked_until` = NULL;
 
--- candidates: ?1 group, ?2 now, ?3 limit -> id, priority, retry_after
+-- candidates: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `processed_at` IS NULL
     ORDER BY `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` =
     rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until`
-    IS NULL OR `locked_until` <= ?2) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?1 AND
-    `processed_at` IS NULL AND `locked_until` IS NOT NULL) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?3
-    FOR UPDATE SKIP LOCKED;
+    IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true) AND NOT EXISTS (SELECT
+    1 FROM `jobs` WHERE `queue` = ?1 AND `processed_at` IS NULL AND `locked_until` IS NOT NULL)
+    ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, attempt, headers, group, payload
 SELECT `id`, `attempt` - 1, `headers`, `queue`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
@@ -407,30 +413,32 @@ SELECT `id`, `attempt` - 1, `headers`, `queue`, `payload` FROM `jobs` WHERE `id`
 UPDATE `jobs` SET `locked_until` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` IN (?2...);
 
--- free groups: ?1 group, ?2 destination, ?3 now, ?4 limit -> group
+-- free groups: ?1 group, ?2 destination, ?3 now, ?4 excluded ids, ?5 limit -> group
 SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
     WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 100) AS rowq_groups WHERE rowq_group
     <> ?2 AND CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT `id` FROM `jobs` WHERE
     `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue`, `priority`, `retry_after`,
     `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR
-    `locked_until` <= ?3)) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = rowq_group AND
-    `processed_at` IS NULL AND `locked_until` > ?3) THEN GET_LOCK(SHA2(CONCAT('rowq group ',
-    LOWER(DATABASE()), '.jobs ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?4;
+    `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)) AND NOT EXISTS (SELECT 1 FROM
+    `jobs` WHERE `queue` = rowq_group AND `processed_at` IS NULL AND `locked_until` > ?3) THEN
+    GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
+    HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?5;
 
 -- last group: ?1 group -> group
 SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
     WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 100) AS rowq_groups ORDER BY
     rowq_group DESC LIMIT 1;
 
--- due heads: ?1 group, ?2 ids, ?3 now -> id, priority, retry_after
+-- due heads: ?1 group, ?2 ids, ?3 now, ?4 excluded ids -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT `id` FROM `jobs` WHERE
     `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue`, `priority`, `retry_after`,
     `id` LIMIT 1) AS rowq_head FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX
     (`claim`) WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 100) AS rowq_groups WHERE
     rowq_group IN (?2...)) AS rowq_heads STRAIGHT_JOIN `jobs` ON `id` = rowq_head WHERE `queue` =
     rowq_group AND `retry_after` <= ?3 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR
-    `locked_until` <= ?3) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = rowq_group AND
-    `processed_at` IS NULL AND `locked_until` IS NOT NULL) FOR UPDATE SKIP LOCKED;
+    `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true) AND NOT EXISTS (SELECT 1 FROM
+    `jobs` WHERE `queue` = rowq_group AND `processed_at` IS NULL AND `locked_until` IS NOT NULL) FOR
+    UPDATE SKIP LOCKED;
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
@@ -469,9 +477,9 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renewable: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
--- due groups: ?1 destination, ?2 now -> seen
+-- due groups: ?1 destination, ?2 now, ?3 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE `queue` <> ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND
-    (`locked_until` IS NULL OR `locked_until` <= ?2) LIMIT 1;
+    (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true) LIMIT 1;
 
 -- unfinished: ?1 destination -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` <> ?1 AND `processed_at` IS NULL LIMIT 1;
@@ -515,22 +523,24 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- lease_full
 
--- candidates: ?1 group, ?2 now, ?3 limit -> id, priority, retry_after
+-- candidates: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
-    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?2)) AS rowq_due
-    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
-    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?2) ORDER BY rowq_1,
-    rowq_2, rowq_3 LIMIT ?3 FOR UPDATE SKIP LOCKED;
+    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id`
+    NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND
+    `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
+    ?2) AND COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE
+    SKIP LOCKED;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 now, ?6 limit -> id, priority, retry_after
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 now, ?6 excluded ids, ?7 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
     (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` = ?4 AND `retry_after` <=
-    ?5 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?5)) AS rowq_due
-    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?4 AND `retry_after` <= ?5 AND
-    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?5) ORDER BY rowq_1,
-    rowq_2, rowq_3 LIMIT ?6 FOR UPDATE SKIP LOCKED;
+    ?5 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?5) AND
+    COALESCE(`id` NOT IN (?6...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
+    `queue` = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR
+    `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true) ORDER BY rowq_1, rowq_2, rowq_3
+    LIMIT ?7 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, attempt, headers, payload
 SELECT `id`, `attempt` - 1, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
@@ -577,9 +587,10 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renewable: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?2);
+    ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND
+    COALESCE(`id` NOT IN (?3...), true);
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 AND `processed_at` IS NULL LIMIT 1;
@@ -656,24 +667,25 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- lease_keyed
 
--- candidates: ?1 group, ?2 partition keys, ?3 now, ?4 limit -> id, priority, retry_after
+-- candidates: ?1 group, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND COALESCE(CAST(`account`
     AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND (`locked_until` IS NULL OR
-    `locked_until` <= ?3)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND
-    COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?3) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR
-    UPDATE SKIP LOCKED;
+    `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `jobs`
+    ON `id` = rowq_3 WHERE `queue` = ?1 AND COALESCE(CAST(`account` AS char) NOT IN (?2...), true)
+    AND `retry_after` <= ?3 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id`
+    NOT IN (?4...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 partition keys, ?6 now, ?7 limit -> id, priority, retry_after
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 partition keys, ?6 now, ?7 excluded ids, ?8 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
     (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` = ?4 AND
     COALESCE(CAST(`account` AS char) NOT IN (?5...), true) AND `retry_after` <= ?6 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?6)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` =
-    rowq_3 WHERE `queue` = ?4 AND COALESCE(CAST(`account` AS char) NOT IN (?5...), true) AND
-    `retry_after` <= ?6 AND (`locked_until` IS NULL OR `locked_until` <= ?6) ORDER BY rowq_1,
-    rowq_2, rowq_3 LIMIT ?7 FOR UPDATE SKIP LOCKED;
+    (`locked_until` IS NULL OR `locked_until` <= ?6) AND COALESCE(`id` NOT IN (?7...), true)) AS
+    rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?4 AND COALESCE(CAST(`account` AS
+    char) NOT IN (?5...), true) AND `retry_after` <= ?6 AND (`locked_until` IS NULL OR
+    `locked_until` <= ?6) AND COALESCE(`id` NOT IN (?7...), true) ORDER BY rowq_1, rowq_2, rowq_3
+    LIMIT ?8 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, attempt, partition key, payload
 SELECT `id`, `attempt` - 1, CAST(`account` AS char), `payload` FROM `jobs` WHERE `id` IN (?1...) AND
@@ -719,9 +731,9 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renewable: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?2);
+    ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true);
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -766,14 +778,15 @@ UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `account` = ?2
     IS NULL AND `locked_until` <= ?3 LIMIT 1000 FOR UPDATE SKIP LOCKED) AS rowq_ended STRAIGHT_JOIN
     `jobs` ON `id` = rowq_id SET `locked_until` = NULL;
 
--- candidates: ?1 queue, ?2 group, ?3 now, ?4 limit -> id, priority, retry_after
+-- candidates: ?1 queue, ?2 group, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `account` = ?2 AND
     `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due
     STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `account` = ?2 AND `retry_after` <=
-    ?3 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND NOT
-    EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?1 AND `account` = ?2 AND `processed_at` IS NULL
-    AND `locked_until` IS NOT NULL) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+    ?3 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND
+    COALESCE(`id` NOT IN (?4...), true) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?1 AND
+    `account` = ?2 AND `processed_at` IS NULL AND `locked_until` IS NOT NULL) ORDER BY rowq_1,
+    rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, attempt, partition key, payload
 SELECT `id`, `attempt` - 1, `account`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
@@ -783,24 +796,24 @@ SELECT `id`, `attempt` - 1, `account`, `payload` FROM `jobs` WHERE `id` IN (?1..
 UPDATE `jobs` SET `locked_until` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` IN (?2...);
 
--- free groups: ?1 group, ?2 queue, ?3 now, ?4 limit -> group
+-- free groups: ?1 group, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> group
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
     FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `account` > ?1) AND `queue` = ?2 ORDER BY `account`
     LIMIT 100) AS rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT `id`
     FROM `jobs` WHERE `queue` = ?2 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY
     `account`, `priority`, `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at`
-    IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3)) AND NOT EXISTS (SELECT 1 FROM
-    `jobs` WHERE `queue` = ?2 AND `account` = rowq_group AND `processed_at` IS NULL AND
-    `locked_until` > ?3) THEN GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
-    HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1
-    END LIMIT ?4;
+    IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...),
+    true)) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?2 AND `account` = rowq_group AND
+    `processed_at` IS NULL AND `locked_until` > ?3) THEN GET_LOCK(SHA2(CONCAT('rowq group ',
+    LOWER(DATABASE()), '.jobs ', HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' ',
+    HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?5;
 
 -- last group: ?1 group, ?2 queue -> group
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
     FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `account` > ?1) AND `queue` = ?2 ORDER BY `account`
     LIMIT 100) AS rowq_groups ORDER BY rowq_group DESC LIMIT 1;
 
--- due heads: ?1 queue, ?2 group, ?3 ids, ?4 now -> id, priority, retry_after
+-- due heads: ?1 queue, ?2 group, ?3 ids, ?4 now, ?5 excluded ids -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT `id` FROM `jobs` WHERE
     `queue` = ?1 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY `account`,
     `priority`, `retry_after`, `id` LIMIT 1) AS rowq_head FROM (SELECT DISTINCT `account` AS
@@ -808,9 +821,9 @@ SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT `id` FRO
     `account` > ?2) AND `queue` = ?1 ORDER BY `account` LIMIT 100) AS rowq_groups WHERE rowq_group
     IN (?3...)) AS rowq_heads STRAIGHT_JOIN `jobs` ON `id` = rowq_head WHERE `queue` = ?1 AND
     `account` = rowq_group AND `retry_after` <= ?4 AND `processed_at` IS NULL AND (`locked_until` IS
-    NULL OR `locked_until` <= ?4) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?1 AND
-    `account` = rowq_group AND `processed_at` IS NULL AND `locked_until` IS NOT NULL) FOR UPDATE
-    SKIP LOCKED;
+    NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) AND NOT EXISTS (SELECT 1
+    FROM `jobs` WHERE `queue` = ?1 AND `account` = rowq_group AND `processed_at` IS NULL AND
+    `locked_until` IS NOT NULL) FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
@@ -849,9 +862,10 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renewable: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?2);
+    ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND
+    COALESCE(`id` NOT IN (?3...), true);
 
 -- unfinished: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 AND `account` IS NOT NULL AND `processed_at` IS
@@ -862,20 +876,22 @@ CREATE INDEX `jobs_by_key` ON `jobs` (`queue`, `account`, `priority`, `retry_aft
 
 ---- lease_one_queue
 
--- candidates: ?1 now, ?2 limit -> id, priority, retry_after
+-- candidates: ?1 now, ?2 excluded ids, ?3 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1 AND (`locked_until`
-    IS NULL OR `locked_until` <= ?1)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
-    `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?1) ORDER BY rowq_1,
-    rowq_2, rowq_3 LIMIT ?2 FOR UPDATE SKIP LOCKED;
+    IS NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due
+    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR
+    `locked_until` <= ?1) AND COALESCE(`id` NOT IN (?2...), true) ORDER BY rowq_1, rowq_2, rowq_3
+    LIMIT ?3 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 now, ?5 limit -> id, priority, retry_after
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 now, ?5 excluded ids, ?6 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
     (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `retry_after` <= ?4 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?4)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` =
-    rowq_3 WHERE `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?4) ORDER BY
-    rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+    (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true)) AS
+    rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?4 AND (`locked_until` IS
+    NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) ORDER BY rowq_1, rowq_2,
+    rowq_3 LIMIT ?6 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, attempt, headers, payload
 SELECT `id`, `attempt` - 1, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
@@ -930,9 +946,9 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renewable: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
--- due groups: ?1 now -> seen
+-- due groups: ?1 now, ?2 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?1)
-    LIMIT 1;
+    AND COALESCE(`id` NOT IN (?2...), true) LIMIT 1;
 
 -- unfinished -> seen
 SELECT 1 FROM `jobs` WHERE true LIMIT 1;
@@ -994,17 +1010,18 @@ CREATE INDEX `jobs_claim` ON `jobs` (`priority`, `retry_after`, `id`);
 
 ---- lease_rows
 
--- candidates: ?1 now, ?2 limit -> id
+-- candidates: ?1 now, ?2 excluded ids, ?3 limit -> id
 SELECT `id` FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE (`locked_until` IS
-    NULL OR `locked_until` <= ?1)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON `id` =
-    rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) ORDER BY rowq_1 LIMIT ?2 FOR
-    UPDATE SKIP LOCKED;
+    NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due STRAIGHT_JOIN
+    `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <=
+    ?1) AND COALESCE(`id` NOT IN (?2...), true) ORDER BY rowq_1 LIMIT ?3 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind id, ?2 now, ?3 limit -> id
+-- candidates behind a row: ?1 behind id, ?2 now, ?3 excluded ids, ?4 limit -> id
 SELECT `id` FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE `id` > ?1 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?2)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX
-    (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?2) ORDER BY
-    rowq_1 LIMIT ?3 FOR UPDATE SKIP LOCKED;
+    (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS
+    rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS
+    NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1 LIMIT ?4
+    FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, attempt, data, data, data
 SELECT `id`, `attempt` - 1, `id`, `account`, `cents` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN
@@ -1054,11 +1071,12 @@ UPDATE `jobs` FORCE INDEX (`claim`) SET `locked_until` = ?1 WHERE `id` IN (?2...
 SELECT `id`, `locked_until` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: ?1 now -> seen
-SELECT 0 FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) LIMIT 1;
+-- due groups: ?1 now, ?2 excluded ids -> seen
+SELECT 0 FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN
+    (?2...), true) LIMIT 1;
 
--- unfinished -> seen
-SELECT 1 FROM `jobs` WHERE true LIMIT 1;
+-- unfinished: ?1 skipped ids -> seen
+SELECT 1 FROM `jobs` WHERE true AND COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
 -- insert: ?1 id, ?2 data
 INSERT INTO `jobs` (`id`, `account`) VALUES (?1, ?2);
@@ -1086,17 +1104,19 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 
 ---- lease_quoted
 
--- candidates: ?1 group, ?2 now, ?3 limit -> id
+-- candidates: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id
 SELECT `The "Id"` FROM (SELECT `The "Id"` AS rowq_1 FROM `main`.`Two "Words"` FORCE INDEX (`claim`)
-    WHERE `select` = ?1 AND (`lease end` IS NULL OR `lease end` <= ?2)) AS rowq_due STRAIGHT_JOIN
-    `main`.`Two "Words"` ON `The "Id"` = rowq_1 WHERE `select` = ?1 AND (`lease end` IS NULL OR
-    `lease end` <= ?2) ORDER BY rowq_1 LIMIT ?3 FOR UPDATE SKIP LOCKED;
+    WHERE `select` = ?1 AND (`lease end` IS NULL OR `lease end` <= ?2) AND COALESCE(`The "Id"` NOT
+    IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `main`.`Two "Words"` ON `The "Id"` = rowq_1 WHERE
+    `select` = ?1 AND (`lease end` IS NULL OR `lease end` <= ?2) AND COALESCE(`The "Id"` NOT IN
+    (?3...), true) ORDER BY rowq_1 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind id, ?2 group, ?3 now, ?4 limit -> id
+-- candidates behind a row: ?1 behind id, ?2 group, ?3 now, ?4 excluded ids, ?5 limit -> id
 SELECT `The "Id"` FROM (SELECT `The "Id"` AS rowq_1 FROM `main`.`Two "Words"` FORCE INDEX (`claim`)
-    WHERE `The "Id"` > ?1 AND `select` = ?2 AND (`lease end` IS NULL OR `lease end` <= ?3)) AS
-    rowq_due STRAIGHT_JOIN `main`.`Two "Words"` ON `The "Id"` = rowq_1 WHERE `select` = ?2 AND
-    (`lease end` IS NULL OR `lease end` <= ?3) ORDER BY rowq_1 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+    WHERE `The "Id"` > ?1 AND `select` = ?2 AND (`lease end` IS NULL OR `lease end` <= ?3) AND
+    COALESCE(`The "Id"` NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `main`.`Two "Words"` ON
+    `The "Id"` = rowq_1 WHERE `select` = ?2 AND (`lease end` IS NULL OR `lease end` <= ?3) AND
+    COALESCE(`The "Id"` NOT IN (?4...), true) ORDER BY rowq_1 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, payload
 SELECT `The "Id"`, `payload` FROM `main`.`Two "Words"` WHERE `The "Id"` IN (?1...) AND `lease end` =
@@ -1136,12 +1156,13 @@ UPDATE `main`.`Two "Words"` SET `lease end` = ?1 WHERE `The "Id"` IN (?2...);
 SELECT `The "Id"`, `lease end` FROM `main`.`Two "Words"` WHERE `The "Id"` IN (?1...) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`select`, ?1...) - 1 FROM `main`.`Two "Words"` WHERE `select` IN (?1...) AND
-    (`lease end` IS NULL OR `lease end` <= ?2);
+    (`lease end` IS NULL OR `lease end` <= ?2) AND COALESCE(`The "Id"` NOT IN (?3...), true);
 
--- unfinished: ?1 group -> seen
-SELECT 1 FROM `main`.`Two "Words"` WHERE true AND `select` = ?1 LIMIT 1;
+-- unfinished: ?1 group, ?2 skipped ids -> seen
+SELECT 1 FROM `main`.`Two "Words"` WHERE true AND `select` = ?1 AND COALESCE(`The "Id"` NOT IN
+    (?2...), true) LIMIT 1;
 
 -- insert: ?1 group, ?2 payload
 INSERT INTO `main`.`Two "Words"` (`select`, `payload`) VALUES (?1, ?2);

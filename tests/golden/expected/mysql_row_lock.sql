@@ -1,9 +1,10 @@
 ---- row_lock_bare
 
--- claim: ?1 limit -> id, payload
-SELECT `id`, `payload` FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX (`claim`)) AS rowq_due
-    STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 ORDER BY rowq_1 LIMIT ?1 FOR UPDATE
-    SKIP LOCKED;
+-- claim: ?1 excluded ids, ?2 limit -> id, payload
+SELECT `id`, `payload` FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE
+    COALESCE(`id` NOT IN (?1...), true)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON
+    `id` = rowq_1 WHERE COALESCE(`id` NOT IN (?1...), true) ORDER BY rowq_1 LIMIT ?2 FOR UPDATE SKIP
+    LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -23,11 +24,11 @@ DELETE FROM `jobs` WHERE `id` = ?1;
 -- look: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups -> seen
-SELECT 0 FROM `jobs` LIMIT 1;
+-- due groups: ?1 excluded ids -> seen
+SELECT 0 FROM `jobs` WHERE COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
--- unfinished -> seen
-SELECT 1 FROM `jobs` WHERE true LIMIT 1;
+-- unfinished: ?1 skipped ids -> seen
+SELECT 1 FROM `jobs` WHERE true AND COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
 -- insert: ?1 payload
 INSERT INTO `jobs` (`payload`) VALUES (?1);
@@ -52,11 +53,12 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 
 ---- row_lock_usual
 
--- claim: ?1 group, ?2 now, ?3 limit -> id, attempt, payload, retry_after
+-- claim: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, payload, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `payload`, `retry_after` FROM (SELECT `retry_after` AS rowq_1,
-    `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2) AS
-    rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?1 AND `retry_after` <= ?2 ORDER
-    BY rowq_1, rowq_2 LIMIT ?3 FOR UPDATE SKIP LOCKED;
+    `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
+    COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE
+    `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1,
+    rowq_2 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -76,9 +78,9 @@ UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 214748364
 -- look: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2;
+    ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -112,11 +114,12 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- row_lock_undated
 
--- claim: ?1 group, ?2 now, ?3 limit -> id, payload, retry_after
+-- claim: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, payload, retry_after
 SELECT `id`, `payload`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM
     `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND (`retry_after` IS NULL OR `retry_after` <=
-    ?2)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?1 AND (`retry_after` IS
-    NULL OR `retry_after` <= ?2) ORDER BY rowq_1, rowq_2 LIMIT ?3 FOR UPDATE SKIP LOCKED;
+    ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2
+    WHERE `queue` = ?1 AND (`retry_after` IS NULL OR `retry_after` <= ?2) AND COALESCE(`id` NOT IN
+    (?3...), true) ORDER BY rowq_1, rowq_2 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -130,9 +133,9 @@ UPDATE `jobs` SET `queue` = ?1 WHERE `id` = ?2;
 -- look: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND (`retry_after` IS
-    NULL OR `retry_after` <= ?2);
+    NULL OR `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true);
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -171,13 +174,13 @@ SELECT MAX(GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
     HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0)) INTO @rowq_group_taken FROM (SELECT
     COALESCE(?1, `queue`) AS rowq_group FROM `jobs` LIMIT 1) AS rowq_named;
 
--- claim: ?1 group, ?2 now, ?3 limit -> id, attempt, headers, payload, priority, retry_after
+-- claim: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_after` FROM (SELECT
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
     WHERE `queue` = ?1 AND `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1)
     AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
-    `processed_at` IS NULL AND @rowq_group_taken = 1 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?3 FOR
-    UPDATE SKIP LOCKED;
+    `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) AND @rowq_group_taken = 1 ORDER
+    BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 now, ?2 id
 UPDATE `jobs` SET `processed_at` = ?1 WHERE `id` = ?2;
@@ -197,9 +200,9 @@ UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 214748364
 -- look: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND `processed_at` IS NULL;
+    ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 AND `processed_at` IS NULL LIMIT 1;
@@ -238,21 +241,22 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- row_lock_fifo_all
 
--- claim: ?1 group, ?2 now, ?3 limit -> id, attempt, headers, group, payload, priority, retry_after
+-- claim: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, headers, group, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `headers`, `queue`, `payload`, `priority`, `retry_after` FROM
     (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
     (`claim`) WHERE `queue` = ?1 AND `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id`
     LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after`
-    <= ?2 AND `processed_at` IS NULL ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?3 FOR UPDATE SKIP LOCKED;
+    <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1,
+    rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
--- free groups: ?1 group, ?2 destination, ?3 now, ?4 limit -> group
+-- free groups: ?1 group, ?2 destination, ?3 now, ?4 excluded ids, ?5 limit -> group
 SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
     WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 20) AS rowq_groups WHERE rowq_group <>
     ?2 AND CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT `id` FROM `jobs` WHERE
     `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue`, `priority`, `retry_after`,
-    `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at` IS NULL) THEN
-    GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
-    HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?4;
+    `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN
+    (?4...), true)) THEN GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
+    HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?5;
 
 -- last group: ?1 group -> group
 SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
@@ -277,8 +281,9 @@ UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 214748364
 -- look: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 destination, ?2 now -> seen
-SELECT 0 FROM `jobs` WHERE `queue` <> ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL LIMIT 1;
+-- due groups: ?1 destination, ?2 now, ?3 excluded ids -> seen
+SELECT 0 FROM `jobs` WHERE `queue` <> ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND
+    COALESCE(`id` NOT IN (?3...), true) LIMIT 1;
 
 -- unfinished: ?1 destination -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` <> ?1 AND `processed_at` IS NULL LIMIT 1;
@@ -317,16 +322,18 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- row_lock_isolated
 
--- claim: ?1 group, ?2 now, ?3 limit -> id, attempt, headers, payload, priority, retry_after
+-- claim: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_after` FROM (SELECT
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
-    WHERE `queue` = ?1 AND `retry_after` <= ?2) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3
-    WHERE `queue` = ?1 AND `retry_after` <= ?2 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?3 FOR UPDATE
-    SKIP LOCKED;
+    WHERE `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due
+    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
+    COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP
+    LOCKED;
 
--- claim a found row: ?1 id, ?2 group, ?3 now -> id, attempt, headers, payload, priority, retry_after
+-- claim a found row: ?1 id, ?2 group, ?3 now, ?4 excluded ids -> id, attempt, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_after` FROM `jobs`
-    WHERE `id` = ?1 AND `queue` = ?2 AND `retry_after` <= ?3 FOR UPDATE SKIP LOCKED;
+    WHERE `id` = ?1 AND `queue` = ?2 AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN (?4...), true)
+    FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -346,9 +353,9 @@ UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 214748364
 -- look: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2;
+    ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -383,12 +390,13 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- row_lock_full
 
--- claim: ?1 group, ?2 now, ?3 limit -> id, attempt, headers, payload, priority, retry_after
+-- claim: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_after` FROM (SELECT
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
-    WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL) AS rowq_due STRAIGHT_JOIN
-    `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL
-    ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?3 FOR UPDATE SKIP LOCKED;
+    WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN
+    (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND
+    `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) ORDER BY
+    rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 now, ?2 id
 UPDATE `jobs` SET `processed_at` = ?1 WHERE `id` = ?2;
@@ -408,9 +416,9 @@ UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 214748364
 -- look: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND `processed_at` IS NULL;
+    ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 AND `processed_at` IS NULL LIMIT 1;
@@ -481,13 +489,14 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- row_lock_keyed
 
--- claim: ?1 group, ?2 partition keys, ?3 now, ?4 limit -> id, attempt, partition key, payload, priority, retry_after
+-- claim: ?1 group, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> id, attempt, partition key, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), CAST(`account` AS char), `payload`, `priority`, `retry_after`
     FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
     INDEX (`claim`) WHERE `queue` = ?1 AND COALESCE(CAST(`account` AS char) NOT IN (?2...), true)
-    AND `retry_after` <= ?3) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1
-    AND COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 ORDER BY
-    rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+    AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN
+    `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND COALESCE(CAST(`account` AS char) NOT IN (?2...),
+    true) AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN (?4...), true) ORDER BY rowq_1, rowq_2,
+    rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -507,9 +516,9 @@ UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 214748364
 -- look: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2;
+    ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -544,23 +553,23 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- row_lock_ordered
 
--- claim: ?1 queue, ?2 group, ?3 now, ?4 limit -> id, attempt, partition key, payload, priority, retry_after
+-- claim: ?1 queue, ?2 group, ?3 now, ?4 excluded ids, ?5 limit -> id, attempt, partition key, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `account`, `payload`, `priority`, `retry_after` FROM (SELECT
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
     WHERE `queue` = ?1 AND `account` = ?2 AND `processed_at` IS NULL ORDER BY `priority`,
     `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` =
-    ?1 AND `account` = ?2 AND `retry_after` <= ?3 AND `processed_at` IS NULL ORDER BY rowq_1,
-    rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+    ?1 AND `account` = ?2 AND `retry_after` <= ?3 AND `processed_at` IS NULL AND COALESCE(`id` NOT
+    IN (?4...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
--- free groups: ?1 group, ?2 queue, ?3 now, ?4 limit -> group
+-- free groups: ?1 group, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> group
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
     FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `account` > ?1) AND `queue` = ?2 ORDER BY `account`
     LIMIT 20) AS rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT `id`
     FROM `jobs` WHERE `queue` = ?2 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY
     `account`, `priority`, `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at`
-    IS NULL) THEN GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
-    HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1
-    END LIMIT ?4;
+    IS NULL AND COALESCE(`id` NOT IN (?4...), true)) THEN GET_LOCK(SHA2(CONCAT('rowq group ',
+    LOWER(DATABASE()), '.jobs ', HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' ',
+    HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?5;
 
 -- last group: ?1 group, ?2 queue -> group
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
@@ -585,9 +594,9 @@ UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 214748364
 -- look: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND `processed_at` IS NULL;
+    ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
 
 -- unfinished: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 AND `account` IS NOT NULL AND `processed_at` IS
@@ -598,11 +607,12 @@ CREATE INDEX `jobs_by_key` ON `jobs` (`queue`, `account`, `priority`, `retry_aft
 
 ---- row_lock_one_queue
 
--- claim: ?1 now, ?2 limit -> id, attempt, headers, payload, priority, retry_after
+-- claim: ?1 now, ?2 excluded ids, ?3 limit -> id, attempt, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_after` FROM (SELECT
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
-    WHERE `retry_after` <= ?1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `retry_after`
-    <= ?1 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?2 FOR UPDATE SKIP LOCKED;
+    WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due STRAIGHT_JOIN
+    `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) ORDER
+    BY rowq_1, rowq_2, rowq_3 LIMIT ?3 FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -630,8 +640,8 @@ DELETE FROM `jobs` WHERE `id` = ?1;
 -- look: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 now -> seen
-SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 LIMIT 1;
+-- due groups: ?1 now, ?2 excluded ids -> seen
+SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) LIMIT 1;
 
 -- unfinished -> seen
 SELECT 1 FROM `jobs` WHERE true LIMIT 1;
@@ -686,10 +696,11 @@ CREATE INDEX `jobs_claim` ON `jobs` (`priority`, `retry_after`, `id`);
 
 ---- row_lock_rows
 
--- claim: ?1 limit -> id, attempt, data, data, data
+-- claim: ?1 excluded ids, ?2 limit -> id, attempt, data, data, data
 SELECT `id`, COALESCE(`attempt`, 1), `id`, `account`, `cents` FROM (SELECT `id` AS rowq_1 FROM
-    `jobs` FORCE INDEX (`claim`)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON `id` =
-    rowq_1 ORDER BY rowq_1 LIMIT ?1 FOR UPDATE SKIP LOCKED;
+    `jobs` FORCE INDEX (`claim`) WHERE COALESCE(`id` NOT IN (?1...), true)) AS rowq_due
+    STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE COALESCE(`id` NOT IN (?1...),
+    true) ORDER BY rowq_1 LIMIT ?2 FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -713,11 +724,11 @@ DELETE FROM `jobs` WHERE `id` = ?1;
 -- look: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups -> seen
-SELECT 0 FROM `jobs` LIMIT 1;
+-- due groups: ?1 excluded ids -> seen
+SELECT 0 FROM `jobs` WHERE COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
--- unfinished -> seen
-SELECT 1 FROM `jobs` WHERE true LIMIT 1;
+-- unfinished: ?1 skipped ids -> seen
+SELECT 1 FROM `jobs` WHERE true AND COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
 -- insert: ?1 id, ?2 data
 INSERT INTO `jobs` (`id`, `account`) VALUES (?1, ?2);

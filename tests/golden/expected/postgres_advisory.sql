@@ -1,36 +1,37 @@
 ---- advisory_bare
 
--- claim: $1 limit, $2 locks, $3 ids -> lock, seen, awaited, id, payload
+-- claim: $1 excluded ids, $2 limit, $3 locks, $4 ids -> lock, seen, awaited, id, payload
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
-    COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" ORDER BY "id" LIMIT $1) AS
-    rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
-    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
-    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
-    COALESCE(CAST("cents" AS text), ''), 0) = rowq_lock) IS TRUE FOR UPDATE SKIP LOCKED), NOT
-    pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (SELECT "id" AS c0, "payload" AS c1
-    FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row)
-    SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
-    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
-    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $1)) AS rowq_passed WHERE rowq_lock =
-    ANY(CAST($2 AS bigint[])) AND rowq_id <> ALL(CAST($3 AS bigint[]))), c0, c1 FROM (SELECT
-    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
-    JOIN rowq_taken ON true;
+    COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE COALESCE("id" <> ALL($1),
+    true) ORDER BY "id" LIMIT $2) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due
+    WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE
+    "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/'
+    || COALESCE(CAST("cents" AS text), ''), 0) = rowq_lock AND COALESCE("id" <> ALL($1), true)) IS
+    TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS
+    (SELECT "id" AS c0, "payload" AS c1 FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" =
+    rowq_id FOR UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT
+    count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM
+    (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried),
+    $2)) AS rowq_passed WHERE rowq_lock = ANY(CAST($3 AS bigint[])) AND rowq_id <> ALL(CAST($4 AS
+    bigint[]))), c0, c1 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT
+    JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
--- claim behind a row: $1 behind id, $2 limit, $3 locks, $4 ids -> lock, seen, awaited, id, payload
+-- claim behind a row: $1 behind id, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, payload
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
-    COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE ("id") > ($1) ORDER BY
-    "id" LIMIT $2) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
-    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
-    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
-    COALESCE(CAST("cents" AS text), ''), 0) = rowq_lock) IS TRUE FOR UPDATE SKIP LOCKED), NOT
+    COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE ("id") > ($1) AND
+    COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3) AS rowq_row), rowq_tried AS MATERIALIZED
+    (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT
+    true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
+    COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS text), ''), 0) =
+    rowq_lock AND COALESCE("id" <> ALL($2), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT
     pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (SELECT "id" AS c0, "payload" AS c1
     FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row)
     SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
     string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
-    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $2)) AS rowq_passed WHERE rowq_lock =
-    ANY(CAST($3 AS bigint[])) AND rowq_id <> ALL(CAST($4 AS bigint[]))), c0, c1 FROM (SELECT
+    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $3)) AS rowq_passed WHERE rowq_lock =
+    ANY(CAST($4 AS bigint[])) AND rowq_id <> ALL(CAST($5 AS bigint[]))), c0, c1 FROM (SELECT
     set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
     JOIN rowq_taken ON true;
 
@@ -56,13 +57,13 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids -> seen
+-- due groups: $1 ids, $2 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
-    (SELECT 1 FROM "jobs");
+    (SELECT 1 FROM "jobs" WHERE COALESCE("id" <> ALL($2), true));
 
--- unfinished -> seen
-SELECT 1 FROM "jobs" WHERE true LIMIT 1;
+-- unfinished: $1 skipped ids -> seen
+SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" <> ALL($1), true) LIMIT 1;
 
 -- unlock: $1 lock
 SELECT pg_advisory_unlock($1);
@@ -90,39 +91,40 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- advisory_usual
 
--- claim: $1 group, $2 now, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, payload, retry_after
+-- claim: $1 group, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
-    FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 ORDER BY "retry_after", "id" LIMIT $3) AS
-    rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
-    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
-    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
-    "queue" = $1 AND "retry_after" <= $2) IS TRUE FOR UPDATE SKIP LOCKED), NOT
-    pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
-    WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM
-    rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "payload" AS c2,
-    "retry_after" AS c3) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM
-    rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,
-    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $3)) AS rowq_passed
-    WHERE rowq_lock = ANY(CAST($4 AS bigint[])) AND rowq_id <> ALL(CAST($5 AS bigint[]))), c0, c1,
-    c2, c3 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
-    rowq_tried ON true LEFT JOIN rowq_taken ON true;
-
--- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, payload, retry_after
-WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
-    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
-    FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4
-    ORDER BY "retry_after", "id" LIMIT $5) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM
+    FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER
+    BY "retry_after", "id" LIMIT $4) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM
     rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs"
     WHERE "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
-    0) = rowq_lock AND "queue" = $3 AND "retry_after" <= $4) IS TRUE FOR UPDATE SKIP LOCKED), NOT
+    0) = rowq_lock AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true)) IS
+    TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS
+    (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE("attempt", 1) + 1 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0,
+    "attempt" - 1 AS c1, "payload" AS c2, "retry_after" AS c3) SELECT rowq_lock, CASE WHEN rowq_lock
+    IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS
+    text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
+    rowq_tried), $4)) AS rowq_passed WHERE rowq_lock = ANY(CAST($5 AS bigint[])) AND rowq_id <>
+    ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3 FROM (SELECT set_config('synchronous_commit', 'off',
+    true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
+
+-- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, awaited, id, attempt, payload, retry_after
+WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
+    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
+    FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND
+    COALESCE("id" <> ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6) AS rowq_row), rowq_tried
+    AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN
+    COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
+    COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND "queue" = $3 AND "retry_after" <= $4
+    AND COALESCE("id" <> ALL($5), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT
     pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
     WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM
     rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "payload" AS c2,
     "retry_after" AS c3) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM
     rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,
-    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $5)) AS rowq_passed
-    WHERE rowq_lock = ANY(CAST($6 AS bigint[])) AND rowq_id <> ALL(CAST($7 AS bigint[]))), c0, c1,
+    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $6)) AS rowq_passed
+    WHERE rowq_lock = ANY(CAST($7 AS bigint[])) AND rowq_id <> ALL(CAST($8 AS bigint[]))), c0, c1,
     c2, c3 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
     rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
@@ -144,10 +146,11 @@ UPDATE "jobs" SET "queue" = $1 WHERE "id" = $2;
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
-    (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2);
+    (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND COALESCE("id" <>
+    ALL($3), true));
 
 -- unfinished: $1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
@@ -184,50 +187,54 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- advisory_undated
 
--- claim: $1 group, $2 now, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, payload, retry_after
+-- claim: $1 group, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT * FROM
     (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
-    0) AS rowq_lock FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 ORDER BY "retry_after",
-    "id" LIMIT $3) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id,
-    hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM
-    "jobs" WHERE "queue" = $1 AND "retry_after" IS NULL ORDER BY "retry_after", "id" LIMIT $3) AS
-    rowq_second LIMIT $3) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE
-    CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" =
-    rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) =
-    rowq_lock AND "queue" = $1 AND ("retry_after" IS NULL OR "retry_after" <= $2)) IS TRUE FOR
-    UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (SELECT "id"
-    AS c0, "payload" AS c1, "retry_after" AS c2 FROM "jobs" AS rowq_row JOIN rowq_tried ON
-    rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL
-    THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text),
-    ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
-    rowq_tried), $3)) AS rowq_passed WHERE rowq_lock = ANY(CAST($4 AS bigint[])) AND rowq_id <>
-    ALL(CAST($5 AS bigint[]))), c0, c1, c2 FROM (SELECT set_config('synchronous_commit', 'off',
-    true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
+    0) AS rowq_lock FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <>
+    ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4) AS rowq_first UNION ALL SELECT * FROM
+    (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
+    0) AS rowq_lock FROM "jobs" WHERE "queue" = $1 AND "retry_after" IS NULL AND COALESCE("id" <>
+    ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4) AS rowq_second LIMIT $4) AS rowq_row),
+    rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
+    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
+    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
+    "queue" = $1 AND ("retry_after" IS NULL OR "retry_after" <= $2) AND COALESCE("id" <> ALL($3),
+    true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
+    rowq_taken AS (SELECT "id" AS c0, "payload" AS c1, "retry_after" AS c2 FROM "jobs" AS rowq_row
+    JOIN rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN
+    rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT
+    CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT
+    COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS rowq_passed WHERE rowq_lock = ANY(CAST($5
+    AS bigint[])) AND rowq_id <> ALL(CAST($6 AS bigint[]))), c0, c1, c2 FROM (SELECT
+    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
+    JOIN rowq_taken ON true;
 
--- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, payload, retry_after
+-- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, awaited, id, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT * FROM
     (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
     0) AS rowq_lock FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND
-    "retry_after" <= $4 ORDER BY "retry_after", "id" LIMIT $5) AS rowq_range1 UNION ALL SELECT *
-    FROM (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text),
-    ''), 0) AS rowq_lock FROM "jobs" WHERE "id" > CASE WHEN CAST($1 AS timestamp with time zone) IS
-    NULL THEN CAST($2 AS bigint) END AND "queue" = $3 AND "retry_after" IS NULL ORDER BY
-    "retry_after", "id" LIMIT $5) AS rowq_range2 UNION ALL SELECT * FROM (SELECT "id" AS rowq_id,
-    hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM
-    "jobs" WHERE CAST($1 AS timestamp with time zone) IS NOT NULL AND "queue" = $3 AND "retry_after"
-    IS NULL ORDER BY "retry_after", "id" LIMIT $5) AS rowq_range3 LIMIT $5) AS rowq_row), rowq_tried
-    AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN
-    COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
-    COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND "queue" = $3 AND ("retry_after" IS
-    NULL OR "retry_after" <= $4)) IS TRUE FOR UPDATE SKIP LOCKED), NOT
-    pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (SELECT "id" AS c0, "payload" AS c1,
-    "retry_after" AS c2 FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR
-    UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM
-    rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,
-    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $5)) AS rowq_passed
-    WHERE rowq_lock = ANY(CAST($6 AS bigint[])) AND rowq_id <> ALL(CAST($7 AS bigint[]))), c0, c1,
-    c2 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried
-    ON true LEFT JOIN rowq_taken ON true;
+    "retry_after" <= $4 AND COALESCE("id" <> ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6)
+    AS rowq_range1 UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, hashtextextended('accounts-' ||
+    COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE "id" > CASE WHEN
+    CAST($1 AS timestamp with time zone) IS NULL THEN CAST($2 AS bigint) END AND "queue" = $3 AND
+    "retry_after" IS NULL AND COALESCE("id" <> ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6)
+    AS rowq_range2 UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, hashtextextended('accounts-' ||
+    COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE CAST($1 AS timestamp
+    with time zone) IS NOT NULL AND "queue" = $3 AND "retry_after" IS NULL AND COALESCE("id" <>
+    ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6) AS rowq_range3 LIMIT $6) AS rowq_row),
+    rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
+    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
+    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
+    "queue" = $3 AND ("retry_after" IS NULL OR "retry_after" <= $4) AND COALESCE("id" <> ALL($5),
+    true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
+    rowq_taken AS (SELECT "id" AS c0, "payload" AS c1, "retry_after" AS c2 FROM "jobs" AS rowq_row
+    JOIN rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN
+    rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT
+    CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT
+    COALESCE((SELECT rowq_place FROM rowq_tried), $6)) AS rowq_passed WHERE rowq_lock = ANY(CAST($7
+    AS bigint[])) AND rowq_id <> ALL(CAST($8 AS bigint[]))), c0, c1, c2 FROM (SELECT
+    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
+    JOIN rowq_taken ON true;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -241,11 +248,11 @@ UPDATE "jobs" SET "queue" = $1 WHERE "id" = $2;
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS NULL OR "retry_after" <=
-    $2));
+    $2) AND COALESCE("id" <> ALL($3), true));
 
 -- unfinished: $1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
@@ -282,7 +289,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- advisory_full
 
--- claim: $1 group, $2 now, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
+-- claim: $1 group, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
     = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority"
@@ -291,45 +298,46 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL
     (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
     0) AS rowq_lock FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after"
-    <= $2 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT $3) AS rowq_row)
-    AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, hashtextextended('accounts-' ||
-    COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE "priority" > (SELECT
-    rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after"
-    <= $2 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT $3) AS rowq_rest
-    LIMIT $3) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
+    <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $4) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS
+    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
+    FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number =
+    100) AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <>
+    ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4) AS rowq_rest LIMIT $4) AS
+    rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
     pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
     (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
-    "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL) IS TRUE FOR UPDATE SKIP
-    LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET
-    "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) +
-    1 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "headers"
-    AS c2, "payload" AS c3, "priority" AS c4, "retry_after" AS c5) SELECT rowq_lock, CASE WHEN
-    rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT
-    CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT
-    COALESCE((SELECT rowq_place FROM rowq_tried), $3)) AS rowq_passed WHERE rowq_lock = ANY(CAST($4
-    AS bigint[])) AND rowq_id <> ALL(CAST($5 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT
-    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
-    JOIN rowq_taken ON true;
+    "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3),
+    true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
+    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
+    2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_tried WHERE "id" = rowq_id RETURNING
+    "id" AS c0, "attempt" - 1 AS c1, "headers" AS c2, "payload" AS c3, "priority" AS c4,
+    "retry_after" AS c5) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM
+    rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,
+    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS rowq_passed
+    WHERE rowq_lock = ANY(CAST($5 AS bigint[])) AND rowq_id <> ALL(CAST($6 AS bigint[]))), c0, c1,
+    c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
+    rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
--- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 group, $5 now, $6 limit, $7 locks, $8 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
+-- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 group, $5 now, $6 excluded ids, $7 limit, $8 locks, $9 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
     FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "queue" = $4 AND
-    "retry_after" <= $5 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT
-    $6) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
-    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
-    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
-    "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL) IS TRUE FOR UPDATE SKIP
-    LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET
-    "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) +
-    1 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "headers"
-    AS c2, "payload" AS c3, "priority" AS c4, "retry_after" AS c5) SELECT rowq_lock, CASE WHEN
-    rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT
-    CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT
-    COALESCE((SELECT rowq_place FROM rowq_tried), $6)) AS rowq_passed WHERE rowq_lock = ANY(CAST($7
-    AS bigint[])) AND rowq_id <> ALL(CAST($8 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT
-    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
-    JOIN rowq_taken ON true;
+    "retry_after" <= $5 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($6), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $7) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT *
+    FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM
+    "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS
+    text), ''), 0) = rowq_lock AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL
+    AND COALESCE("id" <> ALL($6), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT
+    pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
+    WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM
+    rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "headers" AS c2,
+    "payload" AS c3, "priority" AS c4, "retry_after" AS c5) SELECT rowq_lock, CASE WHEN rowq_lock IS
+    NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS
+    text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
+    rowq_tried), $7)) AS rowq_passed WHERE rowq_lock = ANY(CAST($8 AS bigint[])) AND rowq_id <>
+    ALL(CAST($9 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit',
+    'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
 -- ack: $1 now, $2 id
 UPDATE "jobs" SET "processed_at" = $1 WHERE "id" = $2;
@@ -349,11 +357,11 @@ UPDATE "jobs" SET "queue" = $1 WHERE "id" = $2;
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
-    NULL);
+    NULL AND COALESCE("id" <> ALL($3), true));
 
 -- unfinished: $1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 AND "processed_at" IS NULL LIMIT 1;
@@ -428,7 +436,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- advisory_keyed
 
--- claim: $1 group, $2 partition keys, $3 now, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, partition key, payload, priority, retry_after
+-- claim: $1 group, $2 partition keys, $3 now, $4 excluded ids, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, partition key, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
     = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE
@@ -437,26 +445,28 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id,
     hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM
     "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND COALESCE(CAST("account" AS text) <>
-    ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 ORDER BY "priority", "retry_after", "id"
-    LIMIT $4) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id,
-    hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM
-    "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100)
-    AND "queue" = $1 AND COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND
-    "retry_after" <= $3 ORDER BY "priority", "retry_after", "id" LIMIT $4) AS rowq_rest LIMIT $4) AS
-    rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
-    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
-    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
-    "queue" = $1 AND COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND
-    "retry_after" <= $3) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END
-    LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647
-    THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_tried WHERE "id" = rowq_id
-    RETURNING "id" AS c0, "attempt" - 1 AS c1, CAST("account" AS text) AS c2, "payload" AS c3,
-    "priority" AS c4, "retry_after" AS c5) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN
-    (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',')
-    FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
-    rowq_tried), $4)) AS rowq_passed WHERE rowq_lock = ANY(CAST($5 AS bigint[])) AND rowq_id <>
-    ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit',
-    'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
+    ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER
+    BY "priority", "retry_after", "id" LIMIT $5) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM
+    (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
+    0) AS rowq_lock FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
+    rowq_number = 100) AND "queue" = $1 AND COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS
+    text[])), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $5) AS rowq_rest LIMIT $5) AS rowq_row), rowq_tried AS MATERIALIZED
+    (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT
+    true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
+    COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND "queue" = $1 AND
+    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
+    COALESCE("id" <> ALL($4), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT
+    pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
+    WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM
+    rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, CAST("account" AS
+    text) AS c2, "payload" AS c3, "priority" AS c4, "retry_after" AS c5) SELECT rowq_lock, CASE WHEN
+    rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT
+    CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT
+    COALESCE((SELECT rowq_place FROM rowq_tried), $5)) AS rowq_passed WHERE rowq_lock = ANY(CAST($6
+    AS bigint[])) AND rowq_id <> ALL(CAST($7 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT
+    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
+    JOIN rowq_taken ON true;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -476,10 +486,11 @@ UPDATE "jobs" SET "queue" = $1 WHERE "id" = $2;
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
-    (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2);
+    (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND COALESCE("id" <>
+    ALL($3), true));
 
 -- unfinished: $1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
@@ -517,7 +528,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- advisory_one_queue
 
--- claim: $1 now, $2 limit, $3 locks, $4 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
+-- claim: $1 now, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" ORDER BY
     "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
@@ -525,41 +536,43 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
     rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id, hashtextextended('accounts-' ||
     COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE "priority" =
-    rowq_priority AND "retry_after" <= $1 ORDER BY "priority", "retry_after", "id" LIMIT $2) AS
-    rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id,
-    hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM
-    "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100)
-    AND "retry_after" <= $1 ORDER BY "priority", "retry_after", "id" LIMIT $2) AS rowq_rest LIMIT
-    $2) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
-    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
-    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
-    "retry_after" <= $1) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END
-    LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647
-    THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_tried WHERE "id" = rowq_id
-    RETURNING "id" AS c0, "attempt" - 1 AS c1, "headers" AS c2, "payload" AS c3, "priority" AS c4,
+    rowq_priority AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $3) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS
+    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
+    FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number =
+    100) AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $3) AS rowq_rest LIMIT $3) AS rowq_row), rowq_tried AS MATERIALIZED
+    (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT
+    true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
+    COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND "retry_after" <= $1 AND COALESCE("id"
+    <> ALL($2), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT
+    1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
+    2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_tried WHERE "id" = rowq_id RETURNING
+    "id" AS c0, "attempt" - 1 AS c1, "headers" AS c2, "payload" AS c3, "priority" AS c4,
     "retry_after" AS c5) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM
     rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,
-    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $2)) AS rowq_passed
-    WHERE rowq_lock = ANY(CAST($3 AS bigint[])) AND rowq_id <> ALL(CAST($4 AS bigint[]))), c0, c1,
+    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $3)) AS rowq_passed
+    WHERE rowq_lock = ANY(CAST($4 AS bigint[])) AND rowq_id <> ALL(CAST($5 AS bigint[]))), c0, c1,
     c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
     rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
--- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 now, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
+-- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
-    FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "retry_after" <= $4 ORDER
-    BY "priority", "retry_after", "id" LIMIT $5) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT *
-    FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM
-    "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS
-    text), ''), 0) = rowq_lock AND "retry_after" <= $4) IS TRUE FOR UPDATE SKIP LOCKED), NOT
+    FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "retry_after" <= $4 AND
+    COALESCE("id" <> ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6) AS rowq_row),
+    rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
+    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
+    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
+    "retry_after" <= $4 AND COALESCE("id" <> ALL($5), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT
     pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
     WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM
     rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "headers" AS c2,
     "payload" AS c3, "priority" AS c4, "retry_after" AS c5) SELECT rowq_lock, CASE WHEN rowq_lock IS
     NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS
     text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
-    rowq_tried), $5)) AS rowq_passed WHERE rowq_lock = ANY(CAST($6 AS bigint[])) AND rowq_id <>
-    ALL(CAST($7 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit',
+    rowq_tried), $6)) AS rowq_passed WHERE rowq_lock = ANY(CAST($7 AS bigint[])) AND rowq_id <>
+    ALL(CAST($8 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit',
     'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
 -- ack: $1 id
@@ -593,10 +606,10 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
-    (SELECT 1 FROM "jobs" WHERE "retry_after" <= $2);
+    (SELECT 1 FROM "jobs" WHERE "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true));
 
 -- unfinished -> seen
 SELECT 1 FROM "jobs" WHERE true LIMIT 1;
@@ -655,39 +668,41 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 ---- advisory_rows
 
--- claim: $1 limit, $2 locks, $3 ids -> lock, seen, awaited, id, attempt, data, data, data
+-- claim: $1 excluded ids, $2 limit, $3 locks, $4 ids -> lock, seen, awaited, id, attempt, data, data, data
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
-    COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" ORDER BY "id" LIMIT $1) AS
-    rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
-    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
-    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
-    COALESCE(CAST("cents" AS text), ''), 0) = rowq_lock) IS TRUE FOR UPDATE SKIP LOCKED), NOT
-    pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
-    WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM
-    rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "id" AS c2, "account"
-    AS c3, "cents" AS c4) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM
-    rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,
-    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $1)) AS rowq_passed
-    WHERE rowq_lock = ANY(CAST($2 AS bigint[])) AND rowq_id <> ALL(CAST($3 AS bigint[]))), c0, c1,
-    c2, c3, c4 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
-    rowq_tried ON true LEFT JOIN rowq_taken ON true;
+    COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE COALESCE("id" <> ALL($1),
+    true) ORDER BY "id" LIMIT $2) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due
+    WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE
+    "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/'
+    || COALESCE(CAST("cents" AS text), ''), 0) = rowq_lock AND COALESCE("id" <> ALL($1), true)) IS
+    TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS
+    (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE("attempt", 1) + 1 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0,
+    "attempt" - 1 AS c1, "id" AS c2, "account" AS c3, "cents" AS c4) SELECT rowq_lock, CASE WHEN
+    rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT
+    CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT
+    COALESCE((SELECT rowq_place FROM rowq_tried), $2)) AS rowq_passed WHERE rowq_lock = ANY(CAST($3
+    AS bigint[])) AND rowq_id <> ALL(CAST($4 AS bigint[]))), c0, c1, c2, c3, c4 FROM (SELECT
+    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
+    JOIN rowq_taken ON true;
 
--- claim behind a row: $1 behind id, $2 limit, $3 locks, $4 ids -> lock, seen, awaited, id, attempt, data, data, data
+-- claim behind a row: $1 behind id, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, data, data, data
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
-    COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE ("id") > ($1) ORDER BY
-    "id" LIMIT $2) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
-    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
-    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
-    COALESCE(CAST("cents" AS text), ''), 0) = rowq_lock) IS TRUE FOR UPDATE SKIP LOCKED), NOT
+    COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE ("id") > ($1) AND
+    COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3) AS rowq_row), rowq_tried AS MATERIALIZED
+    (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT
+    true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
+    COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS text), ''), 0) =
+    rowq_lock AND COALESCE("id" <> ALL($2), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT
     pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
     WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM
     rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "id" AS c2, "account"
     AS c3, "cents" AS c4) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM
     rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,
-    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $2)) AS rowq_passed
-    WHERE rowq_lock = ANY(CAST($3 AS bigint[])) AND rowq_id <> ALL(CAST($4 AS bigint[]))), c0, c1,
+    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $3)) AS rowq_passed
+    WHERE rowq_lock = ANY(CAST($4 AS bigint[])) AND rowq_id <> ALL(CAST($5 AS bigint[]))), c0, c1,
     c2, c3, c4 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
     rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
@@ -716,13 +731,13 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids -> seen
+-- due groups: $1 ids, $2 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
-    (SELECT 1 FROM "jobs");
+    (SELECT 1 FROM "jobs" WHERE COALESCE("id" <> ALL($2), true));
 
--- unfinished -> seen
-SELECT 1 FROM "jobs" WHERE true LIMIT 1;
+-- unfinished: $1 skipped ids -> seen
+SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" <> ALL($1), true) LIMIT 1;
 
 -- unlock: $1 lock
 SELECT pg_advisory_unlock($1);

@@ -1,25 +1,26 @@
 ---- lease_bare
 
--- claim: $1 now, $2 limit, $3 expiry -> id, token, payload
+-- claim: $1 now, $2 excluded ids, $3 limit, $4 expiry -> id, token, payload
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("locked_until" IS NULL OR
-    "locked_until" <= $1) ORDER BY "id" LIMIT $2 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE
-    "jobs" SET "locked_until" = $3 FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0,
-    "locked_until" AS c1, "payload" AS c2, "id" AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
-
--- claim behind a row: $1 behind id, $2 now, $3 limit, $4 expiry -> id, token, payload
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("id") > ($1) AND
-    ("locked_until" IS NULL OR "locked_until" <= $2) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP LOCKED),
-    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $4 FROM rowq_due WHERE "id" = rowq_id
+    "locked_until" <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP
+    LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $4 FROM rowq_due WHERE "id" = rowq_id
     RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "id" AS o0) SELECT c0, c1, c2 FROM
     rowq_taken ORDER BY o0;
 
--- candidates: $1 now, $2 limit -> id
-SELECT "id" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) ORDER BY "id" LIMIT
-    $2 FOR UPDATE SKIP LOCKED;
+-- claim behind a row: $1 behind id, $2 now, $3 excluded ids, $4 limit, $5 expiry -> id, token, payload
+WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("id") > ($1) AND
+    ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY
+    "id" LIMIT $4 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $5 FROM
+    rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "id"
+    AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
 
--- candidates behind a row: $1 behind id, $2 now, $3 limit -> id
-SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "locked_until" <= $2)
-    ORDER BY "id" LIMIT $3 FOR UPDATE SKIP LOCKED;
+-- candidates: $1 now, $2 excluded ids, $3 limit -> id
+SELECT "id" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND COALESCE("id" <>
+    ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP LOCKED;
+
+-- candidates behind a row: $1 behind id, $2 now, $3 excluded ids, $4 limit -> id
+SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "locked_until" <= $2) AND
+    COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR UPDATE SKIP LOCKED;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -72,13 +73,14 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
-    (SELECT 1 FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $2));
+    (SELECT 1 FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id"
+    <> ALL($3), true));
 
--- unfinished -> seen
-SELECT 1 FROM "jobs" WHERE true LIMIT 1;
+-- unfinished: $1 skipped ids -> seen
+SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" <> ALL($1), true) LIMIT 1;
 
 -- insert: $1 payload -> id
 INSERT INTO "jobs" ("payload") VALUES ($1) RETURNING "id";
@@ -107,33 +109,34 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_usual
 
--- claim: $1 group, $2 now, $3 limit, $4 expiry -> id, attempt, token, payload, retry_after
+-- claim: $1 group, $2 now, $3 excluded ids, $4 limit, $5 expiry -> id, attempt, token, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1 AND
-    "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $2) ORDER BY "retry_after",
-    "id" LIMIT $3 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $4,
-    "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) +
-    1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
-    "locked_until" AS c2, "payload" AS c3, "retry_after" AS c4, "retry_after" AS o0, "id" AS o1)
-    SELECT c0, c1, c2, c3, c4 FROM rowq_taken ORDER BY o0, o1;
+    "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <>
+    ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED), rowq_taken AS
+    (UPDATE "jobs" SET "locked_until" = $5, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
+    2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id"
+    AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "payload" AS c3, "retry_after" AS c4,
+    "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM rowq_taken ORDER BY o0, o1;
 
--- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 limit, $6 expiry -> id, attempt, token, payload, retry_after
+-- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 excluded ids, $6 limit, $7 expiry -> id, attempt, token, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("retry_after", "id") > ($1,
     $2) AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <=
-    $4) ORDER BY "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs"
-    SET "locked_until" = $6, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0,
-    "attempt" - 1 AS c1, "locked_until" AS c2, "payload" AS c3, "retry_after" AS c4, "retry_after"
-    AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM rowq_taken ORDER BY o0, o1;
+    $4) AND COALESCE("id" <> ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE SKIP
+    LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $7, "attempt" = CASE WHEN "attempt" +
+    0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" =
+    rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "payload" AS c3,
+    "retry_after" AS c4, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM rowq_taken
+    ORDER BY o0, o1;
 
--- candidates: $1 group, $2 now, $3 limit -> id, retry_after
+-- candidates: $1 group, $2 now, $3 excluded ids, $4 limit -> id, retry_after
 SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
-    ("locked_until" IS NULL OR "locked_until" <= $2) ORDER BY "retry_after", "id" LIMIT $3 FOR
-    UPDATE SKIP LOCKED;
+    ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY
+    "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 limit -> id, retry_after
+-- candidates behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 excluded ids, $6 limit -> id, retry_after
 SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND
-    "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $4) ORDER BY "retry_after",
-    "id" LIMIT $5 FOR UPDATE SKIP LOCKED;
+    "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <>
+    ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -182,11 +185,11 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND ("locked_until" IS
-    NULL OR "locked_until" <= $2));
+    NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true));
 
 -- unfinished: $1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
@@ -225,51 +228,53 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- lease_undated
 
--- claim: $1 group, $2 now, $3 limit, $4 expiry -> id, token, payload, retry_after
+-- claim: $1 group, $2 now, $3 excluded ids, $4 limit, $5 expiry -> id, token, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1
-    AND "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $2) ORDER BY
-    "retry_after", "id" LIMIT $3 FOR UPDATE SKIP LOCKED) AS rowq_first UNION ALL SELECT * FROM
-    (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1 AND "retry_after" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $2) ORDER BY "retry_after", "id" LIMIT $3 FOR
-    UPDATE SKIP LOCKED) AS rowq_second LIMIT $3), rowq_taken AS (UPDATE "jobs" SET "locked_until" =
-    $4 FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS
-    c2, "retry_after" AS c3, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3 FROM rowq_taken
-    ORDER BY o0, o1;
-
--- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 limit, $6 expiry -> id, token, payload, retry_after
-WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE
-    ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS
-    NULL OR "locked_until" <= $4) ORDER BY "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS
-    rowq_range1 UNION ALL SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" > CASE WHEN
-    CAST($1 AS timestamp with time zone) IS NULL THEN CAST($2 AS bigint) END AND "queue" = $3 AND
-    "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $4) ORDER BY
-    "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_range2 UNION ALL SELECT * FROM
-    (SELECT "id" AS rowq_id FROM "jobs" WHERE CAST($1 AS timestamp with time zone) IS NOT NULL AND
-    "queue" = $3 AND "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $4)
-    ORDER BY "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $5),
-    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $6 FROM rowq_due WHERE "id" = rowq_id
+    AND "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id"
+    <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_first
+    UNION ALL SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1 AND "retry_after"
+    IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true)
+    ORDER BY "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_second LIMIT $4),
+    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $5 FROM rowq_due WHERE "id" = rowq_id
     RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "retry_after" AS c3, "retry_after"
     AS o0, "id" AS o1) SELECT c0, c1, c2, c3 FROM rowq_taken ORDER BY o0, o1;
 
--- candidates: $1 group, $2 now, $3 limit -> id, retry_after
-SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
-    ("locked_until" IS NULL OR "locked_until" <= $2) ORDER BY "retry_after", "id" LIMIT $3 FOR
-    UPDATE SKIP LOCKED) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM
-    "jobs" WHERE "queue" = $1 AND "retry_after" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= $2) ORDER BY "retry_after", "id" LIMIT $3 FOR UPDATE SKIP LOCKED) AS
-    rowq_second LIMIT $3;
-
--- candidates behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 limit -> id, retry_after
-SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND
-    "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $4) ORDER
-    BY "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_range1 UNION ALL SELECT * FROM
-    (SELECT "id", "retry_after" FROM "jobs" WHERE "id" > CASE WHEN CAST($1 AS timestamp with time
-    zone) IS NULL THEN CAST($2 AS bigint) END AND "queue" = $3 AND "retry_after" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $4) ORDER BY "retry_after", "id" LIMIT $5 FOR
-    UPDATE SKIP LOCKED) AS rowq_range2 UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM
+-- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 excluded ids, $6 limit, $7 expiry -> id, token, payload, retry_after
+WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE
+    ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS
+    NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY "retry_after", "id"
+    LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_range1 UNION ALL SELECT * FROM (SELECT "id" AS rowq_id
+    FROM "jobs" WHERE "id" > CASE WHEN CAST($1 AS timestamp with time zone) IS NULL THEN CAST($2 AS
+    bigint) END AND "queue" = $3 AND "retry_after" IS NULL AND ("locked_until" IS NULL OR
+    "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6
+    FOR UPDATE SKIP LOCKED) AS rowq_range2 UNION ALL SELECT * FROM (SELECT "id" AS rowq_id FROM
     "jobs" WHERE CAST($1 AS timestamp with time zone) IS NOT NULL AND "queue" = $3 AND "retry_after"
-    IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $4) ORDER BY "retry_after", "id" LIMIT
-    $5 FOR UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $5;
+    IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true)
+    ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $6),
+    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $7 FROM rowq_due WHERE "id" = rowq_id
+    RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "retry_after" AS c3, "retry_after"
+    AS o0, "id" AS o1) SELECT c0, c1, c2, c3 FROM rowq_taken ORDER BY o0, o1;
+
+-- candidates: $1 group, $2 now, $3 excluded ids, $4 limit -> id, retry_after
+SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
+    ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY
+    "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_first UNION ALL SELECT * FROM
+    (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY
+    "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_second LIMIT $4;
+
+-- candidates behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 excluded ids, $6 limit -> id, retry_after
+SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND
+    "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $4) AND
+    COALESCE("id" <> ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS
+    rowq_range1 UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "id" > CASE
+    WHEN CAST($1 AS timestamp with time zone) IS NULL THEN CAST($2 AS bigint) END AND "queue" = $3
+    AND "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id"
+    <> ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_range2
+    UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE CAST($1 AS timestamp with
+    time zone) IS NOT NULL AND "queue" = $3 AND "retry_after" IS NULL AND ("locked_until" IS NULL OR
+    "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6
+    FOR UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $6;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -313,11 +318,11 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS NULL OR "retry_after" <=
-    $2) AND ("locked_until" IS NULL OR "locked_until" <= $2));
+    $2) AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true));
 
 -- unfinished: $1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
@@ -365,18 +370,18 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" IN (SELECT "id" FROM "jobs" W
     AND "processed_at" IS NULL AND "locked_until" <= $2 AND current_setting('rowq.group_taken') =
     'true' FOR UPDATE SKIP LOCKED);
 
--- claim: $1 group, $2 now, $3 expiry -> id, attempt, token, headers, payload, priority, retry_after
+-- claim: $1 group, $2 now, $3 excluded ids, $4 expiry -> id, attempt, token, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" = (SELECT "id" FROM
     "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id"
     LIMIT 1) AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until"
-    IS NULL OR "locked_until" <= $2) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $1 AND
-    "processed_at" IS NULL AND "locked_until" IS NOT NULL) AND current_setting('rowq.group_taken') =
-    'true' FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $3, "attempt"
-    = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM
-    rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2,
-    "headers" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, "priority" AS o0,
-    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0,
-    o1, o2;
+    IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) AND NOT EXISTS (SELECT 1
+    FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL AND "locked_until" IS NOT NULL) AND
+    current_setting('rowq.group_taken') = 'true' FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE
+    "jobs" SET "locked_until" = $4, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
+    2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id"
+    AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3, "payload" AS c4, "priority"
+    AS c5, "retry_after" AS c6, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1,
+    c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
@@ -426,11 +431,11 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
-    NULL AND ("locked_until" IS NULL OR "locked_until" <= $2));
+    NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true));
 
 -- unfinished: $1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 AND "processed_at" IS NULL LIMIT 1;
@@ -480,22 +485,23 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" IN (SELECT "id" FROM "jobs" W
     ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND "processed_at" IS NULL
     AND "locked_until" <= $1 FOR UPDATE SKIP LOCKED);
 
--- claim: $1 now, $2 expiry -> id, attempt, token, headers, group, payload, priority, retry_after
+-- claim: $1 now, $2 excluded ids, $3 expiry -> id, attempt, token, headers, group, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
     (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue",
     "priority", "retry_after", "id" LIMIT 1) AND "queue" = rowq_group AND "retry_after" <= $1 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $1) AND NOT EXISTS
-    (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND "locked_until"
-    IS NOT NULL) FOR UPDATE SKIP LOCKED) AS rowq_head), rowq_taken AS (UPDATE "jobs" SET
-    "locked_until" = $2, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0,
-    "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3, "queue" AS c4, "payload" AS c5,
-    "priority" AS c6, "retry_after" AS c7, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT
-    c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY o0, o1, o2;
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $1) AND COALESCE("id" <>
+    ALL($2), true) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND
+    "processed_at" IS NULL AND "locked_until" IS NOT NULL) FOR UPDATE SKIP LOCKED) AS rowq_head),
+    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $3, "attempt" = CASE WHEN "attempt" + 0 >=
+    2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" =
+    rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3,
+    "queue" AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7, "priority" AS o0,
+    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY
+    o0, o1, o2;
 
--- free groups: $1 destination, $2 now, $3 limit -> group
+-- free groups: $1 destination, $2 now, $3 excluded ids, $4 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups WHERE rowq_group IS NOT
@@ -503,13 +509,13 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "pr
     CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" =
     rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1)
     AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until"
-    <= $2)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS
-    NULL AND "locked_until" > $2) THEN pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS
-    text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $3) SELECT rowq_group FROM
-    rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true)
-    FROM rowq_free) IS NOT NULL;
+    <= $2) AND COALESCE("id" <> ALL($3), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" =
+    rowq_group AND "processed_at" IS NULL AND "locked_until" > $2) THEN
+    pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text), CAST(CAST('"jobs"' AS
+    regclass) AS bigint))) END LIMIT $4) SELECT rowq_group FROM rowq_free WHERE (SELECT
+    set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
 
--- free groups behind one: $1 group, $2 destination, $3 now, $4 limit -> group
+-- free groups behind one: $1 group, $2 destination, $3 now, $4 excluded ids, $5 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     AND "queue" > $1 ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs" WHERE
     "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups WHERE
@@ -517,23 +523,25 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "pr
     rowq_group <> $2 AND CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM
     "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority",
     "retry_after", "id" LIMIT 1) AND "retry_after" <= $3 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $3)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE
-    "queue" = rowq_group AND "processed_at" IS NULL AND "locked_until" > $3) THEN
-    pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text), CAST(CAST('"jobs"' AS
-    regclass) AS bigint))) END LIMIT $4) SELECT rowq_group FROM rowq_free WHERE (SELECT
-    set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)) AND NOT
+    EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND
+    "locked_until" > $3) THEN pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text),
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free
+    WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
+    rowq_free) IS NOT NULL;
 
--- free group: $1 group, $2 destination, $3 now, $4 limit -> group
+-- free group: $1 group, $2 destination, $3 now, $4 excluded ids, $5 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     AND "queue" = $1 ORDER BY "queue" LIMIT 1)), rowq_free AS MATERIALIZED (SELECT rowq_group FROM
     rowq_groups WHERE rowq_group <> $2 AND CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" =
     (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue",
     "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= $3 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $3)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE
-    "queue" = rowq_group AND "processed_at" IS NULL AND "locked_until" > $3) THEN
-    pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text), CAST(CAST('"jobs"' AS
-    regclass) AS bigint))) END LIMIT $4) SELECT rowq_group FROM rowq_free WHERE (SELECT
-    set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)) AND NOT
+    EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND
+    "locked_until" > $3) THEN pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text),
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free
+    WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
+    rowq_free) IS NOT NULL;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
@@ -583,11 +591,11 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: $1 ids, $2 destination, $3 now -> seen
+-- due groups: $1 ids, $2 destination, $3 now, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" <> $2 AND "retry_after" <= $3 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $3));
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
 -- unfinished: $1 destination -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" <> $1 AND "processed_at" IS NULL LIMIT 1;
@@ -632,7 +640,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- lease_full
 
--- claim: $1 group, $2 now, $3 limit, $4 expiry -> id, attempt, token, headers, payload, priority, retry_after
+-- claim: $1 group, $2 now, $3 excluded ids, $4 limit, $5 expiry -> id, attempt, token, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY
     "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
@@ -640,30 +648,31 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100)
     SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id
     FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) ORDER BY "priority",
-    "retry_after", "id" LIMIT $3 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT
-    * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM
-    rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) ORDER BY "priority",
-    "retry_after", "id" LIMIT $3 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $3), rowq_taken AS
-    (UPDATE "jobs" SET "locked_until" = $4, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id"
-    AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3, "payload" AS c4, "priority"
-    AS c5, "retry_after" AS c6, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1,
-    c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <>
+    ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS
+    rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE
+    "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" =
+    $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
+    "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after",
+    "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4), rowq_taken AS (UPDATE "jobs" SET
+    "locked_until" = $5, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0,
+    "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3, "payload" AS c4, "priority" AS c5,
+    "retry_after" AS c6, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
+    c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
 
--- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 group, $5 now, $6 limit, $7 expiry -> id, attempt, token, headers, payload, priority, retry_after
+-- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 group, $5 now, $6 excluded ids, $7 limit, $8 expiry -> id, attempt, token, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("priority", "retry_after",
     "id") > ($1, $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $5) ORDER BY "priority", "retry_after", "id" LIMIT
-    $6 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $7, "attempt" =
-    CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM
-    rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2,
-    "headers" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, "priority" AS o0,
-    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0,
-    o1, o2;
+    ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs"
+    SET "locked_until" = $8, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0,
+    "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3, "payload" AS c4, "priority" AS c5,
+    "retry_after" AS c6, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
+    c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
 
--- candidates: $1 group, $2 now, $3 limit -> id, priority, retry_after
+-- candidates: $1 group, $2 now, $3 excluded ids, $4 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -671,18 +680,19 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
     rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
     "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL
-    AND ("locked_until" IS NULL OR "locked_until" <= $2) ORDER BY "priority", "retry_after", "id"
-    LIMIT $3 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT
-    "id", "priority", "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM
-    rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) ORDER BY "priority",
-    "retry_after", "id" LIMIT $3 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $3;
+    AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER
+    BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first
+    UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" >
+    (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND
+    "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
+    $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR
+    UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
 
--- candidates behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 group, $5 now, $6 limit -> id, priority, retry_after
+-- candidates behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 group, $5 now, $6 excluded ids, $7 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
     $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND ("locked_until"
-    IS NULL OR "locked_until" <= $5) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR UPDATE
-    SKIP LOCKED;
+    IS NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
@@ -732,11 +742,11 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
-    NULL AND ("locked_until" IS NULL OR "locked_until" <= $2));
+    NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true));
 
 -- unfinished: $1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 AND "processed_at" IS NULL LIMIT 1;
@@ -814,7 +824,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- lease_keyed
 
--- claim: $1 group, $2 partition keys, $3 now, $4 limit, $5 expiry -> id, attempt, token, partition key, payload, priority, retry_after
+-- claim: $1 group, $2 partition keys, $3 now, $4 excluded ids, $5 limit, $6 expiry -> id, attempt, token, partition key, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL
     SELECT (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY
@@ -822,14 +832,15 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL
     (SELECT "id" AS rowq_id FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND
     COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
-    ("locked_until" IS NULL OR "locked_until" <= $3) ORDER BY "priority", "retry_after", "id" LIMIT
-    $4 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS
-    rowq_id FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
-    rowq_number = 100) AND "queue" = $1 AND COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS
-    text[])), true) AND "retry_after" <= $3 AND ("locked_until" IS NULL OR "locked_until" <= $3)
-    ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT
-    $4), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $5, "attempt" = CASE WHEN "attempt" + 0
-    >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" =
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first
+    UNION ALL SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "priority" > (SELECT
+    rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND
+    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5),
+    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $6, "attempt" = CASE WHEN "attempt" + 0 >=
+    2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" =
     rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, CAST("account" AS text)
     AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, "priority" AS o0, "retry_after"
     AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
@@ -881,11 +892,11 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND ("locked_until" IS
-    NULL OR "locked_until" <= $2));
+    NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true));
 
 -- unfinished: $1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
@@ -930,22 +941,23 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" IN (SELECT "id" FROM "jobs" W
     AND "account" = ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND
     "processed_at" IS NULL AND "locked_until" <= $2 FOR UPDATE SKIP LOCKED);
 
--- claim: $1 queue, $2 now, $3 expiry -> id, attempt, token, partition key, payload, priority, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 expiry -> id, attempt, token, partition key, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
     (SELECT "id" FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS
     NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AND "queue" = $1 AND "account"
     = rowq_group AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= $2) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $1 AND "account" =
-    rowq_group AND "processed_at" IS NULL AND "locked_until" IS NOT NULL) FOR UPDATE SKIP LOCKED) AS
-    rowq_head), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $3, "attempt" = CASE WHEN
-    "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due
-    WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "account"
-    AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, "priority" AS o0, "retry_after"
-    AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
+    "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) AND NOT EXISTS (SELECT 1 FROM "jobs"
+    WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" IS
+    NOT NULL) FOR UPDATE SKIP LOCKED) AS rowq_head), rowq_taken AS (UPDATE "jobs" SET "locked_until"
+    = $4, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt",
+    1) + 1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
+    "locked_until" AS c2, "account" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6,
+    "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6 FROM
+    rowq_taken ORDER BY o0, o1, o2;
 
--- free groups: $1 queue, $2 now, $3 limit -> group
+-- free groups: $1 queue, $2 now, $3 excluded ids, $4 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT "account" FROM "jobs"
     WHERE "processed_at" IS NULL AND "queue" = $1 AND "account" > rowq_group ORDER BY "account"
@@ -953,14 +965,15 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     rowq_group FROM rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT
     "id" FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER
     BY "account", "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= $2 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $2)) AND NOT EXISTS
-    (SELECT 1 FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL
-    AND "locked_until" > $2) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' '
-    || CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $3) SELECT
-    rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS
-    text), true) FROM rowq_free) IS NOT NULL;
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <>
+    ALL($3), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $1 AND "account" =
+    rowq_group AND "processed_at" IS NULL AND "locked_until" > $2) THEN
+    pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' || CAST(rowq_group AS text),
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $4) SELECT rowq_group FROM rowq_free
+    WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
+    rowq_free) IS NOT NULL;
 
--- free groups behind one: $1 queue, $2 group, $3 now, $4 limit -> group
+-- free groups behind one: $1 queue, $2 group, $3 now, $4 excluded ids, $5 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 AND "account" > $2 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT
     "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = $1 AND "account" > rowq_group
@@ -969,25 +982,26 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND
     "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AND
     "retry_after" <= $3 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
-    $3)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND
-    "processed_at" IS NULL AND "locked_until" > $3) THEN
+    $3) AND COALESCE("id" <> ALL($4), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $1
+    AND "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" > $3) THEN
     pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' || CAST(rowq_group AS text),
-    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $4) SELECT rowq_group FROM rowq_free
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free
     WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
     rowq_free) IS NOT NULL;
 
--- free group: $1 queue, $2 group, $3 now, $4 limit -> group
+-- free group: $1 queue, $2 group, $3 now, $4 excluded ids, $5 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 AND "account" = $2 ORDER BY "account" LIMIT 1)), rowq_free AS MATERIALIZED
     (SELECT rowq_group FROM rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" =
     (SELECT "id" FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS
     NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= $3 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3)) AND NOT EXISTS
-    (SELECT 1 FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL
-    AND "locked_until" > $3) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' '
-    || CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $4) SELECT
-    rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS
-    text), true) FROM rowq_free) IS NOT NULL;
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
+    ALL($4), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $1 AND "account" =
+    rowq_group AND "processed_at" IS NULL AND "locked_until" > $3) THEN
+    pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' || CAST(rowq_group AS text),
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free
+    WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
+    rowq_free) IS NOT NULL;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
@@ -1037,11 +1051,11 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
-    NULL AND ("locked_until" IS NULL OR "locked_until" <= $2));
+    NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true));
 
 -- unfinished: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 AND "account" IS NOT NULL AND "processed_at" IS
@@ -1053,51 +1067,54 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key" ON "jobs" ("queue", "account", "priorit
 
 ---- lease_one_queue
 
--- claim: $1 now, $2 limit, $3 expiry -> id, attempt, token, headers, payload, priority, retry_after
+-- claim: $1 now, $2 excluded ids, $3 limit, $4 expiry -> id, attempt, token, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT
     "priority" FROM "jobs" WHERE "priority" > rowq_priority ORDER BY "priority" LIMIT 1),
     rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100)
     SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id
     FROM "jobs" WHERE "priority" = rowq_priority AND "retry_after" <= $1 AND ("locked_until" IS NULL
-    OR "locked_until" <= $1) ORDER BY "priority", "retry_after", "id" LIMIT $2 FOR UPDATE SKIP
-    LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs"
-    WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND
-    "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $1) ORDER BY "priority",
-    "retry_after", "id" LIMIT $2 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $2), rowq_taken AS
-    (UPDATE "jobs" SET "locked_until" = $3, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id"
-    AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3, "payload" AS c4, "priority"
-    AS c5, "retry_after" AS c6, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1,
-    c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
+    OR "locked_until" <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "priority", "retry_after",
+    "id" LIMIT $3 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT
+    "id" AS rowq_id FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
+    rowq_number = 100) AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $1)
+    AND COALESCE("id" <> ALL($2), true) ORDER BY "priority", "retry_after", "id" LIMIT $3 FOR UPDATE
+    SKIP LOCKED) AS rowq_rest LIMIT $3), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $4,
+    "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) +
+    1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
+    "locked_until" AS c2, "headers" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6,
+    "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6 FROM
+    rowq_taken ORDER BY o0, o1, o2;
 
--- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 now, $5 limit, $6 expiry -> id, attempt, token, headers, payload, priority, retry_after
+-- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 now, $5 excluded ids, $6 limit, $7 expiry -> id, attempt, token, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("priority", "retry_after",
     "id") > ($1, $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <=
-    $4) ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED), rowq_taken AS
-    (UPDATE "jobs" SET "locked_until" = $6, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id"
-    AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3, "payload" AS c4, "priority"
-    AS c5, "retry_after" AS c6, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1,
-    c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
+    $4) AND COALESCE("id" <> ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR
+    UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $7, "attempt" = CASE WHEN
+    "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due
+    WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers"
+    AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, "priority" AS o0, "retry_after"
+    AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
 
--- candidates: $1 now, $2 limit -> id, priority, retry_after
+-- candidates: $1 now, $2 excluded ids, $3 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
     rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
     "priority" = rowq_priority AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until"
-    <= $1) ORDER BY "priority", "retry_after", "id" LIMIT $2 FOR UPDATE SKIP LOCKED) AS rowq_row) AS
-    rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
-    "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND
-    "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $1) ORDER BY "priority",
-    "retry_after", "id" LIMIT $2 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $2;
+    <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "priority", "retry_after", "id" LIMIT $3 FOR
+    UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority",
+    "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
+    rowq_number = 100) AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $1)
+    AND COALESCE("id" <> ALL($2), true) ORDER BY "priority", "retry_after", "id" LIMIT $3 FOR UPDATE
+    SKIP LOCKED) AS rowq_rest LIMIT $3;
 
--- candidates behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 now, $5 limit -> id, priority, retry_after
+-- candidates behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 now, $5 excluded ids, $6 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
-    $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $4) ORDER BY
-    "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED;
+    $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $4) AND
+    COALESCE("id" <> ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR UPDATE
+    SKIP LOCKED;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -1159,11 +1176,11 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <=
-    $2));
+    $2) AND COALESCE("id" <> ALL($3), true));
 
 -- unfinished -> seen
 SELECT 1 FROM "jobs" WHERE true LIMIT 1;
@@ -1226,29 +1243,30 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 ---- lease_rows
 
--- claim: $1 now, $2 limit, $3 expiry -> id, attempt, token, data, data, data
+-- claim: $1 now, $2 excluded ids, $3 limit, $4 expiry -> id, attempt, token, data, data, data
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("locked_until" IS NULL OR
-    "locked_until" <= $1) ORDER BY "id" LIMIT $2 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE
-    "jobs" SET "locked_until" = $3, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id"
-    AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "id" AS c3, "account" AS c4, "cents" AS c5,
-    "id" AS o0) SELECT c0, c1, c2, c3, c4, c5 FROM rowq_taken ORDER BY o0;
-
--- claim behind a row: $1 behind id, $2 now, $3 limit, $4 expiry -> id, attempt, token, data, data, data
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("id") > ($1) AND
-    ("locked_until" IS NULL OR "locked_until" <= $2) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP LOCKED),
-    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $4, "attempt" = CASE WHEN "attempt" + 0 >=
-    2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" =
+    "locked_until" <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP
+    LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $4, "attempt" = CASE WHEN "attempt" +
+    0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" =
     rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "id" AS c3, "account"
     AS c4, "cents" AS c5, "id" AS o0) SELECT c0, c1, c2, c3, c4, c5 FROM rowq_taken ORDER BY o0;
 
--- candidates: $1 now, $2 limit -> id
-SELECT "id" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) ORDER BY "id" LIMIT
-    $2 FOR UPDATE SKIP LOCKED;
+-- claim behind a row: $1 behind id, $2 now, $3 excluded ids, $4 limit, $5 expiry -> id, attempt, token, data, data, data
+WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("id") > ($1) AND
+    ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY
+    "id" LIMIT $4 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $5,
+    "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) +
+    1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
+    "locked_until" AS c2, "id" AS c3, "account" AS c4, "cents" AS c5, "id" AS o0) SELECT c0, c1, c2,
+    c3, c4, c5 FROM rowq_taken ORDER BY o0;
 
--- candidates behind a row: $1 behind id, $2 now, $3 limit -> id
-SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "locked_until" <= $2)
-    ORDER BY "id" LIMIT $3 FOR UPDATE SKIP LOCKED;
+-- candidates: $1 now, $2 excluded ids, $3 limit -> id
+SELECT "id" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND COALESCE("id" <>
+    ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP LOCKED;
+
+-- candidates behind a row: $1 behind id, $2 now, $3 excluded ids, $4 limit -> id
+SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "locked_until" <= $2) AND
+    COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR UPDATE SKIP LOCKED;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -1302,13 +1320,14 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
-    (SELECT 1 FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $2));
+    (SELECT 1 FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id"
+    <> ALL($3), true));
 
--- unfinished -> seen
-SELECT 1 FROM "jobs" WHERE true LIMIT 1;
+-- unfinished: $1 skipped ids -> seen
+SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" <> ALL($1), true) LIMIT 1;
 
 -- insert: $1 id, $2 data -> id
 INSERT INTO "jobs" ("id", "account") VALUES ($1, $2) RETURNING "id";
@@ -1336,27 +1355,31 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_quoted
 
--- claim: $1 group, $2 now, $3 limit, $4 expiry -> id, token, payload
+-- claim: $1 group, $2 now, $3 excluded ids, $4 limit, $5 expiry -> id, token, payload
 WITH rowq_due AS MATERIALIZED (SELECT "The ""Id""" AS rowq_id FROM "main"."Two ""Words""" WHERE
-    "select" = $1 AND ("lease end" IS NULL OR "lease end" <= $2) ORDER BY "The ""Id""" LIMIT $3 FOR
-    UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "main"."Two ""Words""" SET "lease end" = $4 FROM
-    rowq_due WHERE "The ""Id""" = rowq_id RETURNING "The ""Id""" AS c0, "lease end" AS c1, "payload"
-    AS c2, "The ""Id""" AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
+    "select" = $1 AND ("lease end" IS NULL OR "lease end" <= $2) AND COALESCE("The ""Id""" <>
+    ALL($3), true) ORDER BY "The ""Id""" LIMIT $4 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE
+    "main"."Two ""Words""" SET "lease end" = $5 FROM rowq_due WHERE "The ""Id""" = rowq_id RETURNING
+    "The ""Id""" AS c0, "lease end" AS c1, "payload" AS c2, "The ""Id""" AS o0) SELECT c0, c1, c2
+    FROM rowq_taken ORDER BY o0;
 
--- claim behind a row: $1 behind id, $2 group, $3 now, $4 limit, $5 expiry -> id, token, payload
+-- claim behind a row: $1 behind id, $2 group, $3 now, $4 excluded ids, $5 limit, $6 expiry -> id, token, payload
 WITH rowq_due AS MATERIALIZED (SELECT "The ""Id""" AS rowq_id FROM "main"."Two ""Words""" WHERE
-    ("The ""Id""") > ($1) AND "select" = $2 AND ("lease end" IS NULL OR "lease end" <= $3) ORDER BY
-    "The ""Id""" LIMIT $4 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "main"."Two ""Words""" SET
-    "lease end" = $5 FROM rowq_due WHERE "The ""Id""" = rowq_id RETURNING "The ""Id""" AS c0, "lease
-    end" AS c1, "payload" AS c2, "The ""Id""" AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
+    ("The ""Id""") > ($1) AND "select" = $2 AND ("lease end" IS NULL OR "lease end" <= $3) AND
+    COALESCE("The ""Id""" <> ALL($4), true) ORDER BY "The ""Id""" LIMIT $5 FOR UPDATE SKIP LOCKED),
+    rowq_taken AS (UPDATE "main"."Two ""Words""" SET "lease end" = $6 FROM rowq_due WHERE "The
+    ""Id""" = rowq_id RETURNING "The ""Id""" AS c0, "lease end" AS c1, "payload" AS c2, "The ""Id"""
+    AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
 
--- candidates: $1 group, $2 now, $3 limit -> id
+-- candidates: $1 group, $2 now, $3 excluded ids, $4 limit -> id
 SELECT "The ""Id""" FROM "main"."Two ""Words""" WHERE "select" = $1 AND ("lease end" IS NULL OR
-    "lease end" <= $2) ORDER BY "The ""Id""" LIMIT $3 FOR UPDATE SKIP LOCKED;
+    "lease end" <= $2) AND COALESCE("The ""Id""" <> ALL($3), true) ORDER BY "The ""Id""" LIMIT $4
+    FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: $1 behind id, $2 group, $3 now, $4 limit -> id
+-- candidates behind a row: $1 behind id, $2 group, $3 now, $4 excluded ids, $5 limit -> id
 SELECT "The ""Id""" FROM "main"."Two ""Words""" WHERE ("The ""Id""") > ($1) AND "select" = $2 AND
-    ("lease end" IS NULL OR "lease end" <= $3) ORDER BY "The ""Id""" LIMIT $4 FOR UPDATE SKIP LOCKED;
+    ("lease end" IS NULL OR "lease end" <= $3) AND COALESCE("The ""Id""" <> ALL($4), true) ORDER BY
+    "The ""Id""" LIMIT $5 FOR UPDATE SKIP LOCKED;
 
 -- ack: $1 id, $2 token
 DELETE FROM "main"."Two ""Words""" WHERE "The ""Id""" = $1 AND "lease end" IS NOT DISTINCT FROM $2;
@@ -1399,14 +1422,15 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS uuid[]), CAST($
 SELECT "The ""Id""", "lease end" FROM "main"."Two ""Words""" WHERE "The ""Id""" = ANY(CAST($1 AS
     uuid[])) FOR UPDATE SKIP LOCKED;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     character varying[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups
     WHERE EXISTS (SELECT 1 FROM "main"."Two ""Words""" WHERE "select" = rowq_group AND ("lease end"
-    IS NULL OR "lease end" <= $2));
+    IS NULL OR "lease end" <= $2) AND COALESCE("The ""Id""" <> ALL($3), true));
 
--- unfinished: $1 group -> seen
-SELECT 1 FROM "main"."Two ""Words""" WHERE true AND "select" = $1 LIMIT 1;
+-- unfinished: $1 group, $2 skipped ids -> seen
+SELECT 1 FROM "main"."Two ""Words""" WHERE true AND "select" = $1 AND COALESCE("The ""Id""" <>
+    ALL($2), true) LIMIT 1;
 
 -- insert: $1 group, $2 payload -> id
 INSERT INTO "main"."Two ""Words""" ("select", "payload") VALUES ($1, $2) RETURNING "The ""Id""";

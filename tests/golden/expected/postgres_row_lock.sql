@@ -1,10 +1,12 @@
 ---- row_lock_bare
 
--- claim: $1 limit -> id, payload
-SELECT "id", "payload" FROM "jobs" ORDER BY "id" LIMIT $1 FOR UPDATE SKIP LOCKED;
+-- claim: $1 excluded ids, $2 limit -> id, payload
+SELECT "id", "payload" FROM "jobs" WHERE COALESCE("id" <> ALL($1), true) ORDER BY "id" LIMIT $2 FOR
+    UPDATE SKIP LOCKED;
 
--- claim behind a row: $1 behind id, $2 limit -> id, payload
-SELECT "id", "payload" FROM "jobs" WHERE ("id") > ($1) ORDER BY "id" LIMIT $2 FOR UPDATE SKIP LOCKED;
+-- claim behind a row: $1 behind id, $2 excluded ids, $3 limit -> id, payload
+SELECT "id", "payload" FROM "jobs" WHERE ("id") > ($1) AND COALESCE("id" <> ALL($2), true) ORDER BY
+    "id" LIMIT $3 FOR UPDATE SKIP LOCKED;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -28,13 +30,13 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids -> seen
+-- due groups: $1 ids, $2 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
-    (SELECT 1 FROM "jobs");
+    (SELECT 1 FROM "jobs" WHERE COALESCE("id" <> ALL($2), true));
 
--- unfinished -> seen
-SELECT 1 FROM "jobs" WHERE true LIMIT 1;
+-- unfinished: $1 skipped ids -> seen
+SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" <> ALL($1), true) LIMIT 1;
 
 -- insert: $1 payload -> id
 INSERT INTO "jobs" ("payload") VALUES ($1) RETURNING "id";
@@ -59,14 +61,15 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- row_lock_usual
 
--- claim: $1 group, $2 now, $3 limit -> id, attempt, payload, retry_after
+-- claim: $1 group, $2 now, $3 excluded ids, $4 limit -> id, attempt, payload, retry_after
 SELECT "id", COALESCE("attempt", 1), "payload", "retry_after" FROM "jobs" WHERE "queue" = $1 AND
-    "retry_after" <= $2 ORDER BY "retry_after", "id" LIMIT $3 FOR UPDATE SKIP LOCKED;
-
--- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 limit -> id, attempt, payload, retry_after
-SELECT "id", COALESCE("attempt", 1), "payload", "retry_after" FROM "jobs" WHERE ("retry_after",
-    "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 ORDER BY "retry_after", "id" LIMIT $5
+    "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4
     FOR UPDATE SKIP LOCKED;
+
+-- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 excluded ids, $6 limit -> id, attempt, payload, retry_after
+SELECT "id", COALESCE("attempt", 1), "payload", "retry_after" FROM "jobs" WHERE ("retry_after",
+    "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND COALESCE("id" <> ALL($5), true)
+    ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -86,10 +89,11 @@ UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 214748364
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
-    (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2);
+    (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND COALESCE("id" <>
+    ALL($3), true));
 
 -- unfinished: $1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
@@ -123,23 +127,25 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- row_lock_undated
 
--- claim: $1 group, $2 now, $3 limit -> id, payload, retry_after
+-- claim: $1 group, $2 now, $3 excluded ids, $4 limit -> id, payload, retry_after
 SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE "queue" = $1 AND
-    "retry_after" <= $2 ORDER BY "retry_after", "id" LIMIT $3 FOR UPDATE SKIP LOCKED) AS rowq_first
-    UNION ALL SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE "queue" = $1
-    AND "retry_after" IS NULL ORDER BY "retry_after", "id" LIMIT $3 FOR UPDATE SKIP LOCKED) AS
-    rowq_second LIMIT $3;
+    "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4
+    FOR UPDATE SKIP LOCKED) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "payload",
+    "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" IS NULL AND COALESCE("id" <>
+    ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_second
+    LIMIT $4;
 
--- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 limit -> id, payload, retry_after
+-- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 excluded ids, $6 limit -> id, payload, retry_after
 SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1,
-    $2) AND "queue" = $3 AND "retry_after" <= $4 ORDER BY "retry_after", "id" LIMIT $5 FOR UPDATE
-    SKIP LOCKED) AS rowq_range1 UNION ALL SELECT * FROM (SELECT "id", "payload", "retry_after" FROM
-    "jobs" WHERE "id" > CASE WHEN CAST($1 AS timestamp with time zone) IS NULL THEN CAST($2 AS
-    bigint) END AND "queue" = $3 AND "retry_after" IS NULL ORDER BY "retry_after", "id" LIMIT $5 FOR
-    UPDATE SKIP LOCKED) AS rowq_range2 UNION ALL SELECT * FROM (SELECT "id", "payload",
-    "retry_after" FROM "jobs" WHERE CAST($1 AS timestamp with time zone) IS NOT NULL AND "queue" =
-    $3 AND "retry_after" IS NULL ORDER BY "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS
-    rowq_range3 LIMIT $5;
+    $2) AND "queue" = $3 AND "retry_after" <= $4 AND COALESCE("id" <> ALL($5), true) ORDER BY
+    "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_range1 UNION ALL SELECT * FROM
+    (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE "id" > CASE WHEN CAST($1 AS timestamp
+    with time zone) IS NULL THEN CAST($2 AS bigint) END AND "queue" = $3 AND "retry_after" IS NULL
+    AND COALESCE("id" <> ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE SKIP
+    LOCKED) AS rowq_range2 UNION ALL SELECT * FROM (SELECT "id", "payload", "retry_after" FROM
+    "jobs" WHERE CAST($1 AS timestamp with time zone) IS NOT NULL AND "queue" = $3 AND "retry_after"
+    IS NULL AND COALESCE("id" <> ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE
+    SKIP LOCKED) AS rowq_range3 LIMIT $6;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -153,11 +159,11 @@ UPDATE "jobs" SET "queue" = $1 WHERE "id" = $2;
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS NULL OR "retry_after" <=
-    $2));
+    $2) AND COALESCE("id" <> ALL($3), true));
 
 -- unfinished: $1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
@@ -195,11 +201,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 SELECT set_config('rowq.group_taken', CAST(pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS
     text), CAST(CAST('"jobs"' AS regclass) AS bigint))) AS text), true);
 
--- claim: $1 group, $2 now -> id, attempt, headers, payload, priority, retry_after
+-- claim: $1 group, $2 now, $3 excluded ids -> id, attempt, headers, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after" FROM "jobs"
     WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY
     "priority", "retry_after", "id" LIMIT 1) AND "queue" = $1 AND "retry_after" <= $2 AND
-    "processed_at" IS NULL AND current_setting('rowq.group_taken') = 'true' FOR UPDATE SKIP LOCKED;
+    "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) AND
+    current_setting('rowq.group_taken') = 'true' FOR UPDATE SKIP LOCKED;
 
 -- ack: $1 now, $2 id
 UPDATE "jobs" SET "processed_at" = $1 WHERE "id" = $2;
@@ -219,11 +226,11 @@ UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 214748364
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
-    NULL);
+    NULL AND COALESCE("id" <> ALL($3), true));
 
 -- unfinished: $1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 AND "processed_at" IS NULL LIMIT 1;
@@ -263,47 +270,49 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_fifo_all
 
--- claim: $1 now -> id, attempt, headers, group, payload, priority, retry_after
+-- claim: $1 now, $2 excluded ids -> id, attempt, headers, group, payload, priority, retry_after
 SELECT rowq_head.* FROM unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "headers",
     "queue", "payload", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs"
     WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority",
     "retry_after", "id" LIMIT 1) AND "queue" = rowq_group AND "retry_after" <= $1 AND "processed_at"
-    IS NULL FOR UPDATE SKIP LOCKED) AS rowq_head;
+    IS NULL AND COALESCE("id" <> ALL($2), true) FOR UPDATE SKIP LOCKED) AS rowq_head;
 
--- free groups: $1 destination, $2 now, $3 limit -> group
+-- free groups: $1 destination, $2 now, $3 excluded ids, $4 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups WHERE rowq_group IS NOT
     NULL), rowq_free AS MATERIALIZED (SELECT rowq_group FROM rowq_groups WHERE rowq_group <> $1 AND
     CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" =
     rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1)
-    AND "retry_after" <= $2 AND "processed_at" IS NULL) THEN
+    AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true)) THEN
     pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text), CAST(CAST('"jobs"' AS
-    regclass) AS bigint))) END LIMIT $3) SELECT rowq_group FROM rowq_free WHERE (SELECT
+    regclass) AS bigint))) END LIMIT $4) SELECT rowq_group FROM rowq_free WHERE (SELECT
     set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
 
--- free groups behind one: $1 group, $2 destination, $3 now, $4 limit -> group
+-- free groups behind one: $1 group, $2 destination, $3 now, $4 excluded ids, $5 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     AND "queue" > $1 ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs" WHERE
     "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups WHERE
     rowq_group IS NOT NULL), rowq_free AS MATERIALIZED (SELECT rowq_group FROM rowq_groups WHERE
     rowq_group <> $2 AND CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM
     "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority",
-    "retry_after", "id" LIMIT 1) AND "retry_after" <= $3 AND "processed_at" IS NULL) THEN
-    pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text), CAST(CAST('"jobs"' AS
-    regclass) AS bigint))) END LIMIT $4) SELECT rowq_group FROM rowq_free WHERE (SELECT
-    set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
+    "retry_after", "id" LIMIT 1) AND "retry_after" <= $3 AND "processed_at" IS NULL AND
+    COALESCE("id" <> ALL($4), true)) THEN pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group
+    AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM
+    rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true)
+    FROM rowq_free) IS NOT NULL;
 
--- free group: $1 group, $2 destination, $3 now, $4 limit -> group
+-- free group: $1 group, $2 destination, $3 now, $4 excluded ids, $5 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     AND "queue" = $1 ORDER BY "queue" LIMIT 1)), rowq_free AS MATERIALIZED (SELECT rowq_group FROM
     rowq_groups WHERE rowq_group <> $2 AND CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" =
     (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue",
-    "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= $3 AND "processed_at" IS NULL)
-    THEN pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text), CAST(CAST('"jobs"' AS
-    regclass) AS bigint))) END LIMIT $4) SELECT rowq_group FROM rowq_free WHERE (SELECT
-    set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
+    "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= $3 AND "processed_at" IS NULL AND
+    COALESCE("id" <> ALL($4), true)) THEN pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group
+    AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM
+    rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true)
+    FROM rowq_free) IS NOT NULL;
 
 -- ack: $1 now, $2 id
 UPDATE "jobs" SET "processed_at" = $1 WHERE "id" = $2;
@@ -323,10 +332,11 @@ UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 214748364
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 destination, $3 now -> seen
+-- due groups: $1 ids, $2 destination, $3 now, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
-    (SELECT 1 FROM "jobs" WHERE "queue" <> $2 AND "retry_after" <= $3 AND "processed_at" IS NULL);
+    (SELECT 1 FROM "jobs" WHERE "queue" <> $2 AND "retry_after" <= $3 AND "processed_at" IS NULL AND
+    COALESCE("id" <> ALL($4), true));
 
 -- unfinished: $1 destination -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" <> $1 AND "processed_at" IS NULL LIMIT 1;
@@ -366,29 +376,32 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_isolated
 
--- claim: $1 group, $2 now, $3 limit -> id, attempt, headers, payload, priority, retry_after, version
+-- claim: $1 group, $2 now, $3 excluded ids, $4 limit -> id, attempt, headers, payload, priority, retry_after, version
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
     FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM
     (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1),
     "headers", "payload", "priority", "retry_after", CAST(ctid AS text) FROM "jobs" WHERE "priority"
-    = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 ORDER BY "priority", "retry_after",
-    "id" LIMIT $3 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT
-    "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after", CAST(ctid AS
-    text) FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
-    rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 ORDER BY "priority", "retry_after",
-    "id" LIMIT $3 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $3;
+    = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true)
+    ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_row) AS
+    rowq_first UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload",
+    "priority", "retry_after", CAST(ctid AS text) FROM "jobs" WHERE "priority" > (SELECT
+    rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after"
+    <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR
+    UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
 
--- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 group, $5 now, $6 limit -> id, attempt, headers, payload, priority, retry_after, version
+-- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 group, $5 now, $6 excluded ids, $7 limit -> id, attempt, headers, payload, priority, retry_after, version
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after", CAST(ctid AS
     text) FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "queue" = $4 AND
-    "retry_after" <= $5 ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED;
+    "retry_after" <= $5 AND COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id"
+    LIMIT $7 FOR UPDATE SKIP LOCKED;
 
--- claim a found row: $1 id, $2 version, $3 group, $4 now -> id, attempt, headers, payload, priority, retry_after, version
+-- claim a found row: $1 id, $2 version, $3 group, $4 now, $5 excluded ids -> id, attempt, headers, payload, priority, retry_after, version
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after",
     set_config('rowq.row', CAST(ctid AS text), true) FROM "jobs" WHERE "id" = $1 AND ctid =
-    CAST(CAST($2 AS text) AS tid) AND "queue" = $3 AND "retry_after" <= $4 FOR UPDATE SKIP LOCKED;
+    CAST(CAST($2 AS text) AS tid) AND "queue" = $3 AND "retry_after" <= $4 AND COALESCE("id" <>
+    ALL($5), true) FOR UPDATE SKIP LOCKED;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1 AND ctid = CAST(current_setting('rowq.row') AS tid);
@@ -411,10 +424,11 @@ UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 214748364
 -- look: $1 id -> id, version
 SELECT "id", set_config('rowq.row', CAST(ctid AS text), true) FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
-    (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2);
+    (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND COALESCE("id" <>
+    ALL($3), true));
 
 -- unfinished: $1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
@@ -449,7 +463,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_full
 
--- claim: $1 group, $2 now, $3 limit -> id, attempt, headers, payload, priority, retry_after
+-- claim: $1 group, $2 now, $3 excluded ids, $4 limit -> id, attempt, headers, payload, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -457,18 +471,19 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
     rowq_priorities CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "headers", "payload",
     "priority", "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND
-    "retry_after" <= $2 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT $3
-    FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id",
-    COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after" FROM "jobs" WHERE
-    "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" =
-    $1 AND "retry_after" <= $2 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id"
-    LIMIT $3 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $3;
+    "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first
+    UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority",
+    "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
+    rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND
+    COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE
+    SKIP LOCKED) AS rowq_rest LIMIT $4;
 
--- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 group, $5 now, $6 limit -> id, attempt, headers, payload, priority, retry_after
+-- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 group, $5 now, $6 excluded ids, $7 limit -> id, attempt, headers, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after" FROM "jobs"
     WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "queue" = $4 AND "retry_after" <= $5
-    AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP
-    LOCKED;
+    AND "processed_at" IS NULL AND COALESCE("id" <> ALL($6), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED;
 
 -- ack: $1 now, $2 id
 UPDATE "jobs" SET "processed_at" = $1 WHERE "id" = $2;
@@ -488,11 +503,11 @@ UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 214748364
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
-    NULL);
+    NULL AND COALESCE("id" <> ALL($3), true));
 
 -- unfinished: $1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 AND "processed_at" IS NULL LIMIT 1;
@@ -564,7 +579,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_keyed
 
--- claim: $1 group, $2 partition keys, $3 now, $4 limit -> id, attempt, partition key, payload, priority, retry_after
+-- claim: $1 group, $2 partition keys, $3 now, $4 excluded ids, $5 limit -> id, attempt, partition key, payload, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
@@ -572,12 +587,13 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1),
     CAST("account" AS text), "payload", "priority", "retry_after" FROM "jobs" WHERE "priority" =
     rowq_priority AND "queue" = $1 AND COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])),
-    true) AND "retry_after" <= $3 ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE SKIP
-    LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1),
-    CAST("account" AS text), "payload", "priority", "retry_after" FROM "jobs" WHERE "priority" >
-    (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND
-    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 ORDER
-    BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
+    true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT
+    * FROM (SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload", "priority",
+    "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
+    rowq_number = 100) AND "queue" = $1 AND COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS
+    text[])), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -597,10 +613,11 @@ UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 214748364
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
-    (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2);
+    (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND COALESCE("id" <>
+    ALL($3), true));
 
 -- unfinished: $1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
@@ -635,15 +652,16 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_ordered
 
--- claim: $1 queue, $2 now -> id, attempt, partition key, payload, priority, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids -> id, attempt, partition key, payload, priority, retry_after
 SELECT rowq_head.* FROM unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "account",
     "payload", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE
     "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER BY "account",
     "priority", "retry_after", "id" LIMIT 1) AND "queue" = $1 AND "account" = rowq_group AND
-    "retry_after" <= $2 AND "processed_at" IS NULL FOR UPDATE SKIP LOCKED) AS rowq_head;
+    "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) FOR UPDATE
+    SKIP LOCKED) AS rowq_head;
 
--- free groups: $1 queue, $2 now, $3 limit -> group
+-- free groups: $1 queue, $2 now, $3 excluded ids, $4 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT "account" FROM "jobs"
     WHERE "processed_at" IS NULL AND "queue" = $1 AND "account" > rowq_group ORDER BY "account"
@@ -651,12 +669,13 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     rowq_group FROM rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT
     "id" FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER
     BY "account", "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= $2 AND
-    "processed_at" IS NULL) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' '
-    || CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $3) SELECT
-    rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS
-    text), true) FROM rowq_free) IS NOT NULL;
+    "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true)) THEN
+    pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' || CAST(rowq_group AS text),
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $4) SELECT rowq_group FROM rowq_free
+    WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
+    rowq_free) IS NOT NULL;
 
--- free groups behind one: $1 queue, $2 group, $3 now, $4 limit -> group
+-- free groups behind one: $1 queue, $2 group, $3 now, $4 excluded ids, $5 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 AND "account" > $2 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT
     "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = $1 AND "account" > rowq_group
@@ -664,22 +683,23 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     MATERIALIZED (SELECT rowq_group FROM rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM "jobs"
     WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND
     "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AND
-    "retry_after" <= $3 AND "processed_at" IS NULL) THEN
+    "retry_after" <= $3 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($4), true)) THEN
     pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' || CAST(rowq_group AS text),
-    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $4) SELECT rowq_group FROM rowq_free
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free
     WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
     rowq_free) IS NOT NULL;
 
--- free group: $1 queue, $2 group, $3 now, $4 limit -> group
+-- free group: $1 queue, $2 group, $3 now, $4 excluded ids, $5 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 AND "account" = $2 ORDER BY "account" LIMIT 1)), rowq_free AS MATERIALIZED
     (SELECT rowq_group FROM rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" =
     (SELECT "id" FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS
     NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= $3 AND
-    "processed_at" IS NULL) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' '
-    || CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $4) SELECT
-    rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS
-    text), true) FROM rowq_free) IS NOT NULL;
+    "processed_at" IS NULL AND COALESCE("id" <> ALL($4), true)) THEN
+    pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' || CAST(rowq_group AS text),
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free
+    WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
+    rowq_free) IS NOT NULL;
 
 -- ack: $1 now, $2 id
 UPDATE "jobs" SET "processed_at" = $1 WHERE "id" = $2;
@@ -699,11 +719,11 @@ UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 214748364
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
-    NULL);
+    NULL AND COALESCE("id" <> ALL($3), true));
 
 -- unfinished: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 AND "account" IS NOT NULL AND "processed_at" IS
@@ -715,23 +735,24 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key" ON "jobs" ("queue", "account", "priorit
 
 ---- row_lock_one_queue
 
--- claim: $1 now, $2 limit -> id, attempt, headers, payload, priority, retry_after
+-- claim: $1 now, $2 excluded ids, $3 limit -> id, attempt, headers, payload, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
     rowq_priorities CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "headers", "payload",
     "priority", "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "retry_after" <= $1
-    ORDER BY "priority", "retry_after", "id" LIMIT $2 FOR UPDATE SKIP LOCKED) AS rowq_row) AS
-    rowq_first UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload",
-    "priority", "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM
-    rowq_priorities WHERE rowq_number = 100) AND "retry_after" <= $1 ORDER BY "priority",
-    "retry_after", "id" LIMIT $2 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $2;
+    AND COALESCE("id" <> ALL($2), true) ORDER BY "priority", "retry_after", "id" LIMIT $3 FOR UPDATE
+    SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id",
+    COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after" FROM "jobs" WHERE
+    "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND
+    "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY "priority", "retry_after", "id"
+    LIMIT $3 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $3;
 
--- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 now, $5 limit -> id, attempt, headers, payload, priority, retry_after
+-- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 now, $5 excluded ids, $6 limit -> id, attempt, headers, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after" FROM "jobs"
-    WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "retry_after" <= $4 ORDER BY
-    "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED;
+    WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "retry_after" <= $4 AND COALESCE("id"
+    <> ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -764,10 +785,10 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now -> seen
+-- due groups: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
-    (SELECT 1 FROM "jobs" WHERE "retry_after" <= $2);
+    (SELECT 1 FROM "jobs" WHERE "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true));
 
 -- unfinished -> seen
 SELECT 1 FROM "jobs" WHERE true LIMIT 1;
@@ -823,13 +844,13 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 ---- row_lock_rows
 
--- claim: $1 limit -> id, attempt, data, data, data
-SELECT "id", COALESCE("attempt", 1), "id", "account", "cents" FROM "jobs" ORDER BY "id" LIMIT $1 FOR
-    UPDATE SKIP LOCKED;
+-- claim: $1 excluded ids, $2 limit -> id, attempt, data, data, data
+SELECT "id", COALESCE("attempt", 1), "id", "account", "cents" FROM "jobs" WHERE COALESCE("id" <>
+    ALL($1), true) ORDER BY "id" LIMIT $2 FOR UPDATE SKIP LOCKED;
 
--- claim behind a row: $1 behind id, $2 limit -> id, attempt, data, data, data
-SELECT "id", COALESCE("attempt", 1), "id", "account", "cents" FROM "jobs" WHERE ("id") > ($1) ORDER
-    BY "id" LIMIT $2 FOR UPDATE SKIP LOCKED;
+-- claim behind a row: $1 behind id, $2 excluded ids, $3 limit -> id, attempt, data, data, data
+SELECT "id", COALESCE("attempt", 1), "id", "account", "cents" FROM "jobs" WHERE ("id") > ($1) AND
+    COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP LOCKED;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -858,13 +879,13 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids -> seen
+-- due groups: $1 ids, $2 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
-    (SELECT 1 FROM "jobs");
+    (SELECT 1 FROM "jobs" WHERE COALESCE("id" <> ALL($2), true));
 
--- unfinished -> seen
-SELECT 1 FROM "jobs" WHERE true LIMIT 1;
+-- unfinished: $1 skipped ids -> seen
+SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" <> ALL($1), true) LIMIT 1;
 
 -- insert: $1 id, $2 data -> id
 INSERT INTO "jobs" ("id", "account") VALUES ($1, $2) RETURNING "id";

@@ -1,17 +1,19 @@
 ---- advisory_bare
 
--- candidates: ?1 limit -> id, key
+-- candidates: ?1 excluded ids, ?2 limit -> id, key
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS
-    text), '') FROM "jobs" ORDER BY "id" LIMIT ?1;
+    text), '') FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true) ORDER
+    BY "id" LIMIT ?2;
 
--- candidates behind a row: ?1 behind id, ?2 limit -> id, key
+-- candidates behind a row: ?1 behind id, ?2 excluded ids, ?3 limit -> id, key
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS
-    text), '') FROM "jobs" WHERE "id" > ?1 ORDER BY "id" LIMIT ?2;
+    text), '') FROM "jobs" WHERE "id" > ?1 AND COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?2)), true) ORDER BY "id" LIMIT ?3;
 
--- still due: ?1 ids -> id, payload, key
+-- still due: ?1 ids, ?2 excluded ids -> id, payload, key
 SELECT "id", "payload", 'accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
     COALESCE(CAST("cents" AS text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN
-    "jobs" WHERE "id" = rowq_id;
+    "jobs" WHERE "id" = rowq_id AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true);
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -31,12 +33,14 @@ DELETE FROM "jobs" WHERE "id" = ?1;
 -- look: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids -> seen
+-- due groups: ?1 ids, ?2 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
-    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs");
+    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?2)), true));
 
--- unfinished -> seen
-SELECT 1 FROM "jobs" WHERE true LIMIT 1;
+-- unfinished: ?1 skipped ids -> seen
+SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true)
+    LIMIT 1;
 
 -- insert: ?1 payload -> id
 INSERT INTO "jobs" ("payload") VALUES (?1) RETURNING "id";
@@ -61,21 +65,24 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- advisory_usual
 
--- candidates: ?1 group, ?2 now, ?3 limit -> id, key, retry_after
+-- candidates: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, key, retry_after
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM "jobs" WHERE
-    "queue" = ?1 AND "retry_after" <= ?2 ORDER BY "retry_after", "id" LIMIT ?3;
+    "queue" = ?1 AND "retry_after" <= ?2 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)),
+    true) ORDER BY "retry_after", "id" LIMIT ?4;
 
--- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 limit, ?5 now -> id, key, retry_after
+-- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 excluded ids, ?5 limit, ?6 now -> id, key, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM
-    "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND "queue" = ?3 ORDER BY "retry_after", "id"
-    LIMIT ?4) UNION ALL SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text),
-    ''), "retry_after" FROM "jobs" WHERE "retry_after" > ?1 AND "queue" = ?3 AND "retry_after" <= ?5
-    ORDER BY "retry_after", "id" LIMIT ?4) LIMIT ?4;
+    "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND "queue" = ?3 AND COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?4)), true) ORDER BY "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM
+    (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM "jobs"
+    WHERE "retry_after" > ?1 AND "queue" = ?3 AND "retry_after" <= ?6 AND COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?4)), true) ORDER BY "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
--- still due: ?1 ids, ?2 group, ?3 now -> id, attempt, payload, key
+-- still due: ?1 ids, ?2 group, ?3 now, ?4 excluded ids -> id, attempt, payload, key
 SELECT "id", COALESCE("attempt", 1), "payload", 'accounts-' || COALESCE(CAST("account" AS text), '')
     FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND
-    "queue" = ?2 AND "retry_after" <= ?3;
+    "queue" = ?2 AND "retry_after" <= ?3 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
+    true);
 
 -- take: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
@@ -99,10 +106,10 @@ UPDATE "jobs" SET "queue" = ?1 WHERE "id" = ?2;
 -- look: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2);
+    ?2 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -136,24 +143,28 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- advisory_undated
 
--- candidates: ?1 group, ?2 limit, ?3 now -> id, key, retry_after
+-- candidates: ?1 group, ?2 excluded ids, ?3 limit, ?4 now -> id, key, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM
-    "jobs" WHERE "queue" = ?1 AND "retry_after" IS NULL ORDER BY "retry_after", "id" LIMIT ?2) UNION
-    ALL SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''),
-    "retry_after" FROM "jobs" WHERE "queue" = ?1 AND "retry_after" <= ?3 ORDER BY "retry_after",
-    "id" LIMIT ?2) LIMIT ?2;
+    "jobs" WHERE "queue" = ?1 AND "retry_after" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?2)), true) ORDER BY "retry_after", "id" LIMIT ?3) UNION ALL SELECT * FROM (SELECT
+    "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM "jobs" WHERE
+    "queue" = ?1 AND "retry_after" <= ?4 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)),
+    true) ORDER BY "retry_after", "id" LIMIT ?3) LIMIT ?3;
 
--- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 limit, ?5 now -> id, key, retry_after
+-- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 excluded ids, ?5 limit, ?6 now -> id, key, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM
-    "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND "queue" = ?3 ORDER BY "retry_after", "id"
-    LIMIT ?4) UNION ALL SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text),
-    ''), "retry_after" FROM "jobs" WHERE "retry_after" > COALESCE(?1, -9e999) AND "queue" = ?3 AND
-    "retry_after" <= ?5 ORDER BY "retry_after", "id" LIMIT ?4) LIMIT ?4;
+    "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND "queue" = ?3 AND COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?4)), true) ORDER BY "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM
+    (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM "jobs"
+    WHERE "retry_after" > COALESCE(?1, -9e999) AND "queue" = ?3 AND "retry_after" <= ?6 AND
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY "retry_after", "id" LIMIT
+    ?5) LIMIT ?5;
 
--- still due: ?1 ids, ?2 group, ?3 now -> id, payload, key
+-- still due: ?1 ids, ?2 group, ?3 now, ?4 excluded ids -> id, payload, key
 SELECT "id", "payload", 'accounts-' || COALESCE(CAST("account" AS text), '') FROM (SELECT value AS
     rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND
-    ("retry_after" IS NULL OR "retry_after" <= ?3);
+    ("retry_after" IS NULL OR "retry_after" <= ?3) AND COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?4)), true);
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -167,10 +178,10 @@ UPDATE "jobs" SET "queue" = ?1 WHERE "id" = ?2;
 -- look: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS
-    NULL OR "retry_after" <= ?2));
+    NULL OR "retry_after" <= ?2) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -204,28 +215,31 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- advisory_full
 
--- candidates: ?1 behind priority, ?2 group, ?3 now, ?4 limit -> id, key, priority, retry_after
+-- candidates: ?1 behind priority, ?2 group, ?3 now, ?4 excluded ids, ?5 limit -> id, key, priority, retry_after
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM
     "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS
-    NULL ORDER BY "priority", "retry_after", "id" LIMIT ?4;
+    NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?5;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 limit, ?6 now -> id, key, priority, retry_after
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 excluded ids, ?6 limit, ?7 now -> id, key, priority, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
     "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND
-    "queue" = ?4 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT ?5) UNION
-    ALL SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''),
-    "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue"
-    = ?4 AND "retry_after" <= ?6 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id"
-    LIMIT ?5) LIMIT ?5;
+    "queue" = ?4 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?5)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?6) UNION ALL SELECT * FROM
+    (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after"
+    FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND "retry_after" <=
+    ?7 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)
+    ORDER BY "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
 -- next priority: ?1 behind priority, ?2 group -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1;
 
--- still due: ?1 ids, ?2 group, ?3 now -> id, attempt, headers, payload, key
+-- still due: ?1 ids, ?2 group, ?3 now, ?4 excluded ids -> id, attempt, headers, payload, key
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", 'accounts-' || COALESCE(CAST("account" AS
     text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" =
-    rowq_id AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL;
+    rowq_id AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND COALESCE("id"
+    NOT IN (SELECT value FROM json_each(?4)), true);
 
 -- take: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
@@ -249,10 +263,10 @@ UPDATE "jobs" SET "queue" = ?1 WHERE "id" = ?2;
 -- look: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND "processed_at" IS NULL);
+    ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "processed_at" IS NULL LIMIT 1;
@@ -325,31 +339,33 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- advisory_keyed
 
--- candidates: ?1 behind priority, ?2 group, ?3 partition keys, ?4 now, ?5 limit -> id, key, priority, retry_after
+-- candidates: ?1 behind priority, ?2 group, ?3 partition keys, ?4 now, ?5 excluded ids, ?6 limit -> id, key, priority, retry_after
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM
     "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND COALESCE(CAST("account" AS text) NOT IN
-    (SELECT value FROM json_each(?3)), true) AND "retry_after" <= ?4 ORDER BY "priority",
-    "retry_after", "id" LIMIT ?5;
+    (SELECT value FROM json_each(?3)), true) AND "retry_after" <= ?4 AND COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?5)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?6;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 partition keys, ?6 limit, ?7 now -> id, key, priority, retry_after
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 partition keys, ?6 excluded ids, ?7 limit, ?8 now -> id, key, priority, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
     "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND
     "queue" = ?4 AND COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?5)),
-    true) ORDER BY "priority", "retry_after", "id" LIMIT ?6) UNION ALL SELECT * FROM (SELECT "id",
-    'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM "jobs"
-    WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND COALESCE(CAST("account" AS
-    text) NOT IN (SELECT value FROM json_each(?5)), true) AND "retry_after" <= ?7 ORDER BY
-    "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
+    true) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?7) UNION ALL SELECT * FROM (SELECT "id", 'accounts-' ||
+    COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM "jobs" WHERE "priority" IS
+    ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND COALESCE(CAST("account" AS text) NOT IN (SELECT
+    value FROM json_each(?5)), true) AND "retry_after" <= ?8 AND COALESCE("id" NOT IN (SELECT value
+    FROM json_each(?6)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?7) LIMIT ?7;
 
 -- next priority: ?1 behind priority, ?2 group -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- still due: ?1 ids, ?2 group, ?3 partition keys, ?4 now -> id, attempt, partition key, payload, key
+-- still due: ?1 ids, ?2 group, ?3 partition keys, ?4 now, ?5 excluded ids -> id, attempt, partition key, payload, key
 SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload", 'accounts-' ||
     COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS
     JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND COALESCE(CAST("account" AS text) NOT IN
-    (SELECT value FROM json_each(?3)), true) AND "retry_after" <= ?4;
+    (SELECT value FROM json_each(?3)), true) AND "retry_after" <= ?4 AND COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?5)), true);
 
 -- take: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
@@ -373,10 +389,10 @@ UPDATE "jobs" SET "queue" = ?1 WHERE "id" = ?2;
 -- look: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2);
+    ?2 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -411,26 +427,28 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- advisory_one_queue
 
--- candidates: ?1 behind priority, ?2 now, ?3 limit -> id, key, priority, retry_after
+-- candidates: ?1 behind priority, ?2 now, ?3 excluded ids, ?4 limit -> id, key, priority, retry_after
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM
-    "jobs" WHERE "priority" IS ?1 AND "retry_after" <= ?2 ORDER BY "priority", "retry_after", "id"
-    LIMIT ?3;
+    "jobs" WHERE "priority" IS ?1 AND "retry_after" <= ?2 AND COALESCE("id" NOT IN (SELECT value
+    FROM json_each(?3)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?4;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 limit, ?5 now -> id, key, priority, retry_after
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 excluded ids, ?5 limit, ?6 now -> id, key, priority, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
-    "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 ORDER BY
-    "priority", "retry_after", "id" LIMIT ?4) UNION ALL SELECT * FROM (SELECT "id", 'accounts-' ||
+    "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM (SELECT "id", 'accounts-' ||
     COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM "jobs" WHERE "priority" IS
-    ?1 AND "retry_after" > ?2 AND "retry_after" <= ?5 ORDER BY "priority", "retry_after", "id" LIMIT
-    ?4) LIMIT ?4;
+    ?1 AND "retry_after" > ?2 AND "retry_after" <= ?6 AND COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?4)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
 -- next priority: ?1 behind priority -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
 
--- still due: ?1 ids, ?2 now -> id, attempt, headers, payload, key
+-- still due: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, headers, payload, key
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", 'accounts-' || COALESCE(CAST("account" AS
     text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" =
-    rowq_id AND "retry_after" <= ?2;
+    rowq_id AND "retry_after" <= ?2 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)),
+    true);
 
 -- take: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
@@ -463,9 +481,10 @@ DELETE FROM "jobs" WHERE "id" = ?1;
 -- look: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
-    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "retry_after" <= ?2);
+    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "retry_after" <= ?2 AND COALESCE("id" NOT
+    IN (SELECT value FROM json_each(?3)), true));
 
 -- unfinished -> seen
 SELECT 1 FROM "jobs" WHERE true LIMIT 1;
@@ -521,18 +540,21 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 ---- advisory_rows
 
--- candidates: ?1 limit -> id, key
+-- candidates: ?1 excluded ids, ?2 limit -> id, key
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS
-    text), '') FROM "jobs" ORDER BY "id" LIMIT ?1;
+    text), '') FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true) ORDER
+    BY "id" LIMIT ?2;
 
--- candidates behind a row: ?1 behind id, ?2 limit -> id, key
+-- candidates behind a row: ?1 behind id, ?2 excluded ids, ?3 limit -> id, key
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS
-    text), '') FROM "jobs" WHERE "id" > ?1 ORDER BY "id" LIMIT ?2;
+    text), '') FROM "jobs" WHERE "id" > ?1 AND COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?2)), true) ORDER BY "id" LIMIT ?3;
 
--- still due: ?1 ids -> id, attempt, data, data, data, key
+-- still due: ?1 ids, ?2 excluded ids -> id, attempt, data, data, data, key
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents", 'accounts-' ||
     COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS text), '') FROM (SELECT
-    value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id;
+    value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND COALESCE("id"
+    NOT IN (SELECT value FROM json_each(?2)), true);
 
 -- take: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
@@ -559,12 +581,14 @@ DELETE FROM "jobs" WHERE "id" = ?1;
 -- look: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids -> seen
+-- due groups: ?1 ids, ?2 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
-    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs");
+    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?2)), true));
 
--- unfinished -> seen
-SELECT 1 FROM "jobs" WHERE true LIMIT 1;
+-- unfinished: ?1 skipped ids -> seen
+SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true)
+    LIMIT 1;
 
 -- insert: ?1 id, ?2 data -> id
 INSERT INTO "jobs" ("id", "account") VALUES (?1, ?2) RETURNING "id";

@@ -1,14 +1,16 @@
 ---- row_lock_bare
 
--- candidates: ?1 limit -> id
-SELECT "id" FROM "jobs" ORDER BY "id" LIMIT ?1;
+-- candidates: ?1 excluded ids, ?2 limit -> id
+SELECT "id" FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true) ORDER BY
+    "id" LIMIT ?2;
 
--- candidates behind a row: ?1 behind id, ?2 limit -> id
-SELECT "id" FROM "jobs" WHERE "id" > ?1 ORDER BY "id" LIMIT ?2;
+-- candidates behind a row: ?1 behind id, ?2 excluded ids, ?3 limit -> id
+SELECT "id" FROM "jobs" WHERE "id" > ?1 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)),
+    true) ORDER BY "id" LIMIT ?3;
 
--- still due: ?1 ids -> id, payload
+-- still due: ?1 ids, ?2 excluded ids -> id, payload
 SELECT "id", "payload" FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE
-    "id" = rowq_id;
+    "id" = rowq_id AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true);
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -28,12 +30,14 @@ DELETE FROM "jobs" WHERE "id" = ?1;
 -- look: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids -> seen
+-- due groups: ?1 ids, ?2 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
-    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs");
+    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?2)), true));
 
--- unfinished -> seen
-SELECT 1 FROM "jobs" WHERE true LIMIT 1;
+-- unfinished: ?1 skipped ids -> seen
+SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true)
+    LIMIT 1;
 
 -- insert: ?1 payload -> id
 INSERT INTO "jobs" ("payload") VALUES (?1) RETURNING "id";
@@ -58,19 +62,21 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- row_lock_usual
 
--- candidates: ?1 group, ?2 now, ?3 limit -> id, retry_after
-SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND "retry_after" <= ?2 ORDER BY
-    "retry_after", "id" LIMIT ?3;
+-- candidates: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after
+SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND "retry_after" <= ?2 AND COALESCE("id"
+    NOT IN (SELECT value FROM json_each(?3)), true) ORDER BY "retry_after", "id" LIMIT ?4;
 
--- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 limit, ?5 now -> id, retry_after
+-- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 excluded ids, ?5 limit, ?6 now -> id, retry_after
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND
-    "queue" = ?3 ORDER BY "retry_after", "id" LIMIT ?4) UNION ALL SELECT * FROM (SELECT "id",
-    "retry_after" FROM "jobs" WHERE "retry_after" > ?1 AND "queue" = ?3 AND "retry_after" <= ?5
-    ORDER BY "retry_after", "id" LIMIT ?4) LIMIT ?4;
+    "queue" = ?3 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY
+    "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs"
+    WHERE "retry_after" > ?1 AND "queue" = ?3 AND "retry_after" <= ?6 AND COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?4)), true) ORDER BY "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
--- still due: ?1 ids, ?2 group, ?3 now -> id, attempt, payload
+-- still due: ?1 ids, ?2 group, ?3 now, ?4 excluded ids -> id, attempt, payload
 SELECT "id", COALESCE("attempt", 1), "payload" FROM (SELECT value AS rowq_id FROM json_each(?1))
-    CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3;
+    CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3 AND
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true);
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -90,10 +96,10 @@ UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 214748364
 -- look: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2);
+    ?2 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -127,21 +133,25 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- row_lock_undated
 
--- candidates: ?1 group, ?2 limit, ?3 now -> id, retry_after
+-- candidates: ?1 group, ?2 excluded ids, ?3 limit, ?4 now -> id, retry_after
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND "retry_after" IS NULL
-    ORDER BY "retry_after", "id" LIMIT ?2) UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM
-    "jobs" WHERE "queue" = ?1 AND "retry_after" <= ?3 ORDER BY "retry_after", "id" LIMIT ?2) LIMIT
-    ?2;
+    AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true) ORDER BY "retry_after", "id"
+    LIMIT ?3) UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND
+    "retry_after" <= ?4 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true) ORDER BY
+    "retry_after", "id" LIMIT ?3) LIMIT ?3;
 
--- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 limit, ?5 now -> id, retry_after
+-- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 excluded ids, ?5 limit, ?6 now -> id, retry_after
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND
-    "queue" = ?3 ORDER BY "retry_after", "id" LIMIT ?4) UNION ALL SELECT * FROM (SELECT "id",
-    "retry_after" FROM "jobs" WHERE "retry_after" > COALESCE(?1, -9e999) AND "queue" = ?3 AND
-    "retry_after" <= ?5 ORDER BY "retry_after", "id" LIMIT ?4) LIMIT ?4;
+    "queue" = ?3 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY
+    "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs"
+    WHERE "retry_after" > COALESCE(?1, -9e999) AND "queue" = ?3 AND "retry_after" <= ?6 AND
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY "retry_after", "id" LIMIT
+    ?5) LIMIT ?5;
 
--- still due: ?1 ids, ?2 group, ?3 now -> id, payload
+-- still due: ?1 ids, ?2 group, ?3 now, ?4 excluded ids -> id, payload
 SELECT "id", "payload" FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE
-    "id" = rowq_id AND "queue" = ?2 AND ("retry_after" IS NULL OR "retry_after" <= ?3);
+    "id" = rowq_id AND "queue" = ?2 AND ("retry_after" IS NULL OR "retry_after" <= ?3) AND
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true);
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -155,10 +165,10 @@ UPDATE "jobs" SET "queue" = ?1 WHERE "id" = ?2;
 -- look: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS
-    NULL OR "retry_after" <= ?2));
+    NULL OR "retry_after" <= ?2) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -192,16 +202,18 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- row_lock_fifo
 
--- candidates: ?1 group, ?2 now -> id, priority, retry_after
+-- candidates: ?1 group, ?2 now, ?3 excluded ids -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE
     "queue" = ?1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) AND
-    "queue" = ?1 AND "retry_after" <= ?2 AND "processed_at" IS NULL;
+    "queue" = ?1 AND "retry_after" <= ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?3)), true);
 
--- still due: ?1 ids, ?2 group, ?3 now -> id, attempt, headers, payload
+-- still due: ?1 ids, ?2 group, ?3 now, ?4 excluded ids -> id, attempt, headers, payload
 SELECT "id", COALESCE("attempt", 1), "headers", "payload" FROM (SELECT value AS rowq_id FROM
     json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3
-    AND "processed_at" IS NULL AND "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND
-    "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1);
+    AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) AND
+    "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "processed_at" IS NULL ORDER BY
+    "priority", "retry_after", "id" LIMIT 1);
 
 -- ack: ?1 now, ?2 id
 UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
@@ -221,10 +233,10 @@ UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 214748364
 -- look: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND "processed_at" IS NULL);
+    ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "processed_at" IS NULL LIMIT 1;
@@ -264,35 +276,39 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_fifo_all
 
--- candidates: ?1 group, ?2 now -> id, group, priority, retry_after
+-- candidates: ?1 group, ?2 now, ?3 excluded ids -> id, group, priority, retry_after
 SELECT "id", "queue", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs"
     WHERE "queue" = ?1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1)
-    AND "queue" = ?1 AND "retry_after" <= ?2 AND "processed_at" IS NULL;
+    AND "queue" = ?1 AND "retry_after" <= ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?3)), true);
 
--- still due: ?1 ids, ?2 now -> id, attempt, headers, group, payload
+-- still due: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, headers, group, payload
 SELECT "id", COALESCE("attempt", 1), "headers", "queue", "payload" FROM (SELECT value AS rowq_id
     FROM json_each(?1)) CROSS JOIN "jobs" AS rowq_row WHERE "id" = rowq_id AND "queue" =
-    rowq_row."queue" AND "retry_after" <= ?2 AND "processed_at" IS NULL AND "id" = (SELECT "id" FROM
-    "jobs" WHERE "queue" = rowq_row."queue" AND "processed_at" IS NULL ORDER BY "queue", "priority",
-    "retry_after", "id" LIMIT 1);
+    rowq_row."queue" AND "retry_after" <= ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?3)), true) AND "id" = (SELECT "id" FROM "jobs" WHERE "queue" =
+    rowq_row."queue" AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id"
+    LIMIT 1);
 
--- free groups: ?1 destination, ?2 now, ?3 limit -> group
+-- free groups: ?1 destination, ?2 now, ?3 excluded ids, ?4 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" IS NOT NULL ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM
     "jobs" WHERE "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM
     rowq_groups WHERE rowq_group IS NOT NULL) SELECT rowq_group FROM rowq_groups WHERE rowq_group <>
     ?1 AND EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" =
     rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1)
-    AND "retry_after" <= ?2 AND "processed_at" IS NULL) LIMIT ?3;
+    AND "retry_after" <= ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?3)), true)) LIMIT ?4;
 
--- free groups behind one: ?1 group, ?2 destination, ?3 now, ?4 limit -> group
+-- free groups behind one: ?1 group, ?2 destination, ?3 now, ?4 excluded ids, ?5 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" > ?1 ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs"
     WHERE "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups
     WHERE rowq_group IS NOT NULL) SELECT rowq_group FROM rowq_groups WHERE rowq_group <> ?2 AND
     EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group
     AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) AND
-    "retry_after" <= ?3 AND "processed_at" IS NULL) LIMIT ?4;
+    "retry_after" <= ?3 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?4)), true)) LIMIT ?5;
 
 -- ack: ?1 now, ?2 id
 UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
@@ -312,10 +328,10 @@ UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 214748364
 -- look: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 destination, ?3 now -> seen
+-- due groups: ?1 ids, ?2 destination, ?3 now, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" <> ?2 AND "retry_after" <= ?3 AND
-    "processed_at" IS NULL);
+    "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
 -- unfinished: ?1 destination -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" <> ?1 AND "processed_at" IS NULL LIMIT 1;
@@ -355,24 +371,27 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_isolated
 
--- candidates: ?1 behind priority, ?2 group, ?3 now, ?4 limit -> id, priority, retry_after
+-- candidates: ?1 behind priority, ?2 group, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND
-    "retry_after" <= ?3 ORDER BY "priority", "retry_after", "id" LIMIT ?4;
+    "retry_after" <= ?3 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT ?5;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 limit, ?6 now -> id, priority, retry_after
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 excluded ids, ?6 limit, ?7 now -> id, priority, retry_after
 SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
-    "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 ORDER BY "priority", "retry_after", "id"
-    LIMIT ?5) UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
-    "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND "retry_after" <= ?6 ORDER BY
-    "priority", "retry_after", "id" LIMIT ?5) LIMIT ?5;
+    "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?5)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?6) UNION ALL SELECT * FROM
+    (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" >
+    ?2 AND "queue" = ?4 AND "retry_after" <= ?7 AND COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?5)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
 -- next priority: ?1 behind priority, ?2 group -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- still due: ?1 ids, ?2 group, ?3 now -> id, attempt, headers, payload
+-- still due: ?1 ids, ?2 group, ?3 now, ?4 excluded ids -> id, attempt, headers, payload
 SELECT "id", COALESCE("attempt", 1), "headers", "payload" FROM (SELECT value AS rowq_id FROM
-    json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3;
+    json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3
+    AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true);
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -392,10 +411,10 @@ UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 214748364
 -- look: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2);
+    ?2 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -430,26 +449,28 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_full
 
--- candidates: ?1 behind priority, ?2 group, ?3 now, ?4 limit -> id, priority, retry_after
+-- candidates: ?1 behind priority, ?2 group, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND
-    "retry_after" <= ?3 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT ?4;
+    "retry_after" <= ?3 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?4)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?5;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 limit, ?6 now -> id, priority, retry_after
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 excluded ids, ?6 limit, ?7 now -> id, priority, retry_after
 SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
-    "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND "processed_at" IS NULL ORDER BY
-    "priority", "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM (SELECT "id", "priority",
-    "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND
-    "retry_after" <= ?6 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT
-    ?5) LIMIT ?5;
+    "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND "processed_at" IS NULL AND COALESCE("id"
+    NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY "priority", "retry_after", "id" LIMIT
+    ?6) UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority"
+    IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND "retry_after" <= ?7 AND "processed_at" IS NULL
+    AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
 -- next priority: ?1 behind priority, ?2 group -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1;
 
--- still due: ?1 ids, ?2 group, ?3 now -> id, attempt, headers, payload
+-- still due: ?1 ids, ?2 group, ?3 now, ?4 excluded ids -> id, attempt, headers, payload
 SELECT "id", COALESCE("attempt", 1), "headers", "payload" FROM (SELECT value AS rowq_id FROM
     json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3
-    AND "processed_at" IS NULL;
+    AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true);
 
 -- ack: ?1 now, ?2 id
 UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
@@ -469,10 +490,10 @@ UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 214748364
 -- look: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND "processed_at" IS NULL);
+    ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "processed_at" IS NULL LIMIT 1;
@@ -545,29 +566,31 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_keyed
 
--- candidates: ?1 behind priority, ?2 group, ?3 partition keys, ?4 now, ?5 limit -> id, priority, retry_after
+-- candidates: ?1 behind priority, ?2 group, ?3 partition keys, ?4 now, ?5 excluded ids, ?6 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND
     COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?3)), true) AND
-    "retry_after" <= ?4 ORDER BY "priority", "retry_after", "id" LIMIT ?5;
+    "retry_after" <= ?4 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT ?6;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 partition keys, ?6 limit, ?7 now -> id, priority, retry_after
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 partition keys, ?6 excluded ids, ?7 limit, ?8 now -> id, priority, retry_after
 SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
     "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND COALESCE(CAST("account" AS text) NOT IN
-    (SELECT value FROM json_each(?5)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?6)
-    UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS
-    ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND COALESCE(CAST("account" AS text) NOT IN (SELECT
-    value FROM json_each(?5)), true) AND "retry_after" <= ?7 ORDER BY "priority", "retry_after",
-    "id" LIMIT ?6) LIMIT ?6;
+    (SELECT value FROM json_each(?5)), true) AND COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?6)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?7) UNION ALL SELECT * FROM
+    (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" >
+    ?2 AND "queue" = ?4 AND COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM
+    json_each(?5)), true) AND "retry_after" <= ?8 AND COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?6)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?7) LIMIT ?7;
 
 -- next priority: ?1 behind priority, ?2 group -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- still due: ?1 ids, ?2 group, ?3 partition keys, ?4 now -> id, attempt, partition key, payload
+-- still due: ?1 ids, ?2 group, ?3 partition keys, ?4 now, ?5 excluded ids -> id, attempt, partition key, payload
 SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload" FROM (SELECT value AS
     rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND
     COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?3)), true) AND
-    "retry_after" <= ?4;
+    "retry_after" <= ?4 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true);
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -587,10 +610,10 @@ UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 214748364
 -- look: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2);
+    ?2 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -625,20 +648,21 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_ordered
 
--- candidates: ?1 queue, ?2 group, ?3 now -> id, partition key, priority, retry_after
+-- candidates: ?1 queue, ?2 group, ?3 now, ?4 excluded ids -> id, partition key, priority, retry_after
 SELECT "id", "account", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs"
     WHERE "queue" = ?1 AND "account" = ?2 AND "processed_at" IS NULL ORDER BY "priority",
     "retry_after", "id" LIMIT 1) AND "queue" = ?1 AND "account" = ?2 AND "retry_after" <= ?3 AND
-    "processed_at" IS NULL;
+    "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true);
 
--- still due: ?1 ids, ?2 queue, ?3 now -> id, attempt, partition key, payload
+-- still due: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, partition key, payload
 SELECT "id", COALESCE("attempt", 1), "account", "payload" FROM (SELECT value AS rowq_id FROM
     json_each(?1)) CROSS JOIN "jobs" AS rowq_row WHERE "id" = rowq_id AND "queue" = ?2 AND "account"
-    = rowq_row."account" AND "retry_after" <= ?3 AND "processed_at" IS NULL AND "id" = (SELECT "id"
-    FROM "jobs" WHERE "queue" = ?2 AND "account" = rowq_row."account" AND "processed_at" IS NULL
-    ORDER BY "account", "priority", "retry_after", "id" LIMIT 1);
+    = rowq_row."account" AND "retry_after" <= ?3 AND "processed_at" IS NULL AND COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?4)), true) AND "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?2
+    AND "account" = rowq_row."account" AND "processed_at" IS NULL ORDER BY "account", "priority",
+    "retry_after", "id" LIMIT 1);
 
--- free groups: ?1 queue, ?2 now, ?3 limit -> group
+-- free groups: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 AND "account" IS NOT NULL ORDER BY "account" LIMIT 1) UNION ALL SELECT
     (SELECT "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = ?1 AND "account" >
@@ -646,17 +670,17 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     rowq_group FROM rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM
     "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER BY
     "account", "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= ?2 AND "processed_at"
-    IS NULL) LIMIT ?3;
+    IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) LIMIT ?4;
 
--- free groups behind one: ?1 queue, ?2 group, ?3 now, ?4 limit -> group
+-- free groups behind one: ?1 queue, ?2 group, ?3 now, ?4 excluded ids, ?5 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 AND "account" > ?2 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT
     "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = ?1 AND "account" > rowq_group
     ORDER BY "account" LIMIT 1) FROM rowq_groups WHERE rowq_group IS NOT NULL) SELECT rowq_group
     FROM rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE
     "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER BY "account",
-    "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= ?3 AND "processed_at" IS NULL)
-    LIMIT ?4;
+    "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= ?3 AND "processed_at" IS NULL AND
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) LIMIT ?5;
 
 -- ack: ?1 now, ?2 id
 UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
@@ -676,10 +700,10 @@ UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 214748364
 -- look: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND "processed_at" IS NULL);
+    ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
 -- unfinished: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "account" IS NOT NULL AND "processed_at" IS
@@ -691,23 +715,26 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key" ON "jobs" ("queue", "account", "priorit
 
 ---- row_lock_one_queue
 
--- candidates: ?1 behind priority, ?2 now, ?3 limit -> id, priority, retry_after
+-- candidates: ?1 behind priority, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" <= ?2
-    ORDER BY "priority", "retry_after", "id" LIMIT ?3;
+    AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?4;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 limit, ?5 now -> id, priority, retry_after
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 excluded ids, ?5 limit, ?6 now -> id, priority, retry_after
 SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
-    "retry_after" IS ?2 AND "id" > ?3 ORDER BY "priority", "retry_after", "id" LIMIT ?4) UNION ALL
-    SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
-    "retry_after" > ?2 AND "retry_after" <= ?5 ORDER BY "priority", "retry_after", "id" LIMIT ?4)
-    LIMIT ?4;
+    "retry_after" IS ?2 AND "id" > ?3 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
+    true) ORDER BY "priority", "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM (SELECT "id",
+    "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND
+    "retry_after" <= ?6 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
 -- next priority: ?1 behind priority -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
 
--- still due: ?1 ids, ?2 now -> id, attempt, headers, payload
+-- still due: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, headers, payload
 SELECT "id", COALESCE("attempt", 1), "headers", "payload" FROM (SELECT value AS rowq_id FROM
-    json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "retry_after" <= ?2;
+    json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "retry_after" <= ?2 AND COALESCE("id"
+    NOT IN (SELECT value FROM json_each(?3)), true);
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -736,9 +763,10 @@ DELETE FROM "jobs" WHERE "id" = ?1;
 -- look: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now -> seen
+-- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
-    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "retry_after" <= ?2);
+    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "retry_after" <= ?2 AND COALESCE("id" NOT
+    IN (SELECT value FROM json_each(?3)), true));
 
 -- unfinished -> seen
 SELECT 1 FROM "jobs" WHERE true LIMIT 1;
@@ -794,15 +822,18 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 ---- row_lock_rows
 
--- candidates: ?1 limit -> id
-SELECT "id" FROM "jobs" ORDER BY "id" LIMIT ?1;
+-- candidates: ?1 excluded ids, ?2 limit -> id
+SELECT "id" FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true) ORDER BY
+    "id" LIMIT ?2;
 
--- candidates behind a row: ?1 behind id, ?2 limit -> id
-SELECT "id" FROM "jobs" WHERE "id" > ?1 ORDER BY "id" LIMIT ?2;
+-- candidates behind a row: ?1 behind id, ?2 excluded ids, ?3 limit -> id
+SELECT "id" FROM "jobs" WHERE "id" > ?1 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)),
+    true) ORDER BY "id" LIMIT ?3;
 
--- still due: ?1 ids -> id, attempt, data, data, data
+-- still due: ?1 ids, ?2 excluded ids -> id, attempt, data, data, data
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents" FROM (SELECT value AS rowq_id FROM
-    json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id;
+    json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND COALESCE("id" NOT IN (SELECT value
+    FROM json_each(?2)), true);
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -827,12 +858,14 @@ DELETE FROM "jobs" WHERE "id" = ?1;
 -- look: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids -> seen
+-- due groups: ?1 ids, ?2 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
-    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs");
+    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?2)), true));
 
--- unfinished -> seen
-SELECT 1 FROM "jobs" WHERE true LIMIT 1;
+-- unfinished: ?1 skipped ids -> seen
+SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true)
+    LIMIT 1;
 
 -- insert: ?1 id, ?2 data -> id
 INSERT INTO "jobs" ("id", "account") VALUES (?1, ?2) RETURNING "id";

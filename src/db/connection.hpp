@@ -117,6 +117,10 @@ public:
     // The client library that it is a session of, as in NativeSession.
     [[nodiscard]] virtual std::string_view library() const noexcept = 0;
 
+    // Runs a handler's statement, the last of `calls`, with server-side parameters. Any calls before
+    // it come from plan_as_usual().
+    virtual Result run_user(std::span<const Call> calls) { return std::move(run(calls).back()); }
+
     // For statements past this class, until the next that comes through it.
     [[nodiscard]] virtual NativeSession native() = 0;
 

@@ -44,12 +44,11 @@ Answer OpenTransaction::run(std::string sql, std::vector<Value> parameters) {
     const Query query(std::move(sql));
     Call call{&query, {}};
     for (auto& value : parameters) call.parameters.push_back(std::move(value));
-    auto results = within([&](Connection& session) {
+    auto result = within([&](Connection& session) {
         auto calls = plan_as_usual(session);
         calls.push_back(std::move(call));
-        return session.run(calls);
+        return session.run_user(calls);
     });
-    auto& result = results.back();
     return {result.columns, result.affected, std::move(result.values)};
 }
 

@@ -13,11 +13,11 @@
 namespace rowq::detail::db {
 
 // `Statement`: what the driver keeps of one. Not thread safe.
-template <class Statement>
+// The default capacity exceeds what a broker with many subscriptions needs.
+template <class Statement, std::size_t Capacity = 500>
 class PreparedStatements {
 public:
-    // More than a broker with many subscriptions has.
-    static constexpr std::size_t most = 500;
+    static constexpr std::size_t most = Capacity;
 
     // What is found or added from here on stays until the next run begins.
     void begin_run() noexcept { ++run_; }

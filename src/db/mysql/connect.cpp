@@ -17,7 +17,8 @@ namespace rowq::detail::db {
 
 namespace {
 
-// Values are written into the statements: a backslash in a string must be one. Sessions of ours read what was committed last, refuse what a column
+// A backslash is an ordinary character in the literals of statements, as on other databases.
+// Sessions of ours read what was committed last, refuse what a column
 // cannot hold, and know no time but UTC. One that holds a row or key may be idle for as long as a handler runs: the longest time that can be set is a year.
 constexpr std::string_view session_settings =
     "SET NAMES utf8mb4; SET SESSION time_zone = '+00:00', sql_mode = 'PIPES_AS_CONCAT,"

@@ -6,6 +6,7 @@
 
 #include <errmsg.h>
 #include <fmt/format.h>
+#include <mysqld_error.h>
 #include <poll.h>
 #include <sys/socket.h>
 
@@ -53,6 +54,7 @@ auto MysqlConnection::within(std::chrono::milliseconds limit, const Work& work) 
 Results MysqlConnection::run(std::span<const Call> calls, Frame frame) {
     if (!handle_) throw ended("was closed before");
     if (calls.empty() && !frame.begin && !frame.commit) return {};
+    if (std::ranges::any_of(calls, needs_binding)) return run_one_by_one(calls, frame);
     const bool was_in_transaction = is_open();
     // What a move has changed is known before its commit is sent.
     const bool late_commit = frame.commit && moves({calls, frame});
@@ -107,7 +109,7 @@ std::pair<Ran, Ran> MysqlConnection::run_both(const Run& first, const Run& secon
 // Appends the run to the message. in_transaction: before the run, then behind it.
 MysqlConnection::Part MysqlConnection::write(const Run& run, bool& in_transaction) {
     Part part;
-    part.calls = run.calls.size();
+    part.calls = run.calls;
     bool begin = run.frame.begin;
     bool commit = run.frame.commit;
     if (run.calls.size() == 1 && begin && commit) begin = commit = false; // it is one by itself
@@ -154,7 +156,7 @@ Results MysqlConnection::receive(const Part& part) {
     names_locked_ |= part.locks;
     for (std::size_t i = 0; i < part.before; ++i) static_cast<void>(next_result(false));
     const bool each_commits = part.writes && !part.commits;
-    for (std::size_t i = 0; i < part.calls; ++i) results.push_back(next_result(each_commits));
+    for (const Call& call : part.calls) results.push_back(call_result(call, each_commits));
     if (part.commits) static_cast<void>(next_result(true));
     if (part.unlocks) static_cast<void>(next_result(true)), names_locked_ = false;
     busy_ = mysql_more_results(handle_.get()) != 0;
@@ -169,10 +171,67 @@ Result MysqlConnection::next_result(bool may_be_committed) {
     return std::move(*result);
 }
 
-void MysqlConnection::command(std::string_view text) {
+// A CALL responds with any number of result sets and then a status. The first of these counts.
+Result MysqlConnection::call_result(const Call& call, bool may_be_committed) {
+    auto result = next_result(may_be_committed);
+    std::string_view text = call.query->text();
+    if (is_keyword(take_token(text), "call")) {
+        while (mysql_field_count(handle_.get()) != 0)
+            static_cast<void>(next_result(may_be_committed));
+    }
+    return result;
+}
+
+// Sends the text unchanged. Returns its first result and discards the others.
+Result MysqlConnection::command(std::string_view text, bool may_commit) {
     text_ = text;
+    writes_ = may_commit;
     send();
-    static_cast<void>(receive({.calls = 1, .writes = true}));
+    auto result = next_result(may_commit);
+    while (mysql_more_results(handle_.get()) != 0) static_cast<void>(next_result(may_commit));
+    busy_ = false;
+    return result;
+}
+
+// Runs within a transaction, with server-side parameters.
+Result MysqlConnection::run_bound(const Call& call) {
+    const std::string& text = call.query->text();
+    writes_ = false;
+    // Preparing costs a round trip. Without values it only serves to reject several statements.
+    if (!call.parameters.empty() || text.find_first_of(";?") != std::string::npos) {
+        auto outcome = bound_.run(handle_.get(), call);
+        const auto* const failure = std::get_if<MysqlFailure>(&outcome);
+        if (failure == nullptr) return std::get<Result>(std::move(outcome));
+        if (failure->number != ER_UNSUPPORTED_PS || !call.parameters.empty()) fail(*failure, false);
+    }
+    return command(text, false);
+}
+
+// Like run(), with a round trip for each call, because a bound call cannot share a message.
+Results MysqlConnection::run_one_by_one(std::span<const Call> calls, Frame frame) {
+    if (!frame.begin && !is_open()) frame.begin = frame.commit = true;
+    try {
+        static_cast<void>(run({}, {.begin = frame.begin, .limits = frame.limits}));
+        Results results;
+        for (const Call& call : calls) {
+            names_locked_ |= call.locks_names;
+            if (needs_binding(call))
+                results.push_back(within(frame.limits.answer, [&] { return run_bound(call); }));
+            else
+                results.push_back(std::move(run({&call, 1}, {.limits = frame.limits}).front()));
+        }
+        check_moves(calls, results);
+        static_cast<void>(run({}, {.commit = frame.commit, .limits = frame.limits}));
+        return results;
+    } catch (const Error&) {
+        if (frame.commit) rollback();
+        throw;
+    }
+}
+
+Result MysqlConnection::run_user(std::span<const Call> calls) {
+    if (!handle_) throw ended("was closed before");
+    return within(shared_.statement_timeout, [&] { return run_bound(calls.back()); });
 }
 
 // The answers would be read as those of the next statements.
@@ -190,7 +249,10 @@ void MysqlConnection::unlock_names() {
 // The server runs nothing of a message behind a statement that failed.
 void MysqlConnection::fail(bool may_be_committed) {
     MYSQL* const handle = handle_.get();
-    const MysqlFailure failure{mysql_errno(handle), mysql_sqlstate(handle), mysql_error(handle)};
+    fail({mysql_errno(handle), mysql_sqlstate(handle), mysql_error(handle)}, may_be_committed);
+}
+
+void MysqlConnection::fail(const MysqlFailure& failure, bool may_be_committed) {
     if (is_too_long(failure)) {
         close();
         throw refused(failure);

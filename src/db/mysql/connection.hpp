@@ -4,6 +4,7 @@
 #include "db/connection.hpp"
 #include "db/kind.hpp"
 #include "db/mysql/alarms.hpp"
+#include "db/mysql/bound_statements.hpp"
 #include "db/mysql/handle.hpp"
 
 #include <rowq/error.hpp>
@@ -32,6 +33,7 @@ public:
 
     Results run(std::span<const Call> calls, Frame frame) override;
     [[nodiscard]] std::pair<Ran, Ran> run_both(const Run& first, const Run& second) override;
+    Result run_user(std::span<const Call> calls) override;
     void rollback() noexcept override;
     void savepoint() override;
     void rollback_to_savepoint() override;
@@ -56,7 +58,7 @@ private:
     // The statements of one run among those of a message.
     struct Part {
         std::size_t before = 0; // the calls
-        std::size_t calls = 0;
+        std::span<const Call> calls = {};
         bool commits = false; // by statement
         bool locks = false;   // names
         bool unlocks = false; // them, behind the commit
@@ -72,13 +74,18 @@ private:
     void send();
     [[nodiscard]] Results receive(const Part& part);
     [[nodiscard]] Result next_result(bool may_be_committed);
-    void command(std::string_view text);
+    [[nodiscard]] Result call_result(const Call& call, bool may_be_committed);
+    [[nodiscard]] Results run_one_by_one(std::span<const Call> calls, Frame frame);
+    [[nodiscard]] Result run_bound(const Call& call);
+    Result command(std::string_view text, bool may_commit = true);
     void unlock_names();
     [[noreturn]] void refuse_several();
     [[noreturn]] void fail(bool may_be_committed);
+    [[noreturn]] void fail(const MysqlFailure& failure, bool may_be_committed);
     [[nodiscard]] Error ended(
         std::string_view how, bool outcome_unknown = false, Refusal refusal = Refusal::other) const;
 
+    MysqlBoundStatements bound_; // destroyed after handle_, so that closing them sends nothing
     MysqlShared& shared_;
     MysqlHandle handle_;
     std::string text_; // of the message; kept for its memory

@@ -1,6 +1,7 @@
 // Statements with their values written into them, and their answers.
 #include "db/mysql/text.hpp"
 
+#include "db/mysql_literal.hpp"
 #include "db/values.hpp"
 
 #include <rowq/error.hpp>
@@ -11,6 +12,7 @@
 #include <charconv>
 #include <cmath>
 #include <iterator>
+#include <numeric>
 #include <variant>
 
 namespace rowq::detail::db {
@@ -21,18 +23,39 @@ namespace {
 constexpr std::string_view values_mark = "...";
 constexpr std::string_view pairs_mark = "(...)";
 
+bool is_space_or_control(char c) { return static_cast<unsigned char>(c) <= ' ' || c == '\x7f'; }
+
+bool is_word_character(char c) {
+    return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == '_' ||
+           c == '$' || static_cast<unsigned char>(c) >= 0x80;
+}
+
+// The quoted string or name at the start of `rest`, with its quotes.
+std::string_view quoted_token(std::string_view rest, bool backslash_escapes) {
+    for (std::size_t i = 1; i < rest.size(); ++i) {
+        if (backslash_escapes && rest[i] == '\\')
+            ++i;
+        else if (rest[i] == rest[0] && (++i == rest.size() || rest[i] != rest[0]))
+            return rest.substr(0, i);
+    }
+    return rest;
+}
+
 // What stands from here on and holds no parameters: a name, a text, a comment. Empty: none of these.
-std::string_view opaque(std::string_view rest) {
+std::string_view opaque(std::string_view rest, bool backslash_escapes = false) {
     const auto until = [&](std::string_view end, std::size_t from) {
         const auto place = rest.find(end, from);
         return rest.substr(0, place == std::string_view::npos ? place : place + end.size());
     };
     switch (rest.front()) {
     case '\'':
-    case '"':
-    case '`': return until(rest.substr(0, 1), 1); // a doubled one opens the next
+    case '"': return quoted_token(rest, backslash_escapes);
+    case '`': return quoted_token(rest, false);
     case '#': return until("\n", 1);
-    case '-': return rest.starts_with("-- ") || rest.starts_with("--\n") ? until("\n", 2) : "";
+    case '-':
+        return rest.starts_with("--") && (rest.size() == 2 || is_space_or_control(rest[2]))
+                   ? until("\n", 2)
+                   : "";
     case '/': return rest.starts_with("/*") ? until("*/", 2) : "";
     default: return "";
     }
@@ -41,19 +64,21 @@ std::string_view opaque(std::string_view rest) {
 // Calls `on_text` and `on_parameter(number from 0, the mark or nothing)` for the parts of a statement. A question mark without a number is the
 // parameter behind the last.
 template <class OnText, class OnParameter>
-void each_part(std::string_view statement, OnText on_text, OnParameter on_parameter) {
+void each_part(
+    std::string_view statement, OnText on_text, OnParameter on_parameter,
+    bool backslash_escapes = false) {
     std::size_t begin = 0;
     std::size_t last = 0;
     for (std::size_t i = 0; i < statement.size(); ++i) {
-        if (const auto skipped = opaque(statement.substr(i)); !skipped.empty()) {
+        if (const auto skipped = opaque(statement.substr(i), backslash_escapes); !skipped.empty()) {
             i += skipped.size() - 1;
             continue;
         }
         if (statement[i] != '?') continue;
-        std::size_t number = 0;
+        std::uint32_t written = 0;
         const char* const end = statement.data() + statement.size();
-        const auto digits = std::from_chars(statement.data() + i + 1, end, number);
-        if (number == 0) number = last + 1;
+        const auto digits = std::from_chars(statement.data() + i + 1, end, written);
+        const std::size_t number = written == 0 ? last + 1 : written;
         last = number;
         on_text(statement.substr(begin, i - begin));
         begin = static_cast<std::size_t>(digits.ptr - statement.data());
@@ -68,14 +93,11 @@ void each_part(std::string_view statement, OnText on_text, OnParameter on_parame
     on_text(statement.substr(begin));
 }
 
-void append_quoted(std::string& text, std::string_view content) {
-    text += '\'';
-    for (auto quote = content.find('\''); quote != std::string_view::npos;
-         quote = content.find('\'')) {
-        text.append(content.substr(0, quote + 1)) += '\'';
-        content.remove_prefix(quote + 1);
-    }
-    text.append(content) += '\'';
+void check_parameter_count(std::size_t expected, std::size_t given) {
+    if (given != expected)
+        throw Error(
+            ErrorCode::database,
+            fmt::format("a statement with {} parameters was called with {}", expected, given));
 }
 
 struct Append {
@@ -87,20 +109,16 @@ struct Append {
         fmt::format_to(std::back_inserter(text), "{}", value);
     }
     void operator()(double value) const {
-        if (!std::isfinite(value))
-            throw Error(
-                ErrorCode::database,
-                "MySQL and MariaDB have no number that is infinite or not a number");
+        check_finite(value);
         fmt::format_to(std::back_inserter(text), "{:.17e}", value);
     }
-    void operator()(const std::string& value) const { append_quoted(text, value); }
+    void operator()(const std::string& value) const { append_mysql_text(text, value); }
     void operator()(const Bytes& value) const {
-        text += "_binary";
-        append_quoted(text, {reinterpret_cast<const char*>(value.data()), value.size()});
+        append_mysql_bytes(text, {reinterpret_cast<const char*>(value.data()), value.size()});
     }
     void operator()(Timestamp value) const {
         const auto written = timestamp_text(value);
-        append_quoted(text, {written.data(), written.size()});
+        append_mysql_text(text, {written.data(), written.size()});
     }
 };
 
@@ -126,7 +144,15 @@ Bytes bytes_of(std::string_view content) {
     return {data, data + content.size()};
 }
 
-// content: of a field that is not NULL.
+} // namespace
+
+void check_finite(double value) {
+    if (!std::isfinite(value))
+        throw Error(
+            ErrorCode::database,
+            "MySQL and MariaDB have no number that is infinite or not a number");
+}
+
 Value read_field(const MYSQL_FIELD& field, std::string_view content) {
     switch (field.type) {
     case MYSQL_TYPE_TINY:
@@ -154,29 +180,21 @@ Value read_field(const MYSQL_FIELD& field, std::string_view content) {
     }
 }
 
-} // namespace
-
 void append_statement(std::string& text, std::string_view statement, const Parameters& parameters) {
     std::size_t expected = 0;
-    const auto check = [&] {
-        if (parameters.size() != expected)
-            throw Error(
-                ErrorCode::database, fmt::format(
-                                         "a statement with {} parameters was called with {}",
-                                         expected, parameters.size()));
-    };
     each_part(
         statement, [&](std::string_view part) { text += part; },
         [&](std::size_t number, std::string_view mark) {
             expected = std::max(expected, number + 1);
-            if (number >= parameters.size()) check();
+            if (number >= parameters.size()) check_parameter_count(expected, parameters.size());
             const Value& value = parameters.at(number);
+            if (!text.empty() && is_word_character(text.back())) text += ' ';
             if (!mark.empty() && !std::holds_alternative<Null>(value))
                 text += std::get<std::string>(value);
             else
                 std::visit(Append{text}, value);
         });
-    check();
+    check_parameter_count(expected, parameters.size());
 }
 
 std::string to_prepare(std::string_view statement) {
@@ -187,17 +205,76 @@ std::string to_prepare(std::string_view statement) {
     return text;
 }
 
+bool needs_binding(const Call& call) {
+    constexpr std::size_t max_inline_bytes = 400'000;
+    if (std::ranges::all_of(
+            call.parameters, [](const Value& value) { return size_of(value) <= max_inline_bytes; }))
+        return false;
+    bool has_list = false;
+    each_part(
+        call.query->text(), [](std::string_view) {},
+        [&](std::size_t, std::string_view mark) { has_list |= !mark.empty(); });
+    return !has_list;
+}
+
+PositionalStatement to_positional(
+    std::string_view statement, std::size_t values, bool backslash_escapes) {
+    PositionalStatement positional;
+    each_part(
+        statement, [&](std::string_view part) { positional.text += part; },
+        [&](std::size_t number, std::string_view mark) {
+            positional.text.append("?").append(mark);
+            positional.order.push_back(number);
+        },
+        backslash_escapes);
+    if (positional.text == statement) {
+        positional.order.resize(values);
+        std::iota(positional.order.begin(), positional.order.end(), std::size_t{0});
+    } else {
+        check_parameter_count(std::ranges::max(positional.order) + 1, values);
+    }
+    return positional;
+}
+
+std::string_view take_token(std::string_view& rest) {
+    while (!rest.empty()) {
+        const char first = rest.front();
+        std::size_t length = opaque(rest).size();
+        // The server executes the content of /*! */ and /*M! */, so these count as tokens.
+        const bool comment = length > 0 && (first == '#' || first == '-' || first == '/') &&
+                             !rest.starts_with("/*!") && !rest.starts_with("/*M!");
+        if (length == 0)
+            length = static_cast<std::size_t>(
+                std::ranges::find_if_not(rest, is_word_character) - rest.begin());
+        const auto token = rest.substr(0, std::max<std::size_t>(length, 1));
+        rest.remove_prefix(token.size());
+        if (!comment && !is_space_or_control(first)) return token;
+    }
+    return {};
+}
+
+bool is_keyword(std::string_view token, std::string_view keyword) {
+    return std::ranges::equal(token, keyword, [](char c, char lower) {
+        return (c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c) == lower;
+    });
+}
+
+Result changed_rows(std::uint64_t affected, std::uint64_t generated_id) {
+    Result result;
+    result.affected = static_cast<std::int64_t>(affected);
+    if (generated_id != 0) {
+        result.columns = 1;
+        result.values.emplace_back(static_cast<std::int64_t>(generated_id));
+    }
+    return result;
+}
+
 std::optional<Result> read_result(MYSQL* connection) {
     Result result;
     const MysqlRows rows(mysql_store_result(connection));
     if (!rows) {
         if (mysql_errno(connection) != 0) return std::nullopt;
-        result.affected = static_cast<std::int64_t>(mysql_affected_rows(connection));
-        if (const auto id = mysql_insert_id(connection); id != 0) {
-            result.columns = 1;
-            result.values.emplace_back(static_cast<std::int64_t>(id));
-        }
-        return result;
+        return changed_rows(mysql_affected_rows(connection), mysql_insert_id(connection));
     }
     result.columns = mysql_num_fields(rows.get());
     result.affected = static_cast<std::int64_t>(mysql_num_rows(rows.get()));

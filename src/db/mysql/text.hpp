@@ -7,17 +7,50 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace rowq::detail::db {
 
-// Both servers take several statements in one message, but prepared ones only one by one: a round trip each. So values travel in the text. It relies on
-// the session's NO_BACKSLASH_ESCAPES, with which nothing but a quote ends a string.
+// Appends a statement with its values inlined as literals (see db/mysql_literal.hpp), so that
+// several statements can share a round trip. The statement's own literals are scanned as under
+// NO_BACKSLASH_ESCAPES, which rowq sets for its statements.
 // ?1 is the first parameter; ?1... stands for the elements of a list that the dialect has written.
 // Throws `database` for a number that SQL cannot write.
 void append_statement(std::string& text, std::string_view statement, const Parameters& parameters);
 
 // The same with a question mark for each parameter, as the server prepares it.
 [[nodiscard]] std::string to_prepare(std::string_view statement);
+
+// Whether the call has a value so large that a hexadecimal literal might exceed max_allowed_packet.
+// Always false for a statement with a list, which cannot be bound.
+[[nodiscard]] bool needs_binding(const Call& call);
+
+// A statement with the server's own placeholders.
+struct PositionalStatement {
+    std::string text;
+    std::vector<std::size_t> order; // for each placeholder, the index of its value
+};
+
+// Rewrites ?1, ?2, ... to plain question marks. A statement without numbers is left for the server
+// to scan. Throws `database` if the highest number is not `values`.
+[[nodiscard]] PositionalStatement to_positional(
+    std::string_view statement, std::size_t values, bool backslash_escapes);
+
+// Removes the next token from `rest` and returns it: a word, a quoted string or name, or a single
+// character. Skips white space and comments. Empty at the end.
+[[nodiscard]] std::string_view take_token(std::string_view& rest);
+
+// Compares a token with a lower-case keyword, ignoring case.
+[[nodiscard]] bool is_keyword(std::string_view token, std::string_view keyword);
+
+// Throws `database` for infinity and NaN, which neither server supports.
+void check_finite(double value);
+
+// Decodes the text form of a field that is not NULL.
+[[nodiscard]] Value read_field(const MYSQL_FIELD& field, std::string_view content);
+
+// The result of a statement that returns no rows. A generated id becomes its only value.
+[[nodiscard]] Result changed_rows(std::uint64_t affected, std::uint64_t generated_id);
 
 // What the last answer brought: rows, or how many were changed and the first id that the server counted for them. Empty if it broke off.
 [[nodiscard]] std::optional<Result> read_result(MYSQL* connection);

@@ -1,6 +1,7 @@
 // A user's own MYSQL: a round trip a statement, since it may not take several statements at a time.
 #include "db/mysql/user_session.hpp"
 
+#include "db/mysql/bound_statements.hpp"
 #include "db/mysql/error.hpp"
 #include "db/mysql/text.hpp"
 
@@ -44,6 +45,7 @@ private:
         std::string_view before, std::span<const Call> calls, std::string_view after) override;
     void command(std::string_view text) override { static_cast<void>(send(text, false)); }
     Result send(std::string_view text, bool commits);
+    [[noreturn]] void fail(const MysqlFailure& failure, bool commits) const;
 
     MYSQL* connection_;
     bool changed_ = false; // the settings
@@ -57,6 +59,12 @@ Results MysqlUserSession::execute(
     Results results;
     std::string text;
     for (const Call& call : calls) {
+        if (needs_binding(call)) {
+            auto outcome = MysqlBoundStatements().run(connection_, call);
+            if (const auto* failure = std::get_if<MysqlFailure>(&outcome)) fail(*failure, false);
+            results.push_back(std::get<Result>(std::move(outcome)));
+            continue;
+        }
         text.clear();
         append_statement(text, call.query->text(), call.parameters);
         results.push_back(send(text, false));
@@ -68,8 +76,11 @@ Results MysqlUserSession::execute(
 Result MysqlUserSession::send(std::string_view text, bool commits) {
     if (mysql_real_query(connection_, text.data(), text.size()) == 0)
         if (auto result = read_result(connection_)) return std::move(*result);
-    const MysqlFailure failure{
-        mysql_errno(connection_), mysql_sqlstate(connection_), mysql_error(connection_)};
+    fail(
+        {mysql_errno(connection_), mysql_sqlstate(connection_), mysql_error(connection_)}, commits);
+}
+
+void MysqlUserSession::fail(const MysqlFailure& failure, bool commits) const {
     const auto error = refused(failure);
     auto details = error.details();
     if (!ends_session(failure)) {

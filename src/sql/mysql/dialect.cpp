@@ -1,4 +1,5 @@
 // MySQL and MariaDB. The statements are the same for both; sessions read || as concatenation and a backslash in a string as one.
+#include "db/mysql_literal.hpp"
 #include "db/values.hpp"
 #include "sql/mysql/catalog.hpp"
 #include "sql/mysql/claim.hpp"
@@ -88,7 +89,7 @@ void append_id(std::string& list, const Id& id) {
     if (const auto* const number = std::get_if<std::int64_t>(&id))
         list += std::to_string(*number);
     else
-        list += literal(std::get<std::string>(id));
+        db::append_mysql_text(list, std::get<std::string>(id));
 }
 
 // Each list as SQL writes it; none can be empty.

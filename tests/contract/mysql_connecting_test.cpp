@@ -103,6 +103,19 @@ TEST_P(MysqlConnecting, takes_tls_as_the_address_says) {
         EXPECT_FALSE(refused(own("ssl_mode=required")).retryable());
 }
 
+TEST_P(MysqlConnecting, sends_nothing_when_tls_is_required_but_not_offered) {
+    // Clears CLIENT_SSL in the greeting, as an attacker on the network would.
+    Relay relay("127.0.0.1", std::to_string(address_->port));
+    const std::string flags = mysql() ? "\xff" : "\xfe";
+    relay.replace('\0' + flags + '\xff', '\0' + flags + '\xf7');
+    for (const char* mode : {"required", "verified"}) {
+        const auto error = refused(
+            fmt::format("mysql://rowq:hunter2@{}/rowq?ssl_mode={}", relay.host_and_port(), mode));
+        EXPECT_NE(error.text().find("TLS"), std::string::npos) << error.what();
+        EXPECT_EQ(relay.round_trips(), 0) << mode;
+    }
+}
+
 TEST_P(MysqlConnecting, is_refused_for_a_wrong_password_or_database) {
     EXPECT_FALSE(refused(url("rowq", "hunter2")).retryable());
     auto elsewhere = own();

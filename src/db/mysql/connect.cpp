@@ -2,6 +2,7 @@
 #include "db/mysql/connect.hpp"
 
 #include "db/mysql/error.hpp"
+#include "db/mysql/tls.hpp"
 
 #include <errmsg.h>
 #include <fcntl.h>
@@ -30,19 +31,6 @@ constexpr std::string_view settings_of_mariadb =
     "idle_write_transaction_timeout = 0"
     // Else newer servers refuse each claim that another was faster than.
     " /*M!110602 , innodb_snapshot_isolation = OFF */";
-
-// Whatever the library calls it, "enforced" takes TLS only where the server offers it.
-void set_tls(MYSQL* connection, const MysqlAddress& address) {
-    const bool stays_here =
-        !address.socket.empty() || address.host.empty() || address.host == "localhost";
-    if (address.tls == MysqlTls::off || (address.tls == MysqlTls::preferred && stays_here)) return;
-    const my_bool enforced = 1;
-    const my_bool verified = address.tls == MysqlTls::verified ? 1 : 0;
-    if (!address.authorities.empty())
-        mysql_options(connection, MYSQL_OPT_SSL_CA, address.authorities.c_str());
-    mysql_options(connection, MYSQL_OPT_SSL_ENFORCE, &enforced);
-    mysql_options(connection, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &verified);
-}
 
 MysqlFailure failure_of(MYSQL* connection) {
     return {mysql_errno(connection), mysql_sqlstate(connection), mysql_error(connection)};
@@ -81,7 +69,7 @@ MysqlHandle connect_mysql(
     const auto limit = static_cast<unsigned>(seconds.count());
     mysql_options(handle.get(), MYSQL_OPT_CONNECT_TIMEOUT, &limit);
     mysql_options(handle.get(), MYSQL_SET_CHARSET_NAME, "utf8mb4");
-    set_tls(handle.get(), address);
+    const MysqlTlsSetup tls(handle.get(), address);
     const auto or_null = [](const std::string& text) {
         return text.empty() ? nullptr : text.c_str();
     };

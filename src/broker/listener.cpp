@@ -72,7 +72,8 @@ void Listener::run(std::unique_ptr<db::Connection> session, const std::stop_toke
                 for (const auto& channel : channels_) reports_.wake(channel, "");
             }
             if (hear(*session, stop)) return;
-            if (std::exchange(deaf_, true)) return reports_.deaf(deafness);
+            // One missed probe may be a stalled server. Keep trying after the report, too.
+            if (++missed_probes_ == 2) reports_.deaf(deafness);
         } catch (const Error& error) {
             if (pause_ == first_pause) reports_.lost(error); // and could not be replaced at once
         }
@@ -88,11 +89,12 @@ bool Listener::hear(db::Connection& session, const std::stop_token& stop) {
     to_itself.channel = own_channel_;
     bool hears = false;
     static_cast<void>(session.run(std::array{announce_.call(to_itself)}));
-    auto next_look = std::chrono::steady_clock::now() + longest_way;
+    auto next_look = std::chrono::steady_clock::now() +
+                     std::min<std::chrono::milliseconds>(longest_way, 2 * interval_);
     while (!stop.stop_requested()) {
         if (wake(session.notifications())) {
             hears = true;
-            deaf_ = false;
+            missed_probes_ = 0;
             pause_ = 0ms;
         }
         if (std::chrono::steady_clock::now() >= next_look) {

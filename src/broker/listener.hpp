@@ -28,7 +28,7 @@ public:
         std::function<void(std::string_view channel, std::string_view group)>
             wake;                                   // empty group: all
         std::function<void(const Error&)> lost;     // once an outage
-        std::function<void(std::string_view)> deaf; // why nothing will ever be heard
+        std::function<void(std::string_view)> deaf; // why notifications do not arrive
     };
 
     // Why nothing arrives behind a proxy that shares sessions.
@@ -53,7 +53,7 @@ private:
     std::chrono::milliseconds interval_;
     Reports reports_;
     std::chrono::milliseconds pause_{0}; // before the next session; grows until one hears itself
-    bool deaf_ = false; // the last session did not; once may be a server that stood still
+    std::size_t missed_probes_ = 0;      // consecutive
     StopEvent stopped_;
     std::jthread thread_; // last: it uses the rest
 };

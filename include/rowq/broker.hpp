@@ -90,6 +90,9 @@ void wake_process(std::string_view table, std::string_view group);
 
 /// Owns the connections to one database and runs its subscriptions. Members may be called from any thread, except that subscribe() and
 /// the options of a subscription come before start().
+///
+/// A broker and its publishers belong to the process that created them. In a forked child they
+/// throw `closed` and can be destroyed safely; create new ones there. See docs/publishing.md.
 class Broker {
 public:
     /// @param url postgresql://user@host/db (all of libpq's options, several hosts), mysql:// or mariadb://user@host/db, sqlite:path or

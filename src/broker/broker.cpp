@@ -7,23 +7,45 @@
 
 namespace rowq {
 
+namespace {
+
+detail::BrokerCore& owned_core(detail::BrokerCore& core) {
+    core.process().check("broker");
+    return core;
+}
+
+} // namespace
+
 Broker::Broker(std::string_view url, const BrokerOptions& options)
     : core_(std::make_unique<detail::BrokerCore>(url, options)) {}
 Broker::Broker(Broker&&) noexcept = default;
-Broker& Broker::operator=(Broker&&) noexcept = default;
-Broker::~Broker() = default;
+Broker& Broker::operator=(Broker&& other) noexcept {
+    Broker previous(std::move(other));
+    core_.swap(previous.core_);
+    return *this;
+}
+Broker::~Broker() {
+    if (core_ && !core_->process().is_current()) detail::db::leak_inherited(core_);
+}
 
-void Broker::start() { core_->start(); }
-void Broker::run() { core_->run(); }
-void Broker::stop() { core_->stop(); }
-void Broker::request_stop() noexcept { core_->request_stop(); }
+void Broker::start() { owned_core(*core_).start(); }
+void Broker::run() { owned_core(*core_).run(); }
+void Broker::stop() {
+    if (core_->process().is_current()) core_->stop();
+}
+void Broker::request_stop() noexcept {
+    if (core_->process().is_current()) core_->request_stop();
+}
 std::uint64_t Broker::conflicts() const noexcept { return core_->database()->conflicts(); }
-void Broker::wake(std::string_view table, std::string_view group) { core_->wake(table, group); }
+void Broker::wake(std::string_view table, std::string_view group) {
+    if (core_->process().is_current()) core_->wake(table, group);
+}
 
 Subscription Broker::add(
     const detail::Description& table, std::string group, bool row_mode, detail::Handler handler) {
     auto options = std::make_shared<detail::SubscriptionOptions>();
-    core_->add({detail::Table(table), std::move(group), row_mode, std::move(handler), options});
+    owned_core(*core_).add(
+        {detail::Table(table), std::move(group), row_mode, std::move(handler), options});
     return Subscription(std::move(options));
 }
 
@@ -32,12 +54,14 @@ Subscription Broker::add_all_groups(
     auto options = std::make_shared<detail::SubscriptionOptions>();
     detail::Table table(description);
     table.read_all_groups();
-    core_->add({std::move(table), {}, row_mode, std::move(handler), options});
+    owned_core(*core_).add({std::move(table), {}, row_mode, std::move(handler), options});
     return Subscription(std::move(options));
 }
 
 namespace detail {
-std::weak_ptr<db::Database> database_of(Broker& broker) { return broker.core().database(); }
+std::weak_ptr<db::Database> database_of(Broker& broker) {
+    return owned_core(broker.core()).database();
+}
 std::shared_ptr<const Clock> clock_of(Broker& broker) { return broker.core().clock(); }
 std::weak_ptr<query::Announcer> announcer_of(Broker& broker) { return broker.core().announcer(); }
 void wake_process(std::string_view table, std::string_view group) {

@@ -85,14 +85,12 @@ int new_stop_event() {
 
 // Brokers alive in this process: a publish through one wakes the others too. Wakes brokers of other databases as well, at the cost
 // of a claim.
-std::mutex& alive_mutex() {
-    static std::mutex mutex;
-    return mutex;
-}
-std::vector<BrokerCore*>& alive() {
-    static std::vector<BrokerCore*> cores;
-    return cores;
-}
+struct LiveBrokers {
+    std::mutex mutex;
+    std::vector<BrokerCore*> cores;
+};
+std::mutex& alive_mutex() { return db::process_local<LiveBrokers>().mutex; }
+std::vector<BrokerCore*>& alive() { return db::process_local<LiveBrokers>().cores; }
 
 } // namespace
 

@@ -7,6 +7,7 @@
 #include "claim/keeper.hpp"
 #include "claim/settler.hpp"
 #include "db/database.hpp"
+#include "db/fork.hpp"
 #include "query/announcer.hpp"
 
 #include <rowq/broker.hpp>
@@ -44,6 +45,8 @@ public:
     // The same for every broker of the process.
     static void wake_all(std::string_view table, std::string_view group);
 
+    [[nodiscard]] const db::OwningProcess& process() const noexcept { return process_; }
+
     // For publishers.
     [[nodiscard]] const std::shared_ptr<db::Database>& database() noexcept { return database_; }
     [[nodiscard]] const std::shared_ptr<const Clock>& clock() const noexcept {
@@ -66,6 +69,7 @@ private:
     [[nodiscard]] std::size_t connections() const noexcept;
     void tell(Event::Kind kind, std::size_t count = 0) const;
 
+    db::OwningProcess process_;
     BrokerOptions options_;
     std::shared_ptr<db::Database> database_; // lent to pushes under way
     std::shared_ptr<query::Announcer> announcer_;

@@ -3,10 +3,20 @@
 
 #include "broker/service.hpp"
 
+#include <cstdio>
+#include <cstdlib>
 #include <exception>
 #include <utility>
 
 namespace rowq::detail::broker {
+
+// A child forked by the handler would otherwise settle the parent's job and go on claiming.
+CallsHandler::~CallsHandler() {
+    of_this_thread = before_;
+    if (process_.is_current()) return;
+    std::fputs("rowq: a forked child returned from a handler; end it with _exit()\n", stderr);
+    std::_Exit(EXIT_FAILURE);
+}
 
 Job::Job(Service& owner, std::unique_ptr<claim::Held> held)
     : DeliveryState(std::move(held->content)),
@@ -20,8 +30,13 @@ Job::Job(Service& owner, std::unique_ptr<claim::Held> held)
 }
 
 Job::~Job() {
+    if (!process_.is_current()) db::leak_inherited(held_);
     if (!started) return;
-    if (const auto alive = service.lock()) alive->finished(*this);
+    if (const auto alive = live_service()) alive->finished(*this);
+}
+
+std::shared_ptr<Service> Job::live_service() const noexcept {
+    return process_.is_current() ? service.lock() : nullptr;
 }
 
 Error Job::closed() const {
@@ -33,7 +48,7 @@ Error Job::closed() const {
 
 void Job::settled(const std::exception_ptr& refused) noexcept {
     if (transaction_ && !refused && outcome == ack()) transaction_->committed();
-    if (const auto alive = service.lock()) refusal_ = alive->settled(*this, refused);
+    if (const auto alive = live_service()) refusal_ = alive->settled(*this, refused);
     {
         const std::lock_guard lock(mutex_);
         settled_ = true;
@@ -89,15 +104,17 @@ bool Job::drop_by_throw() noexcept {
 }
 
 void Job::settle(Outcome wanted) {
-    const auto alive = service.lock();
+    const auto alive = live_service();
+    process_.check("delivery");
     if (!alive) throw closed();
     alive->settle(shared_from_this(), wanted);
     wait_until_settled();
 }
 
 void Job::settle_async(Outcome wanted, Verdict verdict) {
-    const auto alive = service.lock();
+    const auto alive = live_service();
     try {
+        process_.check("delivery");
         if (!alive) throw closed();
         tell_ = verdict;
         alive->settle(shared_from_this(), wanted, false);
@@ -108,12 +125,12 @@ void Job::settle_async(Outcome wanted, Verdict verdict) {
 }
 
 void Job::fail(const std::exception& error) {
-    if (const auto alive = service.lock()) alive->fail(shared_from_this(), error);
+    if (const auto alive = live_service()) alive->fail(shared_from_this(), error);
     forget_payload();
 }
 
 void Job::give_up() noexcept {
-    const auto alive = service.lock();
+    const auto alive = live_service();
     if (alive && !drop_by_throw()) alive->give_up(*this);
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "claim/claims.hpp"
+#include "db/fork.hpp"
 
 #include <rowq/detail/delivery_state.hpp>
 #include <rowq/error.hpp>
@@ -26,7 +27,7 @@ class CallsHandler {
 public:
     explicit CallsHandler(const Service& service) noexcept
         : before_(std::exchange(of_this_thread, &service)) {}
-    ~CallsHandler() { of_this_thread = before_; }
+    ~CallsHandler();
     CallsHandler(const CallsHandler&) = delete;
     CallsHandler& operator=(const CallsHandler&) = delete;
 
@@ -34,6 +35,7 @@ public:
 
 private:
     const Service* before_;
+    db::OwningProcess process_;
 };
 
 // Users keep deliveries for as long as they like, past the service, too.
@@ -121,6 +123,10 @@ public:
     std::optional<Error> mistake; // of the handler: its outcome was replaced
 
 private:
+    // Null if the service is destroyed or belongs to the parent process.
+    [[nodiscard]] std::shared_ptr<Service> live_service() const noexcept;
+
+    db::OwningProcess process_;
     std::string table_;
     std::atomic<std::thread::id> caller_{};
     bool dropped_by_throw_ = false; // the caller's

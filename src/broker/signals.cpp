@@ -1,6 +1,8 @@
 // The handler touches nothing but atomics and eventfds.
 #include "broker/signals.hpp"
 
+#include "db/fork.hpp"
+
 #include <rowq/error.hpp>
 
 #include <unistd.h>
@@ -19,12 +21,35 @@ constexpr std::size_t most_brokers = 16;
 constexpr std::array signals{SIGINT, SIGTERM};
 
 // What a signal handler can reach is global by nature; empty whenever no broker runs.
-std::mutex guard_mutex;
+struct SignalGuardMutex : std::mutex {};
+std::atomic<pid_t> signal_owner{0};                     // the process that `listeners` belongs to
 std::array<std::atomic<int>, most_brokers> listeners{}; // descriptor + 1; 0: free
 std::atomic<int> arrived{0};
 std::array<struct sigaction, signals.size()> former{};
 
+void on_signal(int signal);
+
+bool is_handled_here(int signal) {
+    struct sigaction current {};
+    sigaction(signal, nullptr, &current);
+    return current.sa_handler == on_signal;
+}
+
+// A forked child shares the parent's eventfds: its signals must not stop the parent's brokers.
+void drop_inherited_handlers() {
+    for (auto& listener : listeners) listener = 0;
+    for (std::size_t i = 0; i < signals.size(); ++i) {
+        if (is_handled_here(signals[i])) sigaction(signals[i], &former[i], nullptr);
+    }
+}
+
 void on_signal(int signal) {
+    if (signal_owner != getpid()) {
+        if (!is_handled_here(signal)) return; // called by a handler that the child installed
+        drop_inherited_handlers();
+        std::raise(signal);
+        return;
+    }
     const int saved = errno;
     if (arrived.fetch_add(1) > 0) {
         std::signal(signal, SIG_DFL);
@@ -46,7 +71,9 @@ bool nobody_listens() {
 } // namespace
 
 SignalGuard::SignalGuard(int descriptor) {
-    const std::lock_guard lock(guard_mutex);
+    const std::lock_guard lock(db::process_local<SignalGuardMutex>());
+    if (signal_owner != getpid()) drop_inherited_handlers();
+    signal_owner = getpid();
     const bool first = nobody_listens();
     const auto free =
         std::find_if(listeners.begin(), listeners.end(), [](const auto& l) { return l == 0; });
@@ -65,7 +92,7 @@ SignalGuard::SignalGuard(int descriptor) {
 }
 
 SignalGuard::~SignalGuard() {
-    const std::lock_guard lock(guard_mutex);
+    const std::lock_guard lock(db::process_local<SignalGuardMutex>());
     listeners[static_cast<std::size_t>(slot_)] = 0;
     if (!nobody_listens()) return;
     for (std::size_t i = 0; i < signals.size(); ++i) sigaction(signals[i], &former[i], nullptr);

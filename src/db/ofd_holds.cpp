@@ -121,6 +121,7 @@ const OfdHolds::File& OfdHolds::file_of(std::uint64_t byte) {
     if (file.descriptor < 0)
         fail(fmt::format("a file that keeps row holds, {}, cannot be opened", file.path), errno);
     if (created) share_with_users_of(database_, file.descriptor, false);
+    file.close_on_fork.emplace(file.descriptor);
     return file;
 }
 

@@ -1,12 +1,14 @@
 // Holds by open-file-description locks on a file beside the database.
 #pragma once
 
+#include "db/fork.hpp"
 #include "db/holds.hpp"
 
 #include <array>
 #include <cstdint>
 #include <memory_resource>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <unordered_set>
 
@@ -18,8 +20,8 @@ namespace rowq::detail::db {
 // one. A process notices at its next try_hold, gives the hold back and throws `database`, until it is started again: holds it has already
 // given out go on, but it takes no new one that another process could have too.
 //
-// One open file description per file and process: locks belong to the description, so a fork() without exec keeps the parent's holds
-// alive for as long as the child lives.
+// One open file description per file and process: locks belong to the description, so forked
+// children must not keep a copy.
 class OfdHolds final : public Holds {
 public:
     // Touches no file before the first try_hold. An empty path is a database in memory: the set alone.
@@ -35,6 +37,7 @@ private:
     struct File {
         int descriptor = -1; // until first needed
         std::string path = {};
+        std::optional<CloseOnFork> close_on_fork;
     };
 
     void open_folder();

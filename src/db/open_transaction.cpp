@@ -11,6 +11,7 @@ namespace rowq::detail::db {
 
 template <class Act>
 auto OpenTransaction::within(const Act& act) {
+    process_.check("transaction");
     const std::lock_guard lock(mutex_);
     if (closed_)
         throw Error(

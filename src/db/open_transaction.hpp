@@ -2,6 +2,7 @@
 #pragma once
 
 #include "db/connection.hpp"
+#include "db/fork.hpp"
 
 #include <rowq/detail/tx_state.hpp>
 
@@ -58,6 +59,7 @@ private:
     auto within(const Act& act);
     [[nodiscard]] std::vector<Call> plan_as_usual(const Connection& session);
 
+    OwningProcess process_;
     Begin begin_;
     std::mutex mutex_;
     std::atomic<bool> closed_{false};

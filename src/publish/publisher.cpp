@@ -1,5 +1,6 @@
 // Rows into queues, all of a call in one transaction.
 #include "db/database.hpp"
+#include "db/fork.hpp"
 #include "db/open_transaction.hpp"
 #include "db/retrying.hpp"
 #include "db/values.hpp"
@@ -75,6 +76,7 @@ struct PublisherCore::State {
     [[nodiscard]] std::vector<Id> write(const Rows& rows, const Run& run);
     [[nodiscard]] std::function<void()> waker() const;
 
+    db::OwningProcess process;
     std::weak_ptr<db::Database> lent; // the broker's
     std::shared_ptr<const Clock> clock;
     std::weak_ptr<query::Announcer> announcer;
@@ -113,6 +115,7 @@ void PublisherCore::State::check_headers(const std::string& text) const {
 }
 
 void PublisherCore::State::check(const PushOptions& options) const {
+    process.check("publisher");
     const auto need = [&](bool given, Role role) {
         if (given && !table.has(role))
             throw located(
@@ -309,8 +312,14 @@ PublisherCore::PublisherCore(
     state_->check_declaration();
 }
 PublisherCore::PublisherCore(PublisherCore&&) noexcept = default;
-PublisherCore& PublisherCore::operator=(PublisherCore&&) noexcept = default;
-PublisherCore::~PublisherCore() = default;
+PublisherCore& PublisherCore::operator=(PublisherCore&& other) noexcept {
+    PublisherCore previous(std::move(other));
+    state_.swap(previous.state_);
+    return *this;
+}
+PublisherCore::~PublisherCore() {
+    if (state_ && !state_->process.is_current()) db::leak_inherited(state_);
+}
 
 std::vector<Id> PublisherCore::push(std::size_t count, const Row& row, const PushOptions& options) {
     auto ids = state_->write({count, row, options}, [](auto& database, const auto& work) {
@@ -346,7 +355,9 @@ std::vector<Id> PublisherCore::push(
     return ids;
 }
 
-void PublisherCore::wake() const { state_->waker()(); }
+void PublisherCore::wake() const {
+    if (state_->process.is_current()) state_->waker()();
+}
 
 InsertText PublisherCore::insert_text(const PushOptions& options) const {
     state_->check(options);

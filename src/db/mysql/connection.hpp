@@ -2,6 +2,7 @@
 #pragma once
 
 #include "db/connection.hpp"
+#include "db/fork.hpp"
 #include "db/kind.hpp"
 #include "db/mysql/alarms.hpp"
 #include "db/mysql/bound_statements.hpp"
@@ -88,6 +89,7 @@ private:
     MysqlBoundStatements bound_; // destroyed after handle_, so that closing them sends nothing
     MysqlShared& shared_;
     MysqlHandle handle_;
+    CloseOnFork close_on_fork_{static_cast<int>(mysql_get_socket(handle_.get()))};
     std::string text_; // of the message; kept for its memory
     std::optional<SocketAlarms::Alarm> alarm_;
     std::chrono::milliseconds limit_{0}; // of the wait under way

@@ -3,6 +3,7 @@
 
 #include "db/connection.hpp"
 #include "db/deadline.hpp"
+#include "db/fork.hpp"
 #include "db/kind.hpp"
 #include "db/postgres/handle.hpp"
 #include "db/postgres/pipeline.hpp"
@@ -121,6 +122,7 @@ private:
 
     PgShared& shared_;
     PgHandle handle_;
+    CloseOnFork close_on_fork_{PQsocket(handle_.get())};
     PreparedStatements<Statement> statements_;
     PgParameters parameters_; // of the run; kept for its memory
     std::string prefix_;      // of statement names: no other session's name is equal

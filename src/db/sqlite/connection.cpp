@@ -2,6 +2,7 @@
 #include "db/sqlite/connection.hpp"
 
 #include "db/sqlite/error.hpp"
+#include "db/sqlite/fork.hpp"
 #include "db/sqlite/functions.hpp"
 
 #include <fmt/format.h>
@@ -80,6 +81,7 @@ void SqliteConnection::open(const SqliteAddress& address, Use use) {
     const int code = sqlite3_open_v2(path, &raw, flags, nullptr);
     db_.reset(raw);
     if (code != SQLITE_OK) throw sqlite_open_error(raw, code, shown_, limits_.lock);
+    prepare_sqlite_for_fork(file());
     sqlite3_extended_result_codes(raw, 1);
     // A column that is not there must be an error, not a text that holds its name.
     sqlite3_db_config(raw, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);

@@ -1,6 +1,7 @@
 // A database as all its users in this process share it.
 #include "db/sqlite/file.hpp"
 
+#include "db/fork.hpp"
 #include "db/sqlite/error.hpp"
 
 #include <fmt/format.h>
@@ -23,10 +24,7 @@ struct Registry {
     std::map<Identity, std::weak_ptr<SqliteFile>> files;
 };
 
-Registry& registry() {
-    static Registry all;
-    return all;
-}
+Registry& registry() { return process_local<Registry>(); }
 
 std::optional<struct stat> look_at(const std::string& path) {
     struct stat status {};

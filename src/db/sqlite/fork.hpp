@@ -1,0 +1,11 @@
+// Lets a forked child open an SQLite database that its parent has open.
+#pragma once
+
+#include <string>
+
+namespace rowq::detail::db {
+
+// Call after opening a connection and before its first statement. The path is empty in memory.
+void prepare_sqlite_for_fork(const std::string& path);
+
+} // namespace rowq::detail::db

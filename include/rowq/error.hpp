@@ -42,6 +42,7 @@ enum class Refusal {
     duplicate, ///< there is one already: a row with this key, a table of this name
     no_right,  ///< the user may not do this
     timeout,   ///< no answer within the broker's `statement_timeout`: the statement was given up
+    read_only, ///< the server accepts no writes, as during a failover; rowq reconnects
 };
 
 /// Every failure of rowq. Cheap to copy; safe to read from any thread. what() is one line that names what failed, where, and

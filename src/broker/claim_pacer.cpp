@@ -63,6 +63,12 @@ void ClaimPacer::failed(Time now, double share) noexcept {
     next_ = after(now, backoff(failures_++), 0.5, share);
 }
 
+void ClaimPacer::shorten_backoff() noexcept {
+    constexpr int max_doublings = 3;
+    failures_ = std::min(failures_, max_doublings);
+    refusals_ = std::min(refusals_, max_doublings);
+}
+
 void ClaimPacer::locked(Time now, double share) noexcept {
     failures_ = 0;
     failed(now, share);

@@ -65,6 +65,8 @@ public:
     // Moves the next poll forward to `time` if it would come later.
     void poll_by(Time time) noexcept { next_ = std::min(next_, time); }
     void failed(Time now, double share) noexcept;
+    // Keeps the next backoff under a second, so that work resumes soon after a failover.
+    void shorten_backoff() noexcept;
     void locked(Time now, double share) noexcept; // the whole table, for now: no failure
 
     // A settlement. first: the pause, where the last was accepted.

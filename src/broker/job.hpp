@@ -1,6 +1,7 @@
 // A delivery from claim to settlement, shared by the handler that works on it and the broker that may have to take it away.
 #pragma once
 
+#include "broker/pending_outcomes.hpp"
 #include "claim/claims.hpp"
 #include "db/fork.hpp"
 
@@ -113,6 +114,8 @@ public:
     bool hurries = false; // nothing else is to do: its worker settles it itself, which is sooner
 
     std::uint64_t place = 0; // in the order in which the service has claimed
+
+    const std::size_t fingerprint = fingerprint_of(content);
 
     // For a worker and nothing else.
     std::chrono::steady_clock::time_point waits_since = std::chrono::steady_clock::now();

@@ -22,6 +22,18 @@ constexpr auto longest_pause = 5'000ms;
 // From what a session says to itself until it hears it.
 constexpr auto longest_way = 5s;
 
+// How often to check whether the pool has seen a demotion, and the backoff limit during one.
+constexpr auto failover_check_interval = 1'000ms;
+
+Error listener_on_read_only_server() {
+    Error::Details details;
+    details.retryable = true;
+    details.refusal = Refusal::read_only;
+    return {
+        ErrorCode::listen, "the server is read-only; reconnecting until the URL leads to a primary",
+        std::move(details)};
+}
+
 std::string name_of_its_own() {
     std::random_device random;
     return fmt::format("rowq_{:08x}{:08x}", random(), random());
@@ -40,6 +52,7 @@ Listener::Listener(
       channels_(channels),
       own_channel_(name_of_its_own()),
       announce_(dialect.announce()),
+      read_only_(dialect.read_only()),
       interval_(interval),
       reports_(std::move(reports)) {
     for (const auto& channel : channels) listen_.emplace_back(dialect.listen(channel));
@@ -59,7 +72,8 @@ std::unique_ptr<db::Connection> Listener::listen() const {
     auto session = database_.connect_apart();
     std::vector<db::Call> calls;
     for (const auto& statement : listen_) calls.push_back(statement.call({}));
-    static_cast<void>(session->run(calls));
+    calls.push_back(read_only_.call({}));
+    if (session->run(calls).back().rows() > 0) throw listener_on_read_only_server();
     return session;
 }
 
@@ -76,6 +90,8 @@ void Listener::run(std::unique_ptr<db::Connection> session, const std::stop_toke
             if (++missed_probes_ == 2) reports_.deaf(deafness);
         } catch (const Error& error) {
             if (pause_ == first_pause) reports_.lost(error); // and could not be replaced at once
+            if (error.refusal() == Refusal::read_only)
+                pause_ = std::min(pause_, failover_check_interval);
         }
         session.reset();
         stopped_.wait(-1, std::chrono::steady_clock::now() + pause_);
@@ -88,6 +104,7 @@ bool Listener::hear(db::Connection& session, const std::stop_token& stop) {
     query::Inputs to_itself;
     to_itself.channel = own_channel_;
     bool hears = false;
+    const auto since = std::chrono::steady_clock::now();
     static_cast<void>(session.run(std::array{announce_.call(to_itself)}));
     auto next_look = std::chrono::steady_clock::now() +
                      std::min<std::chrono::milliseconds>(longest_way, 2 * interval_);
@@ -105,7 +122,10 @@ bool Listener::hear(db::Connection& session, const std::stop_token& stop) {
             next_look = std::chrono::steady_clock::now() + interval_;
             continue;
         }
-        stopped_.wait(session.socket(), next_look);
+        const auto now = std::chrono::steady_clock::now();
+        if (database_.pool()->last_read_only() >= since && now >= since + failover_check_interval)
+            throw listener_on_read_only_server();
+        stopped_.wait(session.socket(), std::min(next_look, now + failover_check_interval));
     }
     return true;
 }

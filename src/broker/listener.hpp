@@ -50,6 +50,7 @@ private:
     std::string own_channel_; // on which this hears itself
     std::vector<query::Prepared> listen_;
     query::Prepared announce_;
+    query::Prepared read_only_;
     std::chrono::milliseconds interval_;
     Reports reports_;
     std::chrono::milliseconds pause_{0}; // before the next session; grows until one hears itself

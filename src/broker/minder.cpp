@@ -1,6 +1,7 @@
 // Ticks: no more than four a second, whatever the number of subscriptions.
 #include "broker/minder.hpp"
 
+#include "broker/failover_probe.hpp"
 #include "db/values.hpp"
 
 #include <array>
@@ -37,6 +38,7 @@ Minder::Minder(
 void Minder::run(const std::stop_token& stop) {
     const std::stop_callback end(stop, [this] { stopped_.set(); });
     const int descriptor = changes_ ? changes_->descriptor() : -1;
+    FailoverProbe failover(database_);
     auto next_tick = StopEvent::Time::clock::now() + tick;
     for (;;) {
         const bool told = stopped_.wait(descriptor, next_tick);
@@ -45,6 +47,9 @@ void Minder::run(const std::stop_token& stop) {
         const auto now = StopEvent::Time::clock::now();
         if (now >= next_tick) {
             for (const auto& service : services_) service->give_back_stale();
+            if (failover.poll(now)) {
+                for (const auto& service : services_) service->wake();
+            }
             look_for_work();
             next_tick = now + tick;
         }

@@ -245,6 +245,7 @@ std::shared_ptr<Job> Service::claim(
     }
     --in_flight_;
     if (arrivals) exchanges_.claim_answered(begun);
+    if (failure && failure->refusal() == Refusal::read_only) pacer_->shorten_backoff();
     std::optional<Accepted> accepted;
     if (arrivals)
         accepted = accept(std::move(*arrivals), beginning);

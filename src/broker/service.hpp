@@ -278,6 +278,9 @@ private:
     void accepted();
     [[nodiscard]] bool was_refused(const Job& job);
     [[nodiscard]] bool interrupted(const Job& job) const;
+    [[nodiscard]] bool is_failover(const Job& job, const Error& error) const;
+    void keep_for_new_primary(const Job& job, std::optional<Outcome> outcome);
+    [[nodiscard]] std::optional<Outcome> resume_after_failover(Job& job);
     [[nodiscard]] Outcome set_aside(Job& job);
     [[nodiscard]] Outcome settleable(Outcome outcome, const Job& job);
     [[nodiscard]] Outcome after_exception(Outcome outcome, const Job& job);
@@ -329,7 +332,8 @@ private:
     bool drained_ = false;
     std::set<Id> refused_; // rows whose last settlement here was refused and that are due again
     std::atomic<bool> some_refused_ = false; // of them
-    std::atomic<bool> refusing_ = false;     // a settlement was refused since the last that was not
+    PendingOutcomes pending_outcomes_;
+    std::atomic<bool> refusing_ = false; // a settlement was refused since the last that was not
     std::atomic<bool> told_no_delay_ = false;
     std::atomic<std::int64_t> told_unreadable_ = 0; // how many
     std::stop_source stop_;

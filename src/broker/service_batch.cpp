@@ -75,8 +75,13 @@ void Service::call_batch(
         for (const auto& delivery : deliveries) {
             if (!delivery) continue; // told as unreadable
             const auto job = job_of(delivery);
-            if (const auto outcome = after_throw(error, delivery, *job))
+            const auto* known = dynamic_cast<const Error*>(&error);
+            if (known != nullptr && is_failover(*job, *known)) {
+                keep_for_new_primary(*job, std::nullopt);
+                put_back(*job, error);
+            } else if (const auto outcome = after_throw(error, delivery, *job)) {
                 decided.emplace_back(job, *outcome);
+            }
         }
     };
     try {

@@ -44,7 +44,10 @@ void Service::track_settlement(const Job& job, const Error* failure) {
     using Kind = Outcome::Kind;
     if (!job.outcome) return;
     if (failure != nullptr) {
-        track_attempt(job, job.writes() && failure->refusal() == Refusal::conflict);
+        // The claim has counted a lost lease's attempt, and the id may be another job's by now.
+        const bool counted = failure->code() == ErrorCode::lease_lost && !job.attempt_was_raised;
+        if (!counted && !is_failover(job, *failure))
+            track_attempt(job, job.writes() && failure->refusal() == Refusal::conflict);
         return track_return(job);
     }
     const Kind kind = job.outcome->kind();
@@ -161,6 +164,42 @@ Outcome Service::failure_outcome(
 // An ack would commit what the handler wrote before it threw; a drop undoes that, and does the same to the row.
 Outcome Service::after_exception(Outcome outcome, const Job& job) {
     return settleable(job.writes() && outcome == ack() ? drop() : outcome, job);
+}
+
+// A handler may also throw a read-only error that comes from another database.
+bool Service::is_failover(const Job& job, const Error& error) const {
+    const auto* pool = around_.database.pool();
+    return error.refusal() == Refusal::read_only && pool != nullptr &&
+           pool->last_read_only() >= job.waits_since;
+}
+
+void Service::keep_for_new_primary(const Job& job, std::optional<Outcome> outcome) {
+    pending_outcomes_.add(job.id(), {job.fingerprint, job.attempt(), outcome});
+    track_attempt(job, true); // like conflicts, only a limited number of repeats are free
+    const std::lock_guard lock(mutex_);
+    pacer_->shorten_backoff();
+}
+
+// Restores the attempt number of a job that a failover interrupted. Returns its pending outcome.
+std::optional<Outcome> Service::resume_after_failover(Job& job) {
+    if (pending_outcomes_.empty()) return std::nullopt;
+    // Jobs that have not come back by then were taken by other brokers.
+    std::chrono::milliseconds retention = std::chrono::seconds(30);
+    if (setup_.table.form() == Form::lease) retention += queue_->lease;
+    if (around_.database.pool()->last_read_only() + retention < ClaimPacer::Time::clock::now())
+        pending_outcomes_.clear();
+    const auto pending = pending_outcomes_.take(job.id(), job.fingerprint);
+    if (!pending) return std::nullopt;
+    // An application that chooses its own ids may have pushed an identical job since.
+    const bool may_be_new = !setup_.table.find(Role::id)->generated && job.attempt() <= 1;
+    if (may_be_new || job.attempt() < pending->attempt) return std::nullopt;
+    job.content.attempt = pending->attempt;
+    if (pending->outcome) {
+        const auto kind = pending->outcome->kind();
+        job.set_aside = spends_attempts() &&
+                        (kind == Outcome::Kind::retry || kind == Outcome::Kind::retry_after);
+    }
+    return pending->outcome;
 }
 
 // For a handler that has kept its delivery.

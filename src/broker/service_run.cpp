@@ -70,6 +70,8 @@ bool Service::is_to_run(const std::shared_ptr<Job>& job, std::optional<Outcome>&
         give_back_unstarted({job});
         return false;
     }
+    decided = resume_after_failover(*job);
+    if (decided) return false;
     const auto attempt = tracked_attempt(*job);
     if (!attempt) {
         give_back_unstarted({job});
@@ -129,6 +131,11 @@ std::optional<Outcome> Service::call_handler(Delivery& delivery, Job& job) {
         put_back(job, error);
         return std::nullopt;
     } catch (const Error& error) {
+        if (is_failover(job, error) && (delivery || job.dropped_by_throw())) {
+            keep_for_new_primary(job, std::nullopt);
+            put_back(job, error);
+            return std::nullopt;
+        }
         // Another transaction came first: no fault of the row's.
         job.timed_out = error.refusal() == Refusal::timeout;
         if (!job.writes() || error.refusal() != Refusal::conflict)
@@ -275,6 +282,8 @@ std::optional<Error> Service::settled(Job& job, const std::exception_ptr& refusa
         } catch (...) {
             error = caught(job.outcome ? "a settlement" : "giving a row back", job.id());
         }
+        if (is_failover(job, *error))
+            keep_for_new_primary(job, job.writes() ? std::nullopt : job.outcome);
         refused(job, *error);
     } else if (!job.outcome) {
         tell({.kind = Event::Kind::given_back}, &job);

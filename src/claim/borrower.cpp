@@ -56,7 +56,8 @@ bool settle_with_writes(
             ack(queue, held.loan->session(), held.content, tokens);
             held.loan->commit();
         } catch (const Error& error) {
-            conflict = error.refusal() == Refusal::conflict;
+            conflict =
+                error.refusal() == Refusal::conflict || error.refusal() == Refusal::read_only;
             if (error.row()) throw;
             throw settlement_error(queue, error, Outcome::Kind::ack, held.content.id);
         }

@@ -8,6 +8,7 @@
 #include <rowq/isolation.hpp>
 
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -128,6 +129,19 @@ public:
     [[nodiscard]] virtual std::span<const Query> plan_as_usual() const noexcept { return {}; }
 
     virtual void close() noexcept = 0;
+
+protected:
+    // Drivers pass each statement error through this, so that the pool learns of a demoted server.
+    [[nodiscard]] Error observed(Error error) const {
+        if (error.refusal() == Refusal::read_only && on_read_only_) on_read_only_();
+        return error;
+    }
+
+private:
+    friend class Pool; // sets the members below when it opens the connection
+    std::function<void()> on_read_only_;
+    std::chrono::steady_clock::time_point opened_at_;
+    std::chrono::steady_clock::time_point keep_until_;
 };
 
 // A transaction on its way to the database: calls whose answers the next ones need, then the last, which travel with the commit.

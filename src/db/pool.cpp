@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <atomic>
 #include <condition_variable>
 #include <list>
 #include <optional>
@@ -23,6 +24,9 @@ constexpr auto first_pause = 200ms; // each is shortened by up to half, at rando
 constexpr auto longest_pause = 5'000ms;
 constexpr std::chrono::milliseconds longest_wait =
     std::chrono::hours(24 * 365); // keeps deadlines within the clock's range
+
+// While the URL still leads to a read-only server, a connection is replaced at most this often.
+constexpr auto read_only_reconnect_interval = 500ms;
 
 Error closed_error() { return {ErrorCode::closed, "the connections to the database were closed"}; }
 
@@ -53,6 +57,13 @@ struct Pool::Shared {
     Time next_attempt;
     std::optional<Error> last_error;
     std::minstd_rand random{std::random_device{}()};
+
+    std::atomic<Time> last_read_only{Time::min()};
+
+    [[nodiscard]] bool is_stale(const Connection& connection) const noexcept {
+        return connection.opened_at_ <= last_read_only.load() &&
+               Time::clock::now() >= connection.keep_until_;
+    }
 
     [[nodiscard]] bool try_take(bool spare) noexcept {
         if (taken >= size || (spare && spares + 1 >= size)) return false;
@@ -107,7 +118,14 @@ void Pool::Shared::take_place(
 }
 
 std::unique_ptr<Connection> Pool::Shared::pop_idle() {
+    std::vector<std::unique_ptr<Connection>> stale; // closed outside the lock
     const std::lock_guard lock(mutex);
+    if (last_read_only.load() != Time::min()) {
+        for (auto& candidate : idle) {
+            if (is_stale(*candidate)) stale.push_back(std::move(candidate));
+        }
+        std::erase(idle, nullptr);
+    }
     if (idle.empty()) return nullptr;
     auto connection = std::move(idle.back());
     idle.pop_back();
@@ -121,6 +139,10 @@ void Pool::Shared::failed(const Error& error) {
     if (pause > 0ms && now < next_attempt) return; // one outage, seen by several at once
     pause =
         pause == 0ms ? first_pause : std::min<std::chrono::milliseconds>(pause * 2, longest_pause);
+    if (error.refusal() == Refusal::read_only) {
+        last_read_only = now;
+        pause = std::min(pause, read_only_reconnect_interval);
+    }
     std::uniform_int_distribution<std::chrono::milliseconds::rep> jittered(
         pause.count() / 2, pause.count());
     next_attempt = now + std::chrono::milliseconds(jittered(random));
@@ -133,7 +155,12 @@ std::unique_ptr<Connection> Pool::Shared::make() {
             throw Error(*last_error);
     }
     try {
+        const auto now = Time::clock::now();
+        const bool failing_over = last_read_only.load() > now - read_only_reconnect_interval;
         auto connection = connect();
+        connection->on_read_only_ = [this] { last_read_only = Time::clock::now(); };
+        connection->opened_at_ = now;
+        connection->keep_until_ = failing_over ? now + read_only_reconnect_interval : now;
         const std::lock_guard lock(mutex);
         pause = 0ms;
         return connection;
@@ -186,6 +213,18 @@ PooledConnection Pool::try_acquire_spare() {
     return {*this, shared_->find_or_make(true), true};
 }
 
+PooledConnection Pool::try_acquire_idle() {
+    const std::lock_guard lock(shared_->mutex);
+    if (shared_->idle.empty() || !shared_->try_take(false)) return {};
+    auto connection = std::move(shared_->idle.back());
+    shared_->idle.pop_back();
+    return {*this, std::move(connection), false};
+}
+
+void Pool::report_read_only() noexcept { shared_->last_read_only = Time::clock::now(); }
+
+Time Pool::last_read_only() const noexcept { return shared_->last_read_only; }
+
 void Pool::reserve(std::size_t size) {
     const std::lock_guard lock(shared_->mutex);
     if (size <= shared_->size) return;
@@ -215,7 +254,7 @@ std::size_t Pool::size() const {
 void Pool::take_back(std::unique_ptr<Connection> connection, bool spare) noexcept {
     std::unique_ptr<Connection> surplus; // closed outside the lock
     const std::lock_guard lock(shared_->mutex);
-    if (shared_->closed)
+    if (shared_->closed || (connection && shared_->is_stale(*connection)))
         surplus = std::move(connection);
     else if (connection)
         shared_->idle.push_back(std::move(connection));

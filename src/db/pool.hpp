@@ -62,6 +62,16 @@ public:
     // How many wait for a connection: while somebody does, whoever has one gives it back before taking more work with it.
     [[nodiscard]] std::size_t waiting() const;
 
+    // An open connection that is not in use, if there is one. Never waits or connects.
+    [[nodiscard]] PooledConnection try_acquire_idle();
+
+    // Records that the server is read-only. The URL may lead to a new primary by now, so every
+    // connection opened so far is replaced once it is no longer in use.
+    void report_read_only() noexcept;
+
+    // When the server was last found to be read-only; time_point::min() if never.
+    [[nodiscard]] std::chrono::steady_clock::time_point last_read_only() const noexcept;
+
     void reserve(std::size_t size);
     void close() noexcept;
     [[nodiscard]] std::size_t size() const;

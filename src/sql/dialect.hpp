@@ -115,6 +115,9 @@ public:
     // One row, one column: the server's clock. Empty where it is the clock of this host.
     [[nodiscard]] virtual Statement server_clock() const = 0;
 
+    // Returns a row if the server is read-only. Empty for a database without a server.
+    [[nodiscard]] virtual Statement read_only() const { return {}; }
+
     // Finds out before the commit what it would be refused for. Empty where nothing is left until then.
     [[nodiscard]] virtual Statement check_constraints() const { return {}; }
 

@@ -9,6 +9,8 @@
 
 namespace rowq::test { namespace {
 
+using namespace std::chrono_literals;
+
 class Counts : public QueueTest {
 protected:
     [[nodiscard]] long long commits() {
@@ -113,9 +115,9 @@ TEST_P(RoundTrips, are_one_a_second_while_a_hundred_subscriptions_have_nothing_t
     const int looks = clock->looks;
     ASSERT_TRUE(eventually([&] { return clock->looks >= looks + 10; }));
     const std::chrono::duration<double> seconds = std::chrono::steady_clock::now() - since;
-    EXPECT_LE(between.statements() - statements, 4 + 3 * seconds.count())
-        << "a look, and its limit";
-    EXPECT_LE(between.round_trips() - trips, 4 + 2.5 * seconds.count())
+    EXPECT_LE(between.statements() - statements, 4 + 3.4 * seconds.count())
+        << "a poll, its lock timeout, and a read-only probe every 3 s";
+    EXPECT_LE(between.round_trips() - trips, 5 + 2.9 * seconds.count())
         << "half of them say nothing";
 }
 

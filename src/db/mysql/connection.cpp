@@ -259,7 +259,7 @@ void MysqlConnection::fail(const MysqlFailure& failure, bool may_be_committed) {
     }
     if (!ends_session(failure)) {
         busy_ = false;
-        throw refused(failure);
+        throw observed(refused(failure));
     }
     const bool late = alarm_ && alarm_->rang();
     if (is_silence(failure)) may_be_committed = writes_;
@@ -314,7 +314,7 @@ void MysqlConnection::prepare(const Query& query) {
         const MysqlFailure failure{
             mysql_stmt_errno(statement.get()), mysql_stmt_sqlstate(statement.get()),
             mysql_stmt_error(statement.get())};
-        if (!ends_session(failure)) throw refused(failure, true);
+        if (!ends_session(failure)) throw observed(refused(failure, true));
         busy_ = true; // it must not be used again
         throw ended("broke");
     });

@@ -92,12 +92,20 @@ bool will_pass(unsigned number) {
     return is_one_of(number, numbers);
 }
 
+// ER_OPTION_PREVENTS_STATEMENT also covers SELECT INTO OUTFILE. Option names are not translated.
+bool is_read_only(const MysqlFailure& failure) {
+    if (failure.number == ER_READ_ONLY_MODE || failure.state == "25006") return true;
+    return failure.number == ER_OPTION_PREVENTS_STATEMENT &&
+           failure.text.find("secure-file-priv") == std::string::npos;
+}
+
 Error::Details details_of(const MysqlFailure& failure) {
     Error::Details details;
     details.sqlstate = failure.state;
     details.server_text = fmt::format("{} ({})", told(failure), failure.number);
-    details.refusal = meaning_of(failure.number);
+    details.refusal = is_read_only(failure) ? Refusal::read_only : meaning_of(failure.number);
     details.retryable = details.refusal == Refusal::conflict ||
+                        details.refusal == Refusal::read_only ||
                         details.refusal == Refusal::locked || will_pass(failure.number);
     return details;
 }

@@ -16,6 +16,15 @@ namespace rowq::detail::db {
 
 namespace {
 
+// Always false before PostgreSQL 14, which does not report these parameters.
+bool reports_writable(const PGconn* connection) {
+    const auto is_off = [&](const char* name) {
+        const char* const value = PQparameterStatus(connection, name);
+        return value != nullptr && std::string_view(value) == "off";
+    };
+    return is_off("in_hot_standby") && is_off("default_transaction_read_only");
+}
+
 std::string random_prefix() {
     std::random_device random;
     return fmt::format("rowq_{:08x}{:08x}_", random(), random());
@@ -166,7 +175,16 @@ void PostgresConnection::refuse(const Collected& collected, bool preparing) {
     stale_ = is_stale_statement(failure);
     // Types may have been others when the statement was described: look again before the next use.
     if (stale_ || state.starts_with("42") || state.starts_with("22")) forget_statements();
-    throw preparing ? refused_text(failure) : refused(failure);
+    const Error error = preparing ? refused_text(failure) : refused(failure);
+    if (error.refusal() == Refusal::read_only && in_transaction() &&
+        !shared_.pools_transactions() && reports_writable(handle_.get())) {
+        // Not a failover: a handler has made its own transaction read-only.
+        auto details = error.details();
+        details.refusal = Refusal::other;
+        details.retryable = false;
+        throw Error(error.code(), error.text(), std::move(details));
+    }
+    throw observed(error);
 }
 
 // The server lets go of them before the next ones are prepared, or a failure that repeats would fill its memory.

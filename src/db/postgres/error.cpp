@@ -31,8 +31,8 @@ bool is_one_of(std::string_view state, const std::array<std::string_view, N>& st
 // Shutdown, crash, not accepting, idle too long in a transaction or at all.
 constexpr std::array<std::string_view, 6> session_ended{"57P01", "57P02", "57P03",
                                                         "57P05", "25P03", "57P04"};
-constexpr std::array<std::string_view, 5> worth_retrying{
-    "40001", "40P01", "55P03", "53300", "57P03"};
+constexpr std::array<std::string_view, 6> worth_retrying{"25006", "40001", "40P01",
+                                                         "55P03", "53300", "57P03"};
 constexpr std::array<std::string_view, 8> not_as_described{"42P01", "42703", "42P18", "42883",
                                                            "42804", "3F000", "42P02", "42846"};
 
@@ -41,6 +41,7 @@ constexpr std::array<std::string_view, 4> duplicates{"23505", "42P06", "42P07", 
 Refusal meaning_of(std::string_view state) {
     if (state == "40001" || state == "40P01") return Refusal::conflict;
     if (state == "55P03") return Refusal::locked;
+    if (state == "25006") return Refusal::read_only;
     if (is_one_of(state, duplicates)) return Refusal::duplicate;
     if (state == "42501" || state.starts_with("28")) return Refusal::no_right;
     return Refusal::other;
@@ -164,6 +165,11 @@ Error cannot_connect(std::string_view name, std::string text) {
     if (state == "57P03") why = ": the server is starting or stopping";
     details.retryable = !state.starts_with("28") && state != "3D000";
     details.refusal = meaning_of(state);
+    // libpq gives no SQLSTATE when target_session_attrs rejects a host.
+    for (const char* rejection : {"session is read-only", "server is in hot standby mode"}) {
+        if (details.retryable && text.find(rejection) != std::string::npos)
+            details.refusal = Refusal::read_only;
+    }
     details.server_text = one_line(std::move(text));
     return {
         ErrorCode::connect, fmt::format("cannot connect to {}{}", name, why), std::move(details)};

@@ -59,6 +59,13 @@ public:
         return {"", "..."};
     }
     std::string list_of(std::span<const Id> ids, std::span<const Timestamp> tokens) const override;
+    Statement read_only() const override {
+        // read_only is an enumeration in newer versions of MariaDB.
+        return {
+            "SELECT 1 FROM DUAL WHERE CONCAT(@@read_only) NOT IN ('0', 'OFF') OR @@innodb_read_only",
+            {},
+            {}};
+    }
     Statement server_clock() const override { return {"SELECT UTC_TIMESTAMP(6)", {}, {}}; }
     Statement time_limits(Form) const override { return {}; }
     std::string grant_to_look(const Table&) const override { return {}; }

@@ -63,6 +63,9 @@ public:
     std::string list_of(std::span<const Id>, std::span<const Timestamp> tokens) const override {
         return postgres_list(tokens);
     }
+    Statement read_only() const override {
+        return {"SELECT 1 WHERE current_setting('transaction_read_only') = 'on'", {}, {}};
+    }
     Statement server_clock() const override { return {"SELECT clock_timestamp()", {}, {}}; }
     Statement check_constraints() const override {
         return {"SET CONSTRAINTS ALL IMMEDIATE", {}, {}};

@@ -1,0 +1,28 @@
+// Detects a demoted primary while the broker is idle.
+#pragma once
+
+#include "db/database.hpp"
+#include "query/prepared.hpp"
+
+#include <chrono>
+
+namespace rowq::detail::broker {
+
+// An idle broker only reads, so no statement would ever fail with a read-only error. Not thread safe.
+class FailoverProbe {
+public:
+    using Time = std::chrono::steady_clock::time_point;
+
+    explicit FailoverProbe(db::Database& database);
+
+    // Call regularly. Every few seconds, asks the server and reports a demotion to the pool.
+    // Returns true if the server was read-only since the previous probe: subscriptions should poll.
+    [[nodiscard]] bool poll(Time now);
+
+private:
+    db::Pool* pool_; // null for SQLite
+    query::Prepared read_only_;
+    Time last_probe_ = Time::clock::now();
+};
+
+} // namespace rowq::detail::broker

@@ -12,6 +12,20 @@ std::pair<Ran, Ran> Connection::run_both(const Run& first, const Run& second) {
     return {std::move(before), try_run(second)};
 }
 
+Error transaction_ended_error() {
+    return {
+        ErrorCode::database,
+        "the job's transaction had ended before the handler returned, by COMMIT, ROLLBACK or an "
+        "implicit commit (DDL on MySQL and MariaDB); return an outcome and let rowq end it"};
+}
+
+Error shadowed_table_error() {
+    return {
+        ErrorCode::database,
+        "push() dropped a temporary table, view or trigger that interfered with the job table; "
+        "rename it, or push after the handler's last statement"};
+}
+
 void check_moves(std::span<const Call> calls, const Results& results) {
     for (std::size_t i = 1; i < calls.size(); ++i) {
         if (calls[i].completes_move && results[i].affected != results[i - 1].affected)

@@ -67,6 +67,11 @@ public:
     virtual Results run(std::span<const Call> calls, Frame frame = {}) = 0;
 };
 
+// The handler ended its transaction itself.
+[[nodiscard]] Error transaction_ended_error();
+// The handler went on after a push had to drop one of its temporary tables.
+[[nodiscard]] Error shadowed_table_error();
+
 // Throws where a call that completes a move has changed more or fewer rows than the one before it.
 void check_moves(std::span<const Call> calls, const Results& results);
 
@@ -119,8 +124,12 @@ public:
     [[nodiscard]] virtual std::string_view library() const noexcept = 0;
 
     // Runs a handler's statement, the last of `calls`, with server-side parameters. Any calls before
-    // it come from plan_as_usual().
+    // it come from plan_as_usual(). Session state that is changed here or through native() applies
+    // only to later uses of these two: run() suspends it, and it is gone after reset_session().
     virtual Result run_user(std::span<const Call> calls) { return std::move(run(calls).back()); }
+
+    // Discards what is left of a handler's session state. Closes the connection if that fails.
+    virtual void reset_session() noexcept {}
 
     // For statements past this class, until the next that comes through it.
     [[nodiscard]] virtual NativeSession native() = 0;

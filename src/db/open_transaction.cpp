@@ -23,6 +23,7 @@ auto OpenTransaction::within(const Act& act) {
             failure_->details());
     try {
         if (session_ == nullptr) session_ = &begin_();
+        if (!session_->keeps_writes()) throw transaction_ended_error();
         return act(*session_);
     } catch (const Error& error) {
         failure_ = error;
@@ -37,7 +38,10 @@ Results OpenTransaction::run(std::string_view library, const Work& work) {
     return within([&](Connection& session) {
         check_library(session.library(), library);
         Transaction transaction(session, {});
-        return work(transaction);
+        auto results = work(transaction);
+        // The handler may have kept the native handle, and expects its own settings there.
+        if (lent_) static_cast<void>(session.native());
+        return results;
     });
 }
 
@@ -57,7 +61,7 @@ NativeSession OpenTransaction::native() {
     return within([&](Connection& session) {
         lent_ = true;
         const auto calls = plan_as_usual(session);
-        if (!calls.empty()) static_cast<void>(session.run(calls));
+        if (!calls.empty()) static_cast<void>(session.run_user(calls));
         return session.native();
     });
 }
@@ -90,11 +94,7 @@ void OpenTransaction::check_whole() {
         throw Error(
             failure_->code(), "a statement of its transaction had failed: " + failure_->text(),
             failure_->details());
-    if (session_ != nullptr && !session_->keeps_writes())
-        throw Error(
-            ErrorCode::database,
-            "its transaction had ended before the handler returned: by a COMMIT or ROLLBACK, or on MySQL and "
-            "MariaDB by a statement that changes a table's definition");
+    if (session_ != nullptr && !session_->keeps_writes()) throw transaction_ended_error();
 }
 
 } // namespace rowq::detail::db

@@ -285,6 +285,7 @@ PooledConnection::~PooledConnection() { give_back(); }
 void PooledConnection::give_back() noexcept {
     if (!connection_) return;
     if (connection_->in_transaction() && connection_->usable()) connection_->rollback();
+    connection_->reset_session();
     if (!connection_->usable()) return discard();
     std::exchange(pool_, nullptr)->take_back(std::move(connection_), spare_);
 }

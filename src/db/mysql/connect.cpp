@@ -50,14 +50,19 @@ void set_socket(int socket) {
 }
 
 bool set_up(MYSQL* connection) {
-    std::string text(session_settings);
-    if (mariadb_connection(connection) != 0) text += settings_of_mariadb;
+    const std::string text = mysql_session_setup(connection);
     int status = mysql_real_query(connection, text.data(), text.size());
     while (status == 0) status = mysql_next_result(connection);
     return status < 0; // none is left
 }
 
 } // namespace
+
+std::string mysql_session_setup(MYSQL* connection) {
+    std::string text(session_settings);
+    if (mariadb_connection(connection) != 0) text += settings_of_mariadb;
+    return text;
+}
 
 MysqlHandle connect_mysql(
     const MysqlAddress& address, std::chrono::milliseconds timeout, SocketAlarms& alarms) {

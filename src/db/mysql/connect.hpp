@@ -6,11 +6,15 @@
 #include "db/mysql/handle.hpp"
 
 #include <chrono>
+#include <string>
 
 namespace rowq::detail::db {
 
 // Throws `connect`. Waits in whole seconds.
 [[nodiscard]] MysqlHandle connect_mysql(
     const MysqlAddress& address, std::chrono::milliseconds timeout, SocketAlarms& alarms);
+
+// The statements that configure a new or reset session.
+[[nodiscard]] std::string mysql_session_setup(MYSQL* connection);
 
 } // namespace rowq::detail::db

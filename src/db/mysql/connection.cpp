@@ -54,6 +54,7 @@ auto MysqlConnection::within(std::chrono::milliseconds limit, const Work& work) 
 Results MysqlConnection::run(std::span<const Call> calls, Frame frame) {
     if (!handle_) throw ended("was closed before");
     if (calls.empty() && !frame.begin && !frame.commit) return {};
+    if (session_state_.active()) suspend_session_state({calls, frame});
     if (std::ranges::any_of(calls, needs_binding)) return run_one_by_one(calls, frame);
     const bool was_in_transaction = is_open();
     // What a move has changed is known before its commit is sent.
@@ -81,6 +82,7 @@ Results MysqlConnection::run(std::span<const Call> calls, Frame frame) {
 
 std::pair<Ran, Ran> MysqlConnection::run_both(const Run& first, const Run& second) {
     if (!handle_ || moves(first) || moves(second)) return Connection::run_both(first, second);
+    if (session_state_.active()) return Connection::run_both(first, second);
     std::pair<Ran, Ran> both;
     try {
         within(first.frame.limits.answer, [&] {
@@ -231,7 +233,34 @@ Results MysqlConnection::run_one_by_one(std::span<const Call> calls, Frame frame
 
 Result MysqlConnection::run_user(std::span<const Call> calls) {
     if (!handle_) throw ended("was closed before");
-    return within(shared_.statement_timeout, [&] { return run_bound(calls.back()); });
+    return within(shared_.statement_timeout, [&] { return session_state_.run_user(calls.back()); });
+}
+
+NativeSession MysqlConnection::native() {
+    if (!handle_) throw ended("was closed before");
+    within(shared_.statement_timeout, [&] { session_state_.lend_native(); });
+    return {library(), handle_.get()};
+}
+
+void MysqlConnection::suspend_session_state(const Run& run) {
+    if (!handle_) throw ended("was closed before");
+    try {
+        within(shared_.statement_timeout, [&] {
+            session_state_.suspend(run.calls, run.frame.commit);
+        });
+    } catch (const Error&) {
+        close(); // the settings are unknown, and the transaction must not be committed
+        throw;
+    }
+}
+
+void MysqlConnection::reset_session() noexcept {
+    if (!session_state_.active() || !usable()) return;
+    try {
+        within(shared_.statement_timeout, [&] { session_state_.reset(); });
+    } catch (...) {
+        close();
+    }
 }
 
 // The answers would be read as those of the next statements.
@@ -286,7 +315,10 @@ void MysqlConnection::rollback() noexcept {
     if (!handle_ || !in_transaction()) return;
     try {
         within(shared_.statement_timeout, [&] {
-            if (is_open()) command("ROLLBACK");
+            if (is_open()) {
+                command("ROLLBACK AND NO CHAIN NO RELEASE"); // whatever completion_type is
+                session_state_.rolled_back();
+            }
             unlock_names();
         });
     } catch (...) {
@@ -302,6 +334,7 @@ void MysqlConnection::savepoint() {
 void MysqlConnection::rollback_to_savepoint() {
     if (!handle_) throw ended("was closed before");
     within(shared_.statement_timeout, [&] { command("ROLLBACK TO SAVEPOINT rowq_work"); });
+    session_state_.rolled_back();
 }
 
 void MysqlConnection::prepare(const Query& query) {

@@ -7,6 +7,7 @@
 #include "db/mysql/alarms.hpp"
 #include "db/mysql/bound_statements.hpp"
 #include "db/mysql/handle.hpp"
+#include "db/mysql/session_state.hpp"
 
 #include <rowq/error.hpp>
 
@@ -41,14 +42,17 @@ public:
     [[nodiscard]] std::string_view library() const noexcept override {
         return library_of(Kind::mysql);
     }
-    [[nodiscard]] NativeSession native() override { return {library(), handle_.get()}; }
+    [[nodiscard]] NativeSession native() override;
+    void reset_session() noexcept override;
     void prepare(const Query& query) override;
     // Or still keeps what ends with one.
     [[nodiscard]] bool in_transaction() const noexcept override {
         return is_open() || names_locked_;
     }
 
-    [[nodiscard]] bool keeps_writes() const noexcept override { return is_open(); }
+    [[nodiscard]] bool keeps_writes() const noexcept override {
+        return is_open() && !session_state_.transaction_ended();
+    }
 
     // Looks at the socket, too: a session that was ended while nobody used it is found before anything is sent.
     [[nodiscard]] bool usable() const noexcept override;
@@ -56,6 +60,8 @@ public:
     void close() noexcept override;
 
 private:
+    friend class MysqlSessionState;
+
     // The statements of one run among those of a message.
     struct Part {
         std::size_t before = 0; // the calls
@@ -79,6 +85,7 @@ private:
     [[nodiscard]] Results run_one_by_one(std::span<const Call> calls, Frame frame);
     [[nodiscard]] Result run_bound(const Call& call);
     Result command(std::string_view text, bool may_commit = true);
+    void suspend_session_state(const Run& run);
     void unlock_names();
     [[noreturn]] void refuse_several();
     [[noreturn]] void fail(bool may_be_committed);
@@ -91,6 +98,7 @@ private:
     MysqlHandle handle_;
     CloseOnFork close_on_fork_{static_cast<int>(mysql_get_socket(handle_.get()))};
     std::string text_; // of the message; kept for its memory
+    MysqlSessionState session_state_{*this};
     std::optional<SocketAlarms::Alarm> alarm_;
     std::chrono::milliseconds limit_{0}; // of the wait under way
     bool busy_ = false;                  // answers may be left to be read

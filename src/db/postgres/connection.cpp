@@ -128,7 +128,7 @@ void PostgresConnection::send(
     const int count = static_cast<int>(call.parameters.size());
     const int form = statement.reads_binary ? 1 : 0;
     std::string changed;
-    if (statement.name.empty())
+    if (statement.name.empty() || session_state_.distrusts_prepared())
         sent(PQsendQueryParams(
             handle_.get(), shared_.written(*call.query, changed).c_str(), count,
             statement.parameters.data(), parameters.values, parameters.lengths, parameters.formats,
@@ -241,9 +241,10 @@ void PostgresConnection::command(const char* text) {
 }
 
 void PostgresConnection::rollback() noexcept {
-    if (!handle_ || !in_transaction()) return;
+    if (!handle_) return;
     try {
-        command("ROLLBACK");
+        if (in_transaction()) command("ROLLBACK");
+        session_state_.rolled_back();
     } catch (...) {
         close();
     }
@@ -251,7 +252,10 @@ void PostgresConnection::rollback() noexcept {
 
 void PostgresConnection::savepoint() { command("SAVEPOINT rowq_work"); }
 
-void PostgresConnection::rollback_to_savepoint() { command("ROLLBACK TO SAVEPOINT rowq_work"); }
+void PostgresConnection::rollback_to_savepoint() {
+    command("ROLLBACK TO SAVEPOINT rowq_work");
+    session_state_.rolled_back_to_savepoint();
+}
 
 // A server that is not PostgreSQL may not know the settings.
 std::span<const Query> PostgresConnection::plan_as_usual() const noexcept {
@@ -262,6 +266,7 @@ std::span<const Query> PostgresConnection::plan_as_usual() const noexcept {
 
 NativeSession PostgresConnection::native() {
     if (!handle_) throw ended("was closed before");
+    session_state_.lend_native();
     lent_ = true;
     PQexitPipelineMode(handle_.get()); // which most users of libpq do not expect
     return {library(), handle_.get()};
@@ -269,6 +274,7 @@ NativeSession PostgresConnection::native() {
 
 void PostgresConnection::take_back() {
     if (!handle_) throw ended("was closed before");
+    if (lent_) PQsetnonblocking(handle_.get(), 1); // timeouts depend on it
     if (!std::exchange(lent_, false) || PQpipelineStatus(handle_.get()) != PQ_PIPELINE_OFF ||
         PQenterPipelineMode(handle_.get()) == 1)
         return;

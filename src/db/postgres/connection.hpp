@@ -8,6 +8,7 @@
 #include "db/postgres/handle.hpp"
 #include "db/postgres/pipeline.hpp"
 #include "db/postgres/pooling.hpp"
+#include "db/postgres/session_state.hpp"
 #include "db/postgres/values.hpp"
 #include "db/prepared_statements.hpp"
 
@@ -50,6 +51,11 @@ public:
 
     Results run(std::span<const Call> calls, Frame frame) override;
     [[nodiscard]] std::pair<Ran, Ran> run_both(const Run& first, const Run& second) override;
+    Result run_user(std::span<const Call> calls) override;
+    void reset_session() noexcept override { session_state_.release(); }
+    [[nodiscard]] bool keeps_writes() const noexcept override {
+        return in_transaction() && !session_state_.transaction_ended();
+    }
     void rollback() noexcept override;
     void savepoint() override;
     void rollback_to_savepoint() override;
@@ -68,6 +74,8 @@ public:
     void close() noexcept override;
 
 private:
+    friend class PgSessionState;
+
     // A statement as the server described it.
     struct Statement {
         std::string name; // empty: not kept by the server
@@ -87,6 +95,7 @@ private:
         bool syncs = true;    // else the sync comes with the next
     };
 
+    Results run_directly(std::span<const Call> calls, Frame frame); // under the current settings
     Results run_once(std::span<const Call> calls, Frame frame);
     [[nodiscard]] Frame framed(const Run& run, bool in_transaction) const;
     [[nodiscard]] Deadline deadline_of(const Frame& frame) const;
@@ -124,6 +133,7 @@ private:
     PgHandle handle_;
     CloseOnFork close_on_fork_{PQsocket(handle_.get())};
     PreparedStatements<Statement> statements_;
+    PgSessionState session_state_{*this};
     PgParameters parameters_; // of the run; kept for its memory
     std::string prefix_;      // of statement names: no other session's name is equal
     std::uint64_t named_ = 0;

@@ -12,6 +12,16 @@
 namespace rowq::detail::db {
 
 Results PostgresConnection::run(std::span<const Call> calls, Frame frame) {
+    if (session_state_.active()) return session_state_.run_internal(calls, frame);
+    return run_directly(calls, frame);
+}
+
+// A server with a custom dialect may not support the statements that isolate session state.
+Result PostgresConnection::run_user(std::span<const Call> calls) {
+    return shared_.dialect ? Connection::run_user(calls) : session_state_.run_user(calls);
+}
+
+Results PostgresConnection::run_directly(std::span<const Call> calls, Frame frame) {
     const bool was_in_transaction = in_transaction();
     frame = framed({calls, frame}, was_in_transaction);
     for (bool again = false;; again = true) {
@@ -39,6 +49,7 @@ Results PostgresConnection::run_once(std::span<const Call> calls, Frame frame) {
 }
 
 std::pair<Ran, Ran> PostgresConnection::run_both(const Run& first, const Run& second) {
+    if (session_state_.active()) return Connection::run_both(first, second);
     const Run one{first.calls, framed(first, in_transaction())};
     const bool stays_open = (one.frame.begin || in_transaction()) && !one.frame.commit;
     const Run other{second.calls, framed(second, stays_open)};
@@ -130,6 +141,7 @@ Results PostgresConnection::receive(const Trip& trip) {
     for (std::size_t i = trip.before_calls; i < trip.before_commit; ++i) results.push_back({});
     bool committed = false;
     const auto read = [&](std::size_t step, const PgAnswer& answer) {
+        if (session_state_.active()) session_state_.note_command_tag(PQcmdStatus(answer.get()));
         if (step == trip.before_commit)
             committed = std::string_view(PQcmdStatus(answer.get())) == "COMMIT";
         else if (step >= trip.before_calls)

@@ -39,6 +39,7 @@ constexpr std::array as_usual{
 
 // Of the session alone.
 constexpr std::array by_session{
+    Setting{transaction_marker, marker_outside},
     Setting{"default_transaction_isolation", "read committed"},
     Setting{"tcp_keepalives_idle", "15"}, Setting{"tcp_keepalives_interval", "5"},
     Setting{"tcp_keepalives_count", "3"}};
@@ -83,7 +84,15 @@ std::vector<Query> usual_planner() {
     std::vector<Query> queries;
     for (const auto& [name, value] : as_usual)
         queries.emplace_back(fmt::format("SET LOCAL {} = '{}'", name, value));
+    queries.emplace_back(fmt::format("SET LOCAL {} = 'open'", transaction_marker));
     return queries;
+}
+
+std::vector<std::string_view> unpooled_setting_names() {
+    std::vector<std::string_view> names{"client_connection_check_interval"};
+    for (const auto& setting : by_transaction) names.push_back(setting.name);
+    for (const auto& setting : by_session) names.push_back(setting.name);
+    return names;
 }
 
 } // namespace rowq::detail::db

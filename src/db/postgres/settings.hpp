@@ -4,6 +4,7 @@
 #include "db/call.hpp"
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace rowq::detail::db {
@@ -19,5 +20,13 @@ namespace rowq::detail::db {
 
 // Have what follows in the transaction planned as PostgreSQL does by itself. None is a query, behind which a transaction's isolation could not be set any more.
 [[nodiscard]] std::vector<Query> usual_planner();
+
+// The settings that session_settings() has in addition to carried_settings().
+[[nodiscard]] std::vector<std::string_view> unpooled_setting_names();
+
+// A custom setting that usual_planner() overrides with SET LOCAL. If it has its session value
+// again, the handler has ended the transaction, even if it has since begun another.
+inline constexpr std::string_view transaction_marker = "rowq.transaction";
+inline constexpr std::string_view marker_outside = "none";
 
 } // namespace rowq::detail::db

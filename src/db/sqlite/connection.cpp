@@ -87,10 +87,11 @@ void SqliteConnection::open(const SqliteAddress& address, Use use) {
     sqlite3_db_config(raw, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);
     sqlite3_set_authorizer(
         raw,
-        [](void* self, int action, const char*, const char*, const char*, const char*) {
-            const bool ends =
-                action == SQLITE_TRANSACTION && static_cast<SqliteConnection*>(self)->lent_;
-            return ends ? SQLITE_DENY : SQLITE_OK;
+        [](void* self, int action, const char*, const char*, const char* database, const char*) {
+            auto& connection = *static_cast<SqliteConnection*>(self);
+            if (!connection.lent_) return SQLITE_OK;
+            connection.session_state_.observe(action, database);
+            return action == SQLITE_TRANSACTION ? SQLITE_DENY : SQLITE_OK;
         },
         this);
     const int added = add_sqlite_functions(raw);
@@ -156,6 +157,7 @@ void SqliteConnection::start_clock() noexcept {
 
 Results SqliteConnection::run(std::span<const Call> calls, Frame frame) {
     if (!usable()) throw Error(ErrorCode::closed, fmt::format("{} is closed", shown_));
+    if (lent_) session_state_.suspend(calls);
     const bool own = calls.size() > 1 && !frame.begin && !frame.commit && !in_transaction();
     start_clock();
     try {
@@ -173,6 +175,19 @@ Results SqliteConnection::run(std::span<const Call> calls, Frame frame) {
         if (frame.commit || own) rollback();
         throw;
     }
+}
+
+Result SqliteConnection::run_user(std::span<const Call> calls) {
+    session_state_.resume();
+    start_clock();
+    return execute(calls.back());
+}
+
+void SqliteConnection::lend(bool on) {
+    lent_ = on;
+    if (on || !usable()) return;
+    wait_.attach(db_.get()); // setting busy_timeout replaces the busy handler
+    session_state_.reset();
 }
 
 Results SqliteConnection::read(std::span<const Call> calls) {
@@ -219,6 +234,7 @@ void SqliteConnection::check_in_place() const {
 bool SqliteConnection::try_begin(clock::time_point until) {
     if (!usable()) throw Error(ErrorCode::closed, fmt::format("{} is closed", shown_));
     check_in_place();
+    session_state_.reset();
     wait_.set(until, clock::time_point::max());
     const int code = step_verb(begin_write());
     const int kind = code & 0xff;
@@ -248,6 +264,7 @@ void SqliteConnection::rollback_to_savepoint() {
 }
 
 NativeSession SqliteConnection::native() {
+    session_state_.resume();
     wait_.set(clock::time_point::max(), clock::time_point::max());
     return {library(), db_.get()};
 }

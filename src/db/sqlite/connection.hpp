@@ -5,6 +5,7 @@
 #include "db/kind.hpp"
 #include "db/prepared_statements.hpp"
 #include "db/sqlite/address.hpp"
+#include "db/sqlite/session_state.hpp"
 #include "db/sqlite/wait.hpp"
 
 #include <rowq/error.hpp>
@@ -46,6 +47,7 @@ public:
     // Calls that only read, in one snapshot; one that would write fails.
     Results read(std::span<const Call> calls);
 
+    Result run_user(std::span<const Call> calls) override;
     void rollback() noexcept override;
     void savepoint() override;
     void release_savepoint();
@@ -56,7 +58,8 @@ public:
     [[nodiscard]] NativeSession native() override;
 
     // While somebody else has the session, the transaction is not his to end.
-    void lend(bool on) noexcept { lent_ = on; }
+    // Taking it back discards the session state that the borrower has changed.
+    void lend(bool on);
     void prepare(const Query& query) override;
     [[nodiscard]] bool in_transaction() const noexcept override;
     [[nodiscard]] bool usable() const noexcept override { return db_ != nullptr; }
@@ -84,6 +87,8 @@ public:
     [[nodiscard]] int default_synchronous() const noexcept { return default_synchronous_; }
 
 private:
+    friend class SqliteSessionState;
+
     void check_in_place() const;
     struct CloseDatabase {
         void operator()(sqlite3* db) const noexcept;
@@ -111,6 +116,7 @@ private:
     SqliteWait wait_; // before db_: SQLite calls it until it is closed
     std::unique_ptr<sqlite3, CloseDatabase> db_;
     PreparedStatements<StatementPtr> prepared_;
+    SqliteSessionState session_state_{*this};
     std::string shown_;
     SqliteLimits limits_;
     bool in_memory_ = false;

@@ -1,0 +1,221 @@
+// Keeps a handler's PostgreSQL session state away from rowq's statements and from the next job.
+#include "db/postgres/session_state.hpp"
+
+#include "db/postgres/connection.hpp"
+#include "db/postgres/settings.hpp"
+#include "db/values.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <utility>
+
+namespace rowq::detail::db {
+
+namespace {
+
+// The settings that can change the effect of rowq's statements. The identity comes first, because
+// it decides which of the others may be set.
+constexpr auto suspended_settings = std::to_array<std::string_view>(
+    {"session_authorization", "role", "client_encoding", "search_path", "TimeZone", "DateStyle",
+     "IntervalStyle", "standard_conforming_strings", "array_nulls", "row_security",
+     "session_replication_role", "application_name", "statement_timeout", "lock_timeout",
+     "idle_in_transaction_session_timeout"});
+constexpr std::size_t identity_settings = 2;
+
+using SettingValues = std::map<std::string, std::string, std::less<>>;
+
+// An expression that does not depend on client_encoding or standard_conforming_strings.
+std::string setting_literal(std::string_view value) {
+    if (std::ranges::all_of(
+            value, [](char c) { return c >= ' ' && c <= '~' && c != '\'' && c != '\\'; }))
+        return fmt::format("'{}'", value);
+    std::string hex;
+    for (const char c : value) hex += fmt::format("{:02x}", static_cast<unsigned char>(c));
+    return fmt::format("convert_from(decode('{}', 'hex'), 'UTF8')", hex);
+}
+
+// Skips an unchanged setting, which the user may not be allowed to set.
+std::string set_if_different(std::string_view name, std::string_view value, bool local) {
+    return fmt::format(
+        "CASE WHEN current_setting('{0}') <> {1} THEN set_config('{0}', {1}, {2}) END", name, value,
+        local);
+}
+
+Query values_query(const std::vector<std::string>& columns) {
+    std::string text;
+    for (const auto& column : columns) text.append(text.empty() ? "VALUES (" : ", ").append(column);
+    return Query(text + ")");
+}
+
+// Returns suspended_settings, synchronous_commit and the transaction marker, in this order.
+Query suspend_query(SettingValues baseline) {
+    // Temporary tables are searched first unless the path lists them.
+    auto& path = baseline["search_path"];
+    path += path.empty() ? "pg_temp" : ", pg_temp";
+    std::vector<std::string> columns;
+    const auto read = [&](std::string_view name) {
+        columns.push_back(fmt::format("current_setting('{}', true)", name));
+    };
+    for (const auto name : suspended_settings) read(name);
+    read("synchronous_commit");
+    read(transaction_marker);
+    for (const auto name : suspended_settings) {
+        auto set = set_if_different(name, setting_literal(baseline[std::string(name)]), true);
+        // A settlement disables timeouts in order to wait for locks; leave them disabled.
+        if (name.ends_with("_timeout"))
+            set = fmt::format("CASE WHEN current_setting('{}') <> '0' THEN {} END", name, set);
+        columns.push_back(std::move(set));
+    }
+    return values_query(columns);
+}
+
+// Takes the values of suspended_settings, and applies the identity last.
+const Query& resume_query() {
+    static const Query query = [] {
+        std::vector<std::string> columns(suspended_settings.size());
+        for (std::size_t i = 0; i < columns.size(); ++i)
+            columns[i] =
+                set_if_different(suspended_settings.at(i), fmt::format("${}", i + 1), true);
+        std::rotate(columns.begin(), columns.begin() + identity_settings, columns.end());
+        return values_query(columns);
+    }();
+    return query;
+}
+
+Query restore_query(const SettingValues& baseline, bool pooled) {
+    auto names = pooled ? std::vector<std::string_view>() : unpooled_setting_names();
+    names.insert(names.begin(), suspended_settings.begin(), suspended_settings.end());
+    std::vector<std::string> columns;
+    for (const auto name : names) {
+        const auto found = baseline.find(name);
+        // The baseline of lock_timeout may have been local to the transaction that read it.
+        if (found == baseline.end() || name == "lock_timeout") continue;
+        const auto value = setting_literal(found->second);
+        // RESET ALL leaves the identity alone, and SET LOCAL may hide a session-level change.
+        columns.push_back(
+            columns.size() < identity_settings
+                ? fmt::format("set_config('{}', {}, false)", name, value)
+                : set_if_different(name, value, false));
+    }
+    return values_query(columns);
+}
+
+} // namespace
+
+// Runs once per connection. SHOW takes no snapshot, so SET TRANSACTION remains possible.
+void PgSessionState::read_baseline() {
+    static const Query all("SHOW ALL");
+    static const Query user("SHOW session_authorization");
+    static const Query role("SHOW role");
+    const auto shown =
+        connection_.run_directly(std::array{Call{&all, {}}, Call{&user, {}}, Call{&role, {}}}, {});
+    const auto text = [](const Value& value) { return as_text(value).value_or(""); };
+    SettingValues baseline;
+    for (std::size_t row = 0; row < shown[0].rows(); ++row)
+        baseline.emplace(text(shown[0].at(row, 0)), text(shown[0].at(row, 1)));
+    baseline.emplace("session_authorization", text(shown[1].at(0, 0)));
+    baseline.emplace("role", text(shown[2].at(0, 0)));
+    baseline.emplace(transaction_marker, marker_outside);
+    restore_ = restore_query(baseline, connection_.shared_.pools_transactions());
+    suspend_ = suspend_query(std::move(baseline));
+}
+
+// Uses one round trip, unless a call has yet to be prepared under the settings that `first` applies.
+Results PgSessionState::run_after(Call first, std::span<const Call> calls, const Frame& frame) {
+    std::vector<Call> all;
+    all.push_back(std::move(first));
+    if (std::ranges::all_of(calls, [&](const Call& call) {
+            return connection_.statements_.find(*call.query) != nullptr;
+        })) {
+        all.insert(all.end(), calls.begin(), calls.end());
+        return connection_.run_directly(all, frame);
+    }
+    auto results = connection_.run_directly(all, frame);
+    for (auto& result : connection_.run_directly(calls, frame))
+        results.push_back(std::move(result));
+    return results;
+}
+
+Result PgSessionState::run_user(std::span<const Call> calls) {
+    if (suspend_.empty()) read_baseline();
+    auto results = std::exchange(mode_, Mode::user) == Mode::suspended
+                       ? run_after({&resume_query(), saved_}, calls, {})
+                       : connection_.run_directly(calls, {});
+    if (last_tag_ == "PREPARE" || last_tag_ == "DEALLOCATE ALL") changed_prepared_ = true;
+    if (last_tag_ == "COMMIT" || !connection_.in_transaction()) {
+        ended_ = true;
+    } else if (last_tag_ == "ROLLBACK") { // either TO SAVEPOINT or AND CHAIN
+        static const Query show(fmt::format("SHOW {}", transaction_marker));
+        const auto marker = connection_.run_directly(std::array{Call{&show, {}}}, {});
+        ended_ = as_text(marker.front().at(0, 0)) == marker_outside;
+    }
+    return std::move(results.back());
+}
+
+void PgSessionState::lend_native() {
+    if (mode_ == Mode::suspended) static_cast<void>(run_user({}));
+    native_ = active();
+}
+
+Results PgSessionState::suspend_and_run(std::span<const Call> calls, const Frame& frame) {
+    if (mode_ == Mode::suspended) return connection_.run_directly(calls, frame);
+    auto all = run_after({&suspend_, {}}, calls, frame);
+    mode_ = Mode::suspended;
+    saved_ = std::move(all.front().values);
+    synchronous_commit_ = saved_.at(suspended_settings.size());
+    if (as_text(saved_.at(suspended_settings.size() + 1)) == marker_outside) ended_ = true;
+    saved_.resize(suspended_settings.size());
+    if (ended_) throw transaction_ended_error();
+    Results results;
+    for (std::size_t i = 1; i < all.size(); ++i) results.push_back(std::move(all[i]));
+    return results;
+}
+
+Results PgSessionState::run_internal(std::span<const Call> calls, Frame frame) {
+    if (!frame.commit) return suspend_and_run(calls, frame);
+    // The handler's deferred triggers run under its settings, and it chooses the durability.
+    static const Query fire_deferred("SET CONSTRAINTS ALL IMMEDIATE");
+    static const Query durability("VALUES (set_config('synchronous_commit', $1, true))");
+    try {
+        Frame open = frame;
+        open.commit = false;
+        auto results = suspend_and_run(calls, open);
+        std::vector<Call> ending{{&resume_query(), saved_}, {&fire_deferred, {}}};
+        add_reset(ending);
+        ending.push_back({&durability, {synchronous_commit_}});
+        static_cast<void>(connection_.run_directly(ending, frame));
+        mode_ = Mode::clean;
+        return results;
+    } catch (const Error&) {
+        connection_.rollback();
+        throw;
+    }
+}
+
+// DISCARD ALL cannot run in a transaction, and would drop rowq's statements and advisory locks.
+void PgSessionState::add_reset(std::vector<Call>& calls) const {
+    static const std::array queries{
+        Query("RESET ALL"), Query("CLOSE ALL"), Query("UNLISTEN *"), Query("DISCARD TEMP")};
+    for (const Query& query : queries) calls.push_back({&query, {}});
+    calls.push_back({&restore_, {}});
+}
+
+// A rollback undoes the handler's changes, unless the handler has committed them.
+void PgSessionState::rolled_back() {
+    const bool may_have_committed = std::exchange(ended_, false) || native_;
+    if (std::exchange(mode_, Mode::clean) == Mode::clean || !may_have_committed) return;
+    std::vector<Call> calls;
+    add_reset(calls);
+    static_cast<void>(connection_.run_directly(calls, {}));
+}
+
+void PgSessionState::release() {
+    if (active()) connection_.rollback();
+    if (std::exchange(changed_prepared_, false)) connection_.forget_statements();
+    native_ = false;
+}
+
+} // namespace rowq::detail::db

@@ -1,0 +1,58 @@
+// Keeps a handler's PostgreSQL session state away from rowq's statements and from the next job.
+#pragma once
+
+#include "db/connection.hpp"
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace rowq::detail::db {
+
+class PostgresConnection;
+
+// The server does not report most changes, so every handler statement is assumed to make some.
+// The statements that suspend, resume and reset settings are pipelined with those they protect.
+// The reset precedes COMMIT: it is atomic with the ack, and works behind a transaction pooler.
+class PgSessionState {
+public:
+    explicit PgSessionState(PostgresConnection& connection) noexcept : connection_(connection) {}
+
+    // Whether a handler has used the current transaction.
+    [[nodiscard]] bool active() const noexcept { return mode_ != Mode::clean; }
+    [[nodiscard]] bool transaction_ended() const noexcept { return ended_; }
+    // Whether the handler may have deallocated rowq's prepared statements.
+    [[nodiscard]] bool distrusts_prepared() const noexcept { return native_ || changed_prepared_; }
+
+    [[nodiscard]] Result run_user(std::span<const Call> calls);
+    void lend_native();
+    // Runs rowq's own statements while active().
+    [[nodiscard]] Results run_internal(std::span<const Call> calls, Frame frame);
+
+    void note_command_tag(const char* tag) { last_tag_ = tag; }
+    void rolled_back_to_savepoint() noexcept { mode_ = Mode::clean; }
+    void rolled_back();
+    void release();
+
+private:
+    enum class Mode : std::uint8_t { clean, user, suspended };
+
+    void read_baseline();
+    [[nodiscard]] Results run_after(Call first, std::span<const Call> calls, const Frame& frame);
+    [[nodiscard]] Results suspend_and_run(std::span<const Call> calls, const Frame& frame);
+    void add_reset(std::vector<Call>& calls) const;
+
+    PostgresConnection& connection_;
+    Query suspend_;            // returns the handler's settings and applies the baseline
+    Query restore_;            // applies the baseline after RESET ALL
+    std::vector<Value> saved_; // the handler's settings while suspended
+    Value synchronous_commit_;
+    std::string last_tag_;
+    Mode mode_ = Mode::clean;
+    bool ended_ = false;
+    bool native_ = false;
+    bool changed_prepared_ = false;
+};
+
+} // namespace rowq::detail::db

@@ -3,6 +3,7 @@
 
 #include "claim/own_statements.hpp"
 #include "db/values.hpp"
+#include "sql/own.hpp"
 
 #include <rowq/table.hpp>
 
@@ -355,7 +356,7 @@ Opened open_queue(
     db::Database& database, const Clock& clock, const sql::Dialect& dialect, Request request) {
     check_declaration(request);
     if (!request.options.own.fetch.empty()) request.table.fetch_apart();
-    request.table.narrow(request.options.own.where);
+    request.table.narrow(sql::own_condition(dialect, request.options.own.where));
     request.table.lock_by({request.options.own.lock, request.options.own.unlock});
     for (const auto& column : request.table.columns())
         static_cast<void>(dialect.quote(column.name));

@@ -72,11 +72,23 @@ struct ListWords {
     std::string_view after;
 };
 
+// The lexical rules that differ between databases, for scanning custom SQL.
+struct Syntax {
+    bool hash_comments = false;     // "# text"
+    bool dashes_need_space = false; // "1--1" is arithmetic
+    bool nested_comments = false;
+    bool dollar_quotes = false;  // $tag$text$tag$
+    bool escape_strings = false; // E'it\'s'
+    bool bracket_names = false;  // [name]
+};
+
 class Dialect {
 public:
     virtual ~Dialect() = default;
 
     [[nodiscard]] virtual std::string_view name() const noexcept = 0; // "PostgreSQL"
+
+    [[nodiscard]] virtual Syntax syntax() const noexcept = 0;
 
     // The oldest server that knows all of the statements.
     [[nodiscard]] virtual Version oldest_server() const noexcept = 0;

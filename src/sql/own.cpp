@@ -16,39 +16,60 @@ namespace {
 constexpr auto none = std::string_view::npos;
 constexpr std::array lock_only{NamedParameter{"lock", Parameter::lock}};
 
-// "-- ..", to the end of its line.
-std::size_t line_comment_at(std::string_view text) {
-    const bool begins = text.starts_with("--") && (text.size() == 2 || text[2] <= ' ');
-    return begins ? std::min(text.find('\n'), text.size()) : 0;
+bool starts_line_comment(const Syntax& syntax, std::string_view text) {
+    if (text[0] == '#') return syntax.hash_comments;
+    if (!text.starts_with("--")) return false;
+    return !syntax.dashes_need_space || text.size() == 2 ||
+           static_cast<unsigned char>(text[2]) <= ' ';
 }
 
-// How much of the text from here on is a literal, a quoted name or a comment: 0 if it is none of these. One without an end reaches to the end.
-std::size_t quoted_at(std::string_view text) {
+std::size_t block_comment_length(const Syntax& syntax, std::string_view text) {
+    std::size_t at = 2;
+    for (int depth = 1; depth > 0 && at < text.size();) {
+        const bool opens = syntax.nested_comments && text.substr(at, 2) == "/*";
+        const bool closes = text.substr(at, 2) == "*/";
+        if (opens) ++depth;
+        if (closes) --depth;
+        at += opens || closes ? 2 : 1;
+    }
+    return at;
+}
+
+std::size_t escape_string_length(std::string_view text) {
+    for (std::size_t at = 2; at < text.size(); ++at) {
+        if (text[at] == '\\' || text.substr(at, 2) == "''")
+            ++at;
+        else if (text[at] == '\'')
+            return at + 1;
+    }
+    return text.size();
+}
+
+bool is_word_character(char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
+           c == '$' || static_cast<unsigned char>(c) >= 0x80;
+}
+
+// An unterminated literal or comment extends to the end of the text.
+std::size_t token_length(const Syntax& syntax, std::string_view text) {
     const auto until = [&](std::string_view end, std::size_t from) {
         const auto found = text.find(end, from);
         return found == none ? text.size() : found + end.size();
     };
-    if (text.starts_with("/*")) return until("*/", 2);
+    if (starts_line_comment(syntax, text)) return std::min(text.find('\n'), text.size());
+    if (text.starts_with("/*")) return block_comment_length(syntax, text);
     if (text[0] == '\'' || text[0] == '"' || text[0] == '`') return until(text.substr(0, 1), 1);
-    if (text[0] != '$') return 0;
-    const auto tag = text.find_first_of("$ \n'\"(),;", 1); // $$ or $name$, on PostgreSQL
-    return tag == none || text[tag] != '$' ? 0 : until(text.substr(0, tag + 1), tag + 1);
-}
-
-// Without line comments, which would hide what is sent behind it, and without the semicolon at its end.
-std::string bare_statement(std::string_view text) {
-    std::string bare;
-    while (!text.empty()) {
-        if (const auto comment = line_comment_at(text); comment > 0) {
-            text.remove_prefix(comment);
-            continue;
-        }
-        const auto length = std::max<std::size_t>(quoted_at(text), 1);
-        bare.append(text.substr(0, length));
-        text.remove_prefix(length);
+    if (text[0] == '{') return until("}", 1);
+    if (syntax.bracket_names && text[0] == '[') return until("]", 1);
+    if (syntax.escape_strings && (text.starts_with("E'") || text.starts_with("e'")))
+        return escape_string_length(text);
+    const auto word =
+        static_cast<std::size_t>(std::ranges::find_if_not(text, is_word_character) - text.begin());
+    if (syntax.dollar_quotes && text[0] == '$') {
+        if (const auto tag = text.find('$', 1); tag < word)
+            return until(text.substr(0, tag + 1), tag + 1);
     }
-    bare.erase(bare.find_last_not_of("; \t\r\n") + 1);
-    return bare;
+    return std::max<std::size_t>(word, 1);
 }
 
 [[noreturn]] void refuse_name(std::string_view name, std::span<const NamedParameter> known) {
@@ -62,30 +83,48 @@ std::string bare_statement(std::string_view text) {
 
 // Calls `parameter` for each name in braces, and `plain` for all between.
 template <class Plain, class Named>
-void read(std::string_view statement, const Plain& plain, const Named& named) {
-    const auto bare = bare_statement(statement);
-    std::string_view text = bare;
-    while (!text.empty()) {
-        std::size_t length = quoted_at(text);
-        if (length == 0 && text[0] == '{') {
-            const auto end = std::min(text.find('}'), text.size());
-            named(text.substr(1, end - 1));
-            text.remove_prefix(std::min(end + 1, text.size()));
-            continue;
-        }
-        length = std::max<std::size_t>(length, 1);
-        plain(text.substr(0, length));
-        text.remove_prefix(length);
+void read(
+    const Dialect& dialect, std::string_view statement, const Plain& plain, const Named& named) {
+    for (const auto token : fragment_tokens(dialect, statement)) {
+        if (token[0] == '{')
+            named(token.substr(1, token.find('}') - 1));
+        else
+            plain(token);
     }
 }
 
 } // namespace
 
+// MySQL and MariaDB execute the content of comments that start with "/*!" or "/*M!".
+bool is_blank_token(std::string_view token) {
+    if (token.starts_with("/*")) return !token.starts_with("/*!") && !token.starts_with("/*M!");
+    return static_cast<unsigned char>(token[0]) <= ' ';
+}
+
+std::vector<std::string_view> fragment_tokens(const Dialect& dialect, std::string_view text) {
+    const auto syntax = dialect.syntax();
+    std::vector<std::string_view> tokens;
+    while (!text.empty()) {
+        const auto length = token_length(syntax, text);
+        if (!starts_line_comment(syntax, text)) tokens.push_back(text.substr(0, length));
+        text.remove_prefix(length);
+    }
+    while (!tokens.empty() && (tokens.back() == ";" || is_blank_token(tokens.back())))
+        tokens.pop_back();
+    return tokens;
+}
+
+std::string own_condition(const Dialect& dialect, std::string_view text) {
+    std::string condition;
+    for (const auto token : fragment_tokens(dialect, text)) condition += token;
+    return condition;
+}
+
 Statement own_statement(
     const Dialect& dialect, std::string_view text, std::span<const NamedParameter> known) {
     Writer writer(dialect);
     read(
-        text, [&](std::string_view plain) { writer << plain; },
+        dialect, text, [&](std::string_view plain) { writer << plain; },
         [&](std::string_view name) {
             const auto found = std::ranges::find(known, name, &NamedParameter::name);
             if (found == known.end()) refuse_name(name, known);
@@ -94,11 +133,12 @@ Statement own_statement(
     return writer.done();
 }
 
-std::string own_lock(std::string_view own, std::string_view lock, std::string_view servers) {
+std::string own_lock(
+    const Dialect& dialect, std::string_view own, std::string_view lock, std::string_view servers) {
     if (own.empty()) return std::string(servers);
     std::string text("(");
     read(
-        own, [&](std::string_view plain) { text += plain; },
+        dialect, own, [&](std::string_view plain) { text += plain; },
         [&](std::string_view name) {
             if (name != lock_only[0].name) refuse_name(name, lock_only);
             text += lock;
@@ -124,7 +164,7 @@ Statement own_fetch(
     Writer writer(dialect);
     writer << "SELECT " << expressions(columns) << " FROM (";
     read(
-        text, [&](std::string_view plain) { writer << plain; },
+        dialect, text, [&](std::string_view plain) { writer << plain; },
         [&](std::string_view name) {
             if (name != known[0].name) refuse_name(name, known);
             writer << around.first << Parameter::ids << around.second;

@@ -4,9 +4,23 @@
 #include "sql/dialect.hpp"
 
 #include <span>
+#include <string>
 #include <string_view>
+#include <vector>
 
 namespace rowq::detail::sql {
+
+// Splits custom SQL into words, literals, quoted names, {parameters}, block comments and single
+// characters. Omits what would affect SQL that follows the fragment: line comments, and any
+// comments and semicolons at the end.
+[[nodiscard]] std::vector<std::string_view> fragment_tokens(
+    const Dialect& dialect, std::string_view text);
+
+// True for white space and comments.
+[[nodiscard]] bool is_blank_token(std::string_view token);
+
+// Returns a custom `where` in a form that is safe to embed; empty if it holds only comments.
+[[nodiscard]] std::string own_condition(const Dialect& dialect, std::string_view text);
 
 // "UPDATE .. WHERE id = {id}". Braces within quotes and comments stay as they are. Throws `declaration` for a name that is none of `known`.
 struct NamedParameter {
@@ -18,7 +32,7 @@ struct NamedParameter {
 
 // The user's expression with `lock` for {lock}; the server's where there is none.
 [[nodiscard]] std::string own_lock(
-    std::string_view own, std::string_view lock, std::string_view servers);
+    const Dialect& dialect, std::string_view own, std::string_view lock, std::string_view servers);
 [[nodiscard]] Statement own_unlock(const Dialect& dialect, std::string_view own);
 
 // The id of each row of a list, `{ids}`, and what the table's description binds, by the names that they have there.

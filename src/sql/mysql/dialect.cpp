@@ -20,6 +20,9 @@ public:
         : name_(name), oldest_(oldest), claims_from_a_place_(claims_from_a_place) {}
 
     std::string_view name() const noexcept override { return name_; }
+    Syntax syntax() const noexcept override {
+        return {.hash_comments = true, .dashes_need_space = true};
+    }
     Version oldest_server() const noexcept override { return oldest_; }
     std::string placeholder(std::size_t number) const override {
         return "?" + std::to_string(number);

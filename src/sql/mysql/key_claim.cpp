@@ -48,13 +48,13 @@ Statement find_free(
     text << "SELECT rowq_id, rowq_lock FROM (";
     free_keys(text, dialect, table, catalog, pieces);
     text << ") AS rowq_due WHERE CASE WHEN "
-         << own_lock(own.lock, "rowq_lock", "GET_LOCK(rowq_lock, 0) = 1")
+         << own_lock(dialect, own.lock, "rowq_lock", "GET_LOCK(rowq_lock, 0) = 1")
          << " THEN COALESCE((SELECT 1 FROM " << pieces.table() << " WHERE "
          << pieces.column(Role::id) << " = rowq_id AND CAST(" << pieces.lock_key()
          << " AS binary) = rowq_key";
     pieces.due(text, " AND ");
     text << mysql_skipping << "), NOT "
-         << own_lock(own.unlock, "rowq_lock", "RELEASE_LOCK(rowq_lock)")
+         << own_lock(dialect, own.unlock, "rowq_lock", "RELEASE_LOCK(rowq_lock)")
          << ") END LIMIT 1 INTO @rowq_id, @rowq_lock";
     return text.done();
 }

@@ -111,14 +111,14 @@ std::string key_hash(const Pieces& pieces) {
 // Whether the key is free and, with it in hand, the row is too: still due under the same key in its newest version (the statement's
 // snapshot may be older than the commit of the key's last holder), and locked by nobody. A key whose row is not to be had is let go of
 // at once. CASE keeps the order, and IS TRUE keeps the server from looking for the row by anything but its id.
-void try_key(Writer& text, const Table& table, const Pieces& pieces) {
+void try_key(Writer& text, const Dialect& dialect, const Table& table, const Pieces& pieces) {
     const auto& [lock, unlock] = table.key_lock();
-    text << "CASE WHEN " << own_lock(lock, "rowq_lock", "pg_try_advisory_lock(rowq_lock)")
+    text << "CASE WHEN " << own_lock(dialect, lock, "rowq_lock", "pg_try_advisory_lock(rowq_lock)")
          << " THEN COALESCE((SELECT true FROM " << pieces.table() << " WHERE "
          << pieces.column(Role::id) << " = rowq_id AND (" << key_hash(pieces) << " = rowq_lock";
     pieces.due(text, " AND ");
     text << ") IS TRUE FOR UPDATE SKIP LOCKED), NOT "
-         << own_lock(unlock, "rowq_lock", "pg_advisory_unlock(rowq_lock)") << ") END";
+         << own_lock(dialect, unlock, "rowq_lock", "pg_advisory_unlock(rowq_lock)") << ") END";
 }
 
 // UPDATE and FOR UPDATE read the newest version; a plain read would not.
@@ -163,7 +163,7 @@ Statement claim_key(
     select_due(
         text, pieces.column(Role::id) + " AS rowq_id, " + key_hash(pieces) + " AS rowq_lock", "");
     text << ") AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE ";
-    try_key(text, table, pieces);
+    try_key(text, dialect, table, pieces);
     text << " LIMIT 1), rowq_taken AS (";
     if (counts)
         take_row(text, pieces, columns);

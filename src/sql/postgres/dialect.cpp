@@ -20,6 +20,9 @@ class Postgres final : public Dialect {
 
 public:
     std::string_view name() const noexcept override { return "PostgreSQL"; }
+    Syntax syntax() const noexcept override {
+        return {.nested_comments = true, .dollar_quotes = true, .escape_strings = true};
+    }
     Version oldest_server() const noexcept override { return {12, 0}; }
     std::string_view lacks(Isolation level) const noexcept override {
         return level == Isolation::read_uncommitted

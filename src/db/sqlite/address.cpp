@@ -85,6 +85,12 @@ void set_mode(SqliteAddress& address, std::string_view value) {
                 value));
 }
 
+void set_foreign_keys(SqliteAddress& address, std::string_view value) {
+    address.foreign_keys = value == "on" || value == "true" || value == "1";
+    if (!address.foreign_keys && value != "off" && value != "false" && value != "0")
+        refuse(address.text, fmt::format("has foreign_keys={}; use on or off", value));
+}
+
 void set_options(SqliteAddress& address, std::string_view query) {
     std::vector<std::string_view> seen;
     while (!query.empty()) {
@@ -102,11 +108,14 @@ void set_options(SqliteAddress& address, std::string_view query) {
             set_busy_timeout(address, value);
         else if (name == "mode")
             set_mode(address, value);
+        else if (name == "foreign_keys")
+            set_foreign_keys(address, value);
         else
             refuse(
                 address.text,
                 fmt::format(
-                    "has an unknown option \"{}\"; known are synchronous, busy_timeout, mode",
+                    "has an unknown option \"{}\"; known are synchronous, busy_timeout, mode, "
+                    "foreign_keys",
                     name));
     }
 }

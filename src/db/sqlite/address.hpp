@@ -16,13 +16,15 @@ struct SqliteAddress {
     SqliteMode mode = SqliteMode::create;
     std::optional<int> synchronous; // SQLite's number for the level; empty: SQLite's own default
     std::optional<std::chrono::milliseconds> busy_timeout; // empty: the statement time-out
+    bool foreign_keys = true;
 
     [[nodiscard]] bool in_memory() const noexcept { return path.empty(); }
     [[nodiscard]] std::string shown() const { return in_memory() ? ":memory:" : path; }
 };
 
 // sqlite:app.db  sqlite:/abs/app.db  sqlite://relative  sqlite:///abs  sqlite::memory:, each with ?synchronous=off|normal|full|extra
-// &busy_timeout=ms &mode=ro|rw|rwc. The path is percent-decoded, and made absolute at once: a later chdir() does not move it.
+// &busy_timeout=ms &mode=ro|rw|rwc &foreign_keys=on|off.
+// The path is percent-decoded, and made absolute at once: a later chdir() does not move it.
 // Throws `connect` naming what is wrong.
 [[nodiscard]] SqliteAddress parse_sqlite_address(std::string_view url);
 

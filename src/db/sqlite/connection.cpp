@@ -115,6 +115,7 @@ void SqliteConnection::open(const SqliteAddress& address, Use use) {
     if (asked != SQLITE_OK) throw sqlite_open_error(raw, asked, shown_, limits_.lock);
     synchronous_ = default_synchronous_ = std::stoi(level);
     if (address.synchronous) set_synchronous(*address.synchronous);
+    enforce_foreign_keys(address.foreign_keys);
 }
 
 // SQLite does not ask the busy handler in all the places where others switch the log on or recover it, so we ask again ourselves.
@@ -148,6 +149,28 @@ void SqliteConnection::set_synchronous(int level) {
     const int code = pragma(fmt::format("PRAGMA synchronous = {}", level).c_str());
     if (code != SQLITE_OK) fail(code);
     synchronous_ = level;
+}
+
+void SqliteConnection::enforce_foreign_keys(bool on) {
+    if (foreign_keys_ == on || !usable()) return;
+    const int code = sqlite3_db_config(db_.get(), SQLITE_DBCONFIG_ENABLE_FKEY, on ? 1 : 0, nullptr);
+    if (code != SQLITE_OK) fail(code);
+    foreign_keys_ = on;
+}
+
+void SqliteConnection::check_deferred_foreign_keys() const {
+    if (!in_transaction()) return;
+    int violated = 0;
+    int unused = 0;
+    sqlite3_db_status(db_.get(), SQLITE_DBSTATUS_DEFERRED_FKS, &violated, &unused, 0);
+    if (violated == 0) return;
+    Error::Details details;
+    details.sqlstate = std::to_string(SQLITE_CONSTRAINT_FOREIGNKEY);
+    details.server_text = "FOREIGN KEY constraint failed";
+    throw Error(
+        ErrorCode::database,
+        fmt::format("a transaction on {} violates a deferred foreign key", shown_),
+        std::move(details));
 }
 
 void SqliteConnection::start_clock() noexcept {

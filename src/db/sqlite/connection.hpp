@@ -14,6 +14,7 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -28,6 +29,7 @@ namespace rowq::detail::db {
 struct SqliteLimits {
     std::chrono::milliseconds lock{30'000};
     std::chrono::milliseconds statement{30'000};
+    bool foreign_keys = true; // per job, because brokers with different URLs share one writer
 };
 
 class SqliteConnection final : public Connection {
@@ -71,6 +73,11 @@ public:
     void set_limits(SqliteLimits limits) noexcept { limits_ = limits; }
     [[nodiscard]] bool try_begin(clock::time_point until);
     [[nodiscard]] bool try_commit(clock::time_point until);
+
+    // Turns enforcement of foreign keys on or off. Call outside a transaction.
+    void enforce_foreign_keys(bool on);
+    // Throws if a deferred foreign key would make the open transaction fail to commit.
+    void check_deferred_foreign_keys() const;
 
     // The error for a lock that was waited for so long.
     [[nodiscard]] Error locked(std::chrono::milliseconds waited) const;
@@ -122,6 +129,7 @@ private:
     bool in_memory_ = false;
     bool only_reading_ = false;
     bool lent_ = false;
+    std::optional<bool> foreign_keys_;
     Use use_;
     int synchronous_ = 0;
     int default_synchronous_ = 0;

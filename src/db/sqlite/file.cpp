@@ -45,7 +45,9 @@ void refuse_second_name(const std::string& path, const struct stat& status) {
 } // namespace
 
 SqliteLimits sqlite_limits(const SqliteAddress& address, const Options& options) {
-    return {address.busy_timeout.value_or(options.statement_timeout), options.statement_timeout};
+    return {
+        address.busy_timeout.value_or(options.statement_timeout), options.statement_timeout,
+        address.foreign_keys};
 }
 
 std::shared_ptr<SqliteFile> SqliteFile::find(const std::string& path) {

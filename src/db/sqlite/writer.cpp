@@ -137,7 +137,12 @@ void SqliteWriter::wait_for_jobs(Batch& batch) {
     arrived_.wait(lock, [this] { return stopping_ || !queue_.empty(); });
     if (const clock::time_point now = clock::now(); now - since >= gap) last_gap_ = now;
     const std::size_t count = std::min(queue_.size(), most_jobs);
-    const auto end = queue_.begin() + static_cast<std::ptrdiff_t>(count);
+    // Foreign key enforcement cannot change within a transaction.
+    const auto end = std::find_if(
+        queue_.begin(), queue_.begin() + static_cast<std::ptrdiff_t>(count),
+        [this](const JobPtr& job) {
+            return job->limits.foreign_keys != queue_.front()->limits.foreign_keys;
+        });
     batch.assign(std::make_move_iterator(queue_.begin()), std::make_move_iterator(end));
     queue_.erase(queue_.begin(), end);
 }
@@ -189,6 +194,8 @@ void SqliteWriter::commit_together(Batch& batch, bool may_grow) {
 // True with the write lock in hand and at least one job left in the batch. Those who come while another process has the lock join.
 bool SqliteWriter::begin(Batch& batch, bool may_grow) {
     apply_synchronous();
+    const bool foreign_keys = batch.front()->limits.foreign_keys;
+    connection_->enforce_foreign_keys(foreign_keys);
     watch(&batch);
     const bool loans = batch.front()->lends;
     bool locked = false;
@@ -204,7 +211,7 @@ bool SqliteWriter::begin(Batch& batch, bool may_grow) {
             break;
         }
         if (!locked) drop_expired(batch);
-        if (may_grow) take_more(batch, loans);
+        if (may_grow) take_more(batch, loans, foreign_keys);
         if (locked) break;
     }
     watch(nullptr);
@@ -226,11 +233,11 @@ void SqliteWriter::apply_synchronous() {
     connection_->set_synchronous(level);
 }
 
-void SqliteWriter::take_more(Batch& batch, bool loans) {
+void SqliteWriter::take_more(Batch& batch, bool loans, bool foreign_keys) {
     const std::lock_guard lock(mutex_);
     // Reads wait for the end: they are there only where no other process can have the lock.
     while (batch.size() < most_jobs && !queue_.empty() && queue_.front()->writes &&
-           queue_.front()->lends == loans) {
+           queue_.front()->lends == loans && queue_.front()->limits.foreign_keys == foreign_keys) {
         batch.push_back(std::move(queue_.front()));
         queue_.pop_front();
     }
@@ -299,6 +306,8 @@ SqliteWriter::Ran SqliteWriter::run_job(Job& job, bool alone) {
     if (!alone) connection_->savepoint();
     try {
         job.results = job.work(*connection_);
+        // At the commit, a violation would also fail the other jobs of the batch.
+        connection_->check_deferred_foreign_keys();
     } catch (...) {
         job.error = std::current_exception();
     }
@@ -337,9 +346,7 @@ void SqliteWriter::commit(const Batch& batch) {
             connection_->rollback();
             throw connection_->locked(batch.front()->limits.lock);
         }
-    } catch (const Error& error) {
-        // A foreign key checked at the end is the fault of one job, and no reason to fail the others.
-        if (kind_of(error) == SQLITE_CONSTRAINT && batch.size() > 1) return run_each_alone(batch);
+    } catch (const Error&) {
         return fail_all(batch, std::current_exception());
     }
     for (const JobPtr& job : batch) {

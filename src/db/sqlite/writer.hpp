@@ -105,7 +105,7 @@ private:
     [[nodiscard]] bool begin(Batch& batch, bool may_grow);
     void watch(Batch* batch);
     void apply_synchronous();
-    void take_more(Batch& batch, bool loans);
+    void take_more(Batch& batch, bool loans, bool foreign_keys);
     void drop_cancelled(Batch& batch);
     void drop_expired(Batch& batch);
     [[nodiscard]] Ran run_job(Job& job, bool alone);

@@ -22,15 +22,6 @@ bool has_no_memory_files(int error) {
     return error == ENOSYS || error == EPERM || error == EACCES || error == EINVAL;
 }
 
-Descriptor unlinked_file() {
-    const char* folder = std::getenv("TMPDIR");
-    std::string name = folder != nullptr && *folder != '\0' ? folder : "/tmp";
-    name += "/rowq.XXXXXX";
-    Descriptor file(mkostemp(name.data(), O_CLOEXEC));
-    if (file) unlink(name.c_str());
-    return file;
-}
-
 // Where it begins stays its position: nothing is written at the position.
 void fill(const Descriptor& file, std::string_view content) {
     for (off_t at = 0; !content.empty();) {
@@ -52,6 +43,15 @@ Descriptor to_read_only(Descriptor file) {
 }
 
 } // namespace
+
+Descriptor unlinked_file() {
+    const char* folder = std::getenv("TMPDIR");
+    std::string name = folder != nullptr && *folder != '\0' ? folder : "/tmp";
+    name += "/rowq.XXXXXX";
+    Descriptor file(mkostemp(name.data(), O_CLOEXEC));
+    if (file) unlink(name.c_str());
+    return file;
+}
 
 Descriptor input_file(std::string_view content) {
     Descriptor file(memfd_create("payload", MFD_CLOEXEC | MFD_ALLOW_SEALING));

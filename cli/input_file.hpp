@@ -12,4 +12,7 @@ namespace rowq::cli {
 // Throws std::system_error.
 [[nodiscard]] Descriptor input_file(std::string_view content);
 
+// Creates an unnamed file in TMPDIR. On failure the descriptor is empty and errno is set.
+[[nodiscard]] Descriptor unlinked_file();
+
 } // namespace rowq::cli

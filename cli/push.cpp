@@ -1,12 +1,14 @@
 // rowq push: rows from an argument or standard input.
 #include "commands.hpp"
 #include "db/values.hpp"
+#include "line_spool.hpp"
 
 #include <rowq/publisher.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include <array>
 #include <charconv>
 #include <cstdio>
 #include <iostream>
@@ -29,27 +31,49 @@ struct PushCommand {
 };
 
 // A file may be anything: what is no text is stored as bytes, or other readers would take it for a text that ends early.
-struct FileContent {
-    [[nodiscard]] Value encode(const std::string& content) const {
-        if (detail::db::is_utf8(content) && content.find('\0') == std::string::npos) return content;
-        return DefaultCodec<Bytes>{}.decode(content);
-    }
-};
-
-std::vector<std::string> payloads(const PushCommand& command) {
-    if (command.payload != "-") {
-        if (command.lines) throw UsageError("--lines reads standard input: leave the payload out");
-        return {command.payload};
-    }
-    std::vector<std::string> rows;
-    if (command.lines)
-        for (std::string line; std::getline(std::cin, line);) rows.push_back(line);
+std::vector<Value> encode_payload(std::string content) {
+    std::vector<Value> row;
+    if (detail::db::is_utf8(content) && content.find('\0') == std::string::npos)
+        row.emplace_back(std::move(content));
     else
-        rows.emplace_back(
-            std::istreambuf_iterator<char>(std::cin), std::istreambuf_iterator<char>());
-    if (std::ferror(stdin) != 0) // else what was read so far would pass for all
+        row.emplace_back(DefaultCodec<Bytes>{}.decode(std::move(content)));
+    return row;
+}
+
+// Without this check, input that was cut short by an error would pass for complete.
+void check_standard_input() {
+    if (std::ferror(stdin) != 0)
         throw std::runtime_error("standard input cannot be read: nothing was pushed");
-    return rows;
+}
+
+std::string single_payload(const PushCommand& command) {
+    if (command.payload != "-") return command.payload;
+    std::string content(std::istreambuf_iterator<char>(std::cin), {});
+    check_standard_input();
+    return content;
+}
+
+// Reads all input before the transaction begins, so that a slow producer holds no database locks
+// and the transaction can be retried.
+LineSpool spool_standard_input(const PushCommand& command) {
+    if (command.payload != "-")
+        throw UsageError("--lines reads standard input: leave the payload out");
+    LineSpool lines;
+    std::array<char, 65'536> buffer{};
+    char last = '\n';
+    while (const auto count = std::fread(buffer.data(), 1, buffer.size(), stdin)) {
+        lines.append({buffer.data(), count});
+        last = buffer[count - 1];
+    }
+    check_standard_input();
+    if (last != '\n') lines.append("\n");
+    return lines;
+}
+
+std::string id_line(const Globals& globals, const Id& id) {
+    if (!globals.json) return to_string(id) + '\n';
+    const auto object = std::visit([](const auto& key) { return nlohmann::json{{"id", key}}; }, id);
+    return object.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + '\n';
 }
 
 PushOptions push_options(const PushCommand& command) {
@@ -75,15 +99,22 @@ PushOptions push_options(const PushCommand& command) {
 void run(const Globals& globals, const PushCommand& command) {
     const auto options = push_options(command);
     const auto queue = queue_to_use(globals, command.route, command.group);
-    const auto rows = payloads(command);
+    auto lines = command.lines ? spool_standard_input(command) : LineSpool();
+    const auto payload = command.lines ? std::string() : single_payload(command);
     Broker broker(existing(globals.db), BrokerOptions().clock(database_clock));
-    Publisher<std::string, FileContent> publisher(broker, queue);
-    for (const auto& id : publisher.push_many(rows, options)) {
-        if (globals.json)
-            std::visit([](const auto& key) { print_json({{"id", key}}); }, id);
-        else if (!globals.quiet)
-            print_line(to_string(id));
-    }
+    detail::PublisherCore publisher(broker, queue.table.description(), queue.group, false);
+    LineSpool output; // printed only after the commit
+    publisher.push_streamed(
+        command.lines ? lines.size() : 1,
+        [&](std::size_t row) {
+            return encode_payload(command.lines ? lines.line(row) : std::string(payload));
+        },
+        options,
+        [&](std::size_t row, const Id& id) {
+            if (row == 0) output = LineSpool();
+            if (globals.json || !globals.quiet) output.append(id_line(globals, id));
+        });
+    for (std::size_t i = 0; i < output.size(); ++i) print_line(output.line(i));
     flush_output();
 }
 

@@ -66,6 +66,11 @@ public:
         TxState& tx, std::size_t count, const Row& row, const PushOptions& options);
     [[nodiscard]] std::vector<Id> push(
         NativeSession session, std::size_t count, const Row& row, const PushOptions& options);
+    // Like push(), but passes each id to `sink` instead of collecting them. A retried transaction
+    // starts again at row 0. The ids are valid only once the call has returned.
+    using IdSink = std::function<void(std::size_t row, const Id& id)>;
+    void push_streamed(
+        std::size_t count, const Row& row, const PushOptions& options, const IdSink& sink);
     void wake() const;
     [[nodiscard]] InsertText insert_text(const PushOptions& options) const;
 

@@ -33,8 +33,7 @@ namespace {
 // Keeps due times within what databases and clocks can hold.
 constexpr std::chrono::hours longest_delay(24 * 36'525);
 
-// Of the rows that are sent at a time, so that even text full of quotes stays within 1 MiB, the smallest max_allowed_packet in use. The first of them are
-// kept until the commit, since the transaction may have to begin anew: twice as much at most.
+// Of the rows that are sent at a time, so that even text full of quotes stays within 1 MiB, the smallest max_allowed_packet in use.
 constexpr std::size_t most_bytes = 1U << 19U;
 
 sql::InsertShape shape_of(const PushOptions& options) {
@@ -51,6 +50,7 @@ struct PublisherCore::Rows {
     const Row& row;
     const PushOptions& options;
     std::optional<db::Call> last = {}; // behind the rows, in their transaction
+    const IdSink* sink = nullptr;      // null: the ids are collected and returned
 };
 
 struct PublisherCore::State {
@@ -186,24 +186,31 @@ private:
     query::Prepared id_step_;
     std::int64_t step_ = 1;
     std::vector<Id> ids_;
+    std::size_t streamed_ = 0; // ids passed to the sink
 };
 
 std::vector<Id> PublisherCore::Push::into(
     const std::function<void(const db::Database::Work&)>& run) {
-    std::size_t after_first = 0;
-    const auto first = calls(after_first); // before the transaction begins: mostly these are all
+    std::size_t next = 0;
+    auto now = calls(next); // before the transaction begins: mostly these are all
+    const bool single_message = next == rows_.count;
+    bool retry = false;
     const auto work = [&](db::Transaction& transaction) {
         ids_.clear();
-        ids_.reserve(rows_.count);
-        std::vector<db::Call> more;
-        std::span<const db::Call> now = first;
-        for (std::size_t next = after_first; next < rows_.count; now = more) {
+        streamed_ = 0;
+        if (rows_.sink == nullptr) ids_.reserve(rows_.count);
+        if (std::exchange(retry, true) && !single_message) {
+            next = 0;
+            now = calls(next);
+        }
+        while (next < rows_.count) {
             read_ids(transaction.run(now), now);
-            more.clear();
-            more = calls(next);
+            now.clear();
+            now = calls(next);
         }
         // A trigger may keep some of many rows out, which is to be known before the commit.
-        if (returns_ids() ? rows_.count == 1 : state_.tells_ids.load()) {
+        // A sink may fail, so it also runs before the commit.
+        if (rows_.sink == nullptr && (returns_ids() ? rows_.count == 1 : state_.tells_ids.load())) {
             read_ids(transaction.finish(now), now);
         } else {
             read_ids(transaction.run(now), now);
@@ -269,7 +276,10 @@ void PublisherCore::Push::read_ids(db::Results results, std::span<const db::Call
                     ErrorCode::publish,
                     "the server tells no id for the row: let it count the column (AUTO_INCREMENT), or "
                     "give the id in row mode");
-            ids_.push_back(std::move(*id));
+            if (rows_.sink != nullptr)
+                (*rows_.sink)(streamed_++, *id);
+            else
+                ids_.push_back(std::move(*id));
         }
     }
 }
@@ -353,6 +363,15 @@ std::vector<Id> PublisherCore::push(
     });
     if (committed && !ids.empty()) wake_process(state_->table.name(), state_->group);
     return ids;
+}
+
+void PublisherCore::push_streamed(
+    std::size_t count, const Row& row, const PushOptions& options, const IdSink& sink) {
+    const Rows rows{count, row, options, std::nullopt, &sink};
+    static_cast<void>(state_->write(rows, [](auto& database, const auto& work) {
+        db::retrying(database, [&] { return database.transact(work); });
+    }));
+    if (count > 0) wake();
 }
 
 void PublisherCore::wake() const {

@@ -99,6 +99,7 @@ void Minder::look(const Unattended& unattended) {
     std::vector<bool> due(unattended.size());
     try {
         auto inputs = queue.inputs();
+        inputs.oldest_lease = Timestamp::max(); // this poll also serves other subscriptions
         inputs.ids = queue.dialect.list_of(groups);
         const std::array calls{queue.statements.due_groups.call(inputs)};
         const auto found = std::move(

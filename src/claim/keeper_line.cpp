@@ -39,6 +39,7 @@ LeaseBook::Number Keeper::Line::keep(
     Lock lock(mutex_);
     const auto older = book_.supersede(id);
     const auto number = book_.add(id, token, std::move(signal));
+    *queue_.oldest_lease = book_.oldest_end();
     expect_visits();
     lock.unlock();
     if (older) {
@@ -51,6 +52,7 @@ LeaseBook::Number Keeper::Line::keep(
 void Keeper::Line::forget(LeaseBook::Number number) noexcept {
     const std::lock_guard lock(mutex_);
     book_.remove(number);
+    *queue_.oldest_lease = book_.oldest_end();
 }
 
 bool Keeper::Line::ended(LeaseBook::Number number, Timestamp now) {
@@ -80,6 +82,10 @@ void Keeper::Line::expect_visits() {
 void Keeper::Line::tell_ends() {
     Lock lock(mutex_);
     if (abandoned_) return;
+    // While a handler holds the database's only write lock, leases can be neither renewed nor taken
+    // over. The renewal that follows finds out whether they are intact.
+    if (book_.next_end() && queue_.database.held_write_lock_within(queue_.lease / 2))
+        return keeper_.expect(*this, Task::tell_ends, queue_.clock.now() + queue_.lease / 8);
     const auto ended = book_.ended(queue_.clock.now());
     expect_visits();
     lock.unlock();
@@ -301,6 +307,7 @@ void Keeper::Line::failed(Lock& lock, const Round& round, const Error& error, Ti
 void Keeper::Line::end_round() {
     const auto pause = std::min<std::chrono::microseconds>(1s, queue_.lease / 8);
     book_.end_round(queue_.clock.now() + pause);
+    *queue_.oldest_lease = book_.oldest_end();
     expect_visits();
     round_ended_.notify_all();
 }

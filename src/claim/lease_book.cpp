@@ -44,6 +44,8 @@ void LeaseBook::remove(Number number) {
     if (found == leases_.end()) return;
     const auto& lease = found->second;
     if (lease.state == State::held || lease.state == State::renewing) leave(lease);
+    if (lease.state == State::settling && --settling_ends_[lease.token] == 0)
+        settling_ends_.erase(lease.token);
     const auto newest = newest_.find(lease.id);
     if (newest != newest_.end() && newest->second == number) newest_.erase(newest);
     leases_.erase(found);
@@ -128,9 +130,18 @@ bool LeaseBook::begin_settling(Number number) {
     if (found == leases_.end()) return true;
     auto& lease = found->second;
     if (lease.state == State::renewing) return false;
-    if (lease.state == State::held) leave(lease);
+    if (lease.state != State::held) return true;
+    ++settling_ends_[lease.token];
+    leave(lease);
     lease.state = State::settling;
     return true;
+}
+
+Timestamp LeaseBook::oldest_end() const noexcept {
+    const auto first = [](const auto& ends) {
+        return ends.empty() ? Timestamp::max() : ends.begin()->first;
+    };
+    return std::min(first(by_end_), first(settling_ends_));
 }
 
 LeaseBook::Tokens LeaseBook::tokens(Number number) const {

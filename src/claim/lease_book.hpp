@@ -43,7 +43,7 @@ public:
     explicit LeaseBook(
         std::chrono::microseconds length,
         std::pmr::memory_resource* entries = std::pmr::get_default_resource())
-        : length_(length), leases_(entries), newest_(entries) {}
+        : length_(length), leases_(entries), newest_(entries), settling_ends_(entries) {}
 
     Number add(Id id, Timestamp token, std::shared_ptr<Signal> signal);
 
@@ -78,6 +78,9 @@ public:
     // The tokens under which the lease may stand in its row, the likelier first.
     [[nodiscard]] Tokens tokens(Number number) const;
 
+    // The earliest end of any lease that is held, renewing or settling; max() if there is none.
+    [[nodiscard]] Timestamp oldest_end() const noexcept;
+
     [[nodiscard]] std::size_t size() const noexcept { return leases_.size(); }
 
 private:
@@ -98,8 +101,9 @@ private:
     std::chrono::microseconds length_;
     Number last_ = 0;
     std::pmr::unordered_map<Number, Lease> leases_;
-    std::pmr::unordered_map<Id, Number> newest_;      // lease of each row
-    std::map<Timestamp, std::vector<Number>> by_end_; // the held and the renewing
+    std::pmr::unordered_map<Id, Number> newest_;          // lease of each row
+    std::map<Timestamp, std::vector<Number>> by_end_;     // the held and the renewing
+    std::pmr::map<Timestamp, std::size_t> settling_ends_; // number of settling leases per token
     Timestamp told_until_ = Timestamp::min();
     Timestamp not_before_ = Timestamp::min(); // the next round
     bool round_under_way_ = false;

@@ -125,6 +125,11 @@ struct Queue {
 
     std::chrono::microseconds lease_step{1}; // of the column that holds its end
 
+    // The earliest end among the leases of this subscription's unsettled jobs; written by its
+    // Keeper::Line. Claims take over only leases that ended earlier, and so never their own.
+    std::shared_ptr<std::atomic<Timestamp>> oldest_lease =
+        std::make_shared<std::atomic<Timestamp>>(Timestamp::max());
+
     // As the column keeps it: a settlement compares the two.
     [[nodiscard]] Timestamp end_of_lease(Timestamp begin) const {
         const Timestamp end = begin + lease;
@@ -160,6 +165,7 @@ struct Queue {
         inputs.group = group;
         inputs.queue = group;
         inputs.now = clock.now();
+        inputs.oldest_lease = *oldest_lease;
         inputs.destination = dead_letter;
         if (table.keyed()) inputs.partition_keys = passed_keys->list();
         inputs.excluded = exclusions->get();

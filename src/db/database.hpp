@@ -84,6 +84,9 @@ public:
     // Throws `declaration` where this thread has a loan that keeps others from writing: it must not wait for them.
     virtual void check_may_wait() const {}
 
+    // True if a loan of this process blocks all other writers, or did so within the given time.
+    [[nodiscard]] virtual bool held_write_lock_within(std::chrono::milliseconds) { return false; }
+
     // Prepares on some session, to find out what the server thinks of a text; throws `schema`.
     virtual void prepare(std::span<const Query> queries) = 0;
 

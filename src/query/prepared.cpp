@@ -5,6 +5,7 @@
 
 #include <rowq/error.hpp>
 
+#include <algorithm>
 #include <array>
 #include <limits>
 
@@ -39,6 +40,8 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
     case sql::Parameter::group: return inputs.group;
     case sql::Parameter::queue: return inputs.queue;
     case sql::Parameter::now: return inputs.now;
+    case sql::Parameter::lease_cutoff:
+        return std::min(inputs.now, inputs.oldest_lease - Timestamp::duration(1));
     case sql::Parameter::channel: return inputs.channel;
     case sql::Parameter::limit: return inputs.limit;
     case sql::Parameter::id:

@@ -44,6 +44,7 @@ struct Inputs {
     std::string queue = {};
     std::string channel = {};
     Timestamp now = {};
+    Timestamp oldest_lease = Timestamp::max(); // the earliest end of the subscription's own leases
     std::int64_t limit = 1;
     Id id = {};
     Timestamp token = {};

@@ -37,6 +37,7 @@ enum class Parameter : std::uint8_t {
     behind_priority, // a place in the claim order: that of a row as it was read
     behind_retry_after,
     behind_id,
+    lease_cutoff, // leases that end at or before this instant may be taken over
 };
 
 // What a column of the result means.

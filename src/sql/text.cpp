@@ -155,7 +155,7 @@ void Pieces::due_in_group(
     if (const auto open = unfinished(); open != anything) condition() << open;
     if (table_.has(Role::locked_until))
         condition() << "(" << column(Role::locked_until) << " IS NULL OR "
-                    << column(Role::locked_until) << " <= " << Parameter::now << ")";
+                    << column(Role::locked_until) << " <= " << Parameter::lease_cutoff << ")";
     if (!readable.empty()) condition() << readable;
     if (excludes_ids_) id_not_in(condition(), Parameter::excluded_ids);
 }

@@ -34,7 +34,7 @@ void Pieces::none_in_work(Writer& text, std::string_view glue) const {
     if (table_.form() != Form::lease) return;
     text << glue << "NOT EXISTS (SELECT 1 FROM " << table();
     unfinished_rows(text, " WHERE ");
-    text << " AND " << column(Role::locked_until) << " > " << Parameter::now << ")";
+    text << " AND " << column(Role::locked_until) << " > " << Parameter::lease_cutoff << ")";
 }
 
 void Pieces::none_leased(Writer& text, std::string_view glue) const {
@@ -60,7 +60,7 @@ IndexParts Pieces::in_work_index() const {
 
 void Pieces::lease_ended(Writer& text, std::string_view glue) const {
     unfinished_rows(text, glue);
-    text << " AND " << column(Role::locked_until) << " <= " << Parameter::now;
+    text << " AND " << column(Role::locked_until) << " <= " << Parameter::lease_cutoff;
 }
 
 } // namespace rowq::detail::sql

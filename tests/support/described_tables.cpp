@@ -169,7 +169,7 @@ std::string ddl_of(Server server, const DescribedTable& described) {
 }
 
 std::string_view to_string(detail::sql::Parameter parameter) noexcept {
-    static constexpr std::array<std::string_view, 28> names{
+    static constexpr std::array<std::string_view, 29> names{
         "group",
         "queue",
         "channel",
@@ -197,7 +197,8 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
         "skipped ids",
         "behind priority",
         "behind retry_after",
-        "behind id"};
+        "behind id",
+        "lease cutoff"};
     return names.at(static_cast<std::size_t>(parameter));
 }
 

@@ -11,6 +11,7 @@ namespace rowq::test {
 namespace {
 
 std::string literal_of(detail::sql::Parameter parameter, const Arguments& arguments) {
+    if (parameter == detail::sql::Parameter::lease_cutoff) parameter = detail::sql::Parameter::now;
     const auto found = arguments.find(parameter);
     if (found == arguments.end()) return "NULL";
     return parameter == detail::sql::Parameter::limit ? found->second : literal(found->second);

@@ -134,6 +134,11 @@ void SqliteDatabase::check_may_wait() const {
     if (file_ != nullptr) file_->writer().check_may_wait();
 }
 
+bool SqliteDatabase::held_write_lock_within(std::chrono::milliseconds period) {
+    const std::lock_guard lock(mutex_);
+    return file_ != nullptr && file_->writer().lent_until() > SqliteWriter::clock::now() - period;
+}
+
 void SqliteDatabase::check_writable() const {
     if (address_.mode == SqliteMode::read_only)
         throw Error(

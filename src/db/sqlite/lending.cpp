@@ -52,9 +52,11 @@ private:
             }
             session = &writers;
             session->lend(true);
+            writer.lent_until_ = clock::time_point::max();
             job.answered = Job::lent;
             job.answered.notify_one();
             while (!back.try_acquire_for(between_looks)) writer.answer_while_lent();
+            writer.lent_until_ = clock::now();
             session->lend(false);
             if (!keeps) throw Error(ErrorCode::database, "undone by its borrower");
             return {};

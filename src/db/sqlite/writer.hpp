@@ -65,6 +65,9 @@ public:
 
     void require_synchronous(std::optional<int> level);
 
+    // When the last loan ended; max() during a loan.
+    [[nodiscard]] clock::time_point lent_until() const noexcept { return lent_until_; }
+
     // Jobs that have not begun.
     [[nodiscard]] std::size_t waiting();
 
@@ -119,6 +122,7 @@ private:
     std::unique_ptr<SqliteConnection> connection_; // the thread's; commits() apart
     const bool shared_;
     std::atomic<std::thread::id> borrower_{}; // of the session
+    std::atomic<clock::time_point> lent_until_{clock::time_point::min()};
     std::mutex mutex_;
     std::condition_variable arrived_;
     std::deque<JobPtr> queue_;

@@ -174,7 +174,7 @@ void no_lease(Writer& text, const Pieces& own, bool ended_too) {
     if (ended_too)
         text << " IS NULL";
     else
-        text << " <= " << Parameter::now << ", true)";
+        text << " <= " << Parameter::lease_cutoff << ", true)";
 }
 
 // Of groups that `free_groups` has found, behind the same place. Locked by id, like all candidates.

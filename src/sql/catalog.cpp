@@ -1,9 +1,13 @@
 // Reading catalogs, and the question whether an index serves the claim order.
 #include "sql/catalog.hpp"
 
+#include "sql/own.hpp"
 #include "sql/text.hpp"
 
 #include <algorithm>
+#include <array>
+#include <functional>
+#include <utility>
 
 namespace rowq::detail::sql {
 
@@ -45,6 +49,72 @@ bool holds_unfinished_rows(const Table& table, const CatalogIndex& index) {
            condition == bare(finished->name + " isnull");
 }
 
+// Returns the columns, in bare() form, that have one value in all unfinished rows: processed_at,
+// and those that a custom `where` of the form "a = 'x' AND b IS NULL AND .." fixes.
+std::vector<std::string> fixed_columns(const Dialect& dialect, const Table& table) {
+    const bool nulls = dialect.index_features().ordered_after_null;
+    std::vector<std::string> fixed;
+    if (nulls && table.has(Role::processed_at))
+        fixed.push_back(bare(table.column(Role::processed_at)));
+    constexpr std::array<std::string_view, 5> complex{"or", "xor", "(", "case", "between"};
+    std::vector<std::vector<std::string>> terms(1);
+    for (const auto token : fragment_tokens(dialect, table.condition())) {
+        auto word = lower(token);
+        if (std::ranges::count(complex, word) > 0) return fixed;
+        if (word == "and")
+            terms.emplace_back();
+        else if (!is_blank_token(word))
+            terms.back().push_back(std::move(word));
+    }
+    for (const auto& term : terms) {
+        if (term.size() != 3) continue;
+        const auto& value = term[2];
+        const bool constant =
+            value.find_first_of("'0123456789") == 0 || value == "true" || value == "false";
+        if ((term[1] == "=" && constant) || (nulls && term[1] == "is" && value == "null"))
+            fixed.push_back(bare(term[0]));
+    }
+    return fixed;
+}
+
+// Among the `eligible` indexes on the group columns followed by `order`, chooses the one that
+// excludes the most rows. Fixed columns may stand anywhere before `order`.
+IndexChoice choose_index(
+    const Dialect& dialect, const Table& table, const Catalog& catalog,
+    const std::vector<Role>& order, const std::function<bool(const CatalogIndex&)>& eligible) {
+    std::vector<std::string> wanted;
+    if (const auto* queue = table.queue_column()) wanted.push_back(*queue);
+    if (table.has(Role::group)) wanted.push_back(table.column(Role::group));
+    const std::size_t prefix = wanted.size();
+    for (const Role role : order) {
+        if (table.has(role)) wanted.push_back(table.column(role));
+    }
+    const auto fixed = fixed_columns(dialect, table);
+    IndexChoice best;
+    int best_filters = -1;
+    for (const auto& index : catalog.indexes) {
+        std::size_t matched = 0;
+        int filters = 0;
+        bool skips = !table.has(Role::processed_at) || !index.predicate.empty();
+        for (const auto& column : index.columns) {
+            if (matched < wanted.size() && column == wanted[matched]) {
+                ++matched;
+                continue;
+            }
+            if (matched > prefix || std::ranges::count(fixed, bare(column)) == 0) break;
+            ++filters;
+            // A search of all groups would visit finished groups if the group column came first.
+            skips = skips || (column == table.column(Role::processed_at) &&
+                              (!table.all_groups() || matched < prefix));
+        }
+        if (matched < wanted.size() || !eligible(index)) continue;
+        if (std::pair(skips, filters) <= std::pair(best.skips_finished, best_filters)) continue;
+        best = {&index, skips};
+        best_filters = filters;
+    }
+    return best;
+}
+
 } // namespace
 
 const CatalogColumn* Catalog::find(std::string_view column) const noexcept {
@@ -76,33 +146,19 @@ Catalog read_catalog(
     return catalog;
 }
 
-// A column between the group and the rest makes a server sort, even where only one of its values is read (processed_at IS NULL).
-const CatalogIndex* claim_index(const Table& table, const Catalog& catalog) {
-    std::vector<std::string> order;
-    if (const auto* queue = table.queue_column()) order.push_back(*queue);
-    for (const Role role : {Role::group, Role::priority, Role::retry_after, Role::id}) {
-        if (table.has(role)) order.push_back(table.column(role));
-    }
+IndexChoice choose_claim_index(const Dialect& dialect, const Table& table, const Catalog& catalog) {
     // Instants hardly repeat: rows that share one are few to sort.
-    if (table.has(Role::retry_after)) order.pop_back();
-    const auto found = std::find_if(
-        catalog.indexes.begin(), catalog.indexes.end(), [&](const CatalogIndex& index) {
-            return holds_unfinished_rows(table, index) && index.columns.size() >= order.size() &&
-                   std::equal(order.begin(), order.end(), index.columns.begin());
-        });
-    return found == catalog.indexes.end() ? nullptr : &*found;
+    const Role last = table.has(Role::retry_after) ? Role::retry_after : Role::id;
+    return choose_index(
+        dialect, table, catalog, {Role::priority, last},
+        [&](const CatalogIndex& index) { return holds_unfinished_rows(table, index); });
 }
 
-bool finds_rows_in_work(const Table& table, const Catalog& catalog) {
-    const std::string& lease = table.column(Role::locked_until);
-    std::vector<std::string> wanted{table.column(Role::group), lease};
-    if (const auto* queue = table.queue_column()) wanted.insert(wanted.begin(), *queue);
-    const std::string leased = bare(lease + " is not null");
-    return std::any_of(
-        catalog.indexes.begin(), catalog.indexes.end(), [&](const CatalogIndex& index) {
-            return index.columns.size() >= wanted.size() &&
-                   std::equal(wanted.begin(), wanted.end(), index.columns.begin()) &&
-                   (index.predicate.empty() || bare(index.predicate) == leased);
+IndexChoice choose_lease_index(const Dialect& dialect, const Table& table, const Catalog& catalog) {
+    const std::string leased = bare(table.column(Role::locked_until) + " is not null");
+    return choose_index(
+        dialect, table, catalog, {Role::locked_until}, [&](const CatalogIndex& index) {
+            return index.predicate.empty() || bare(index.predicate) == leased;
         });
 }
 

@@ -12,6 +12,8 @@
 
 namespace rowq::detail::sql {
 
+class Dialect;
+
 struct CatalogColumn {
     std::string name;
     std::string type; // as the database writes it: "bigint", "timestamp with time zone", "TEXT"
@@ -38,13 +40,22 @@ struct Catalog {
     const std::vector<Value>& columns, std::size_t column_width, const std::vector<Value>& indexes,
     std::size_t index_width);
 
-// The index that yields due rows of a group in claim order without sorting; null if there is none.
-[[nodiscard]] const CatalogIndex* claim_index(const Table& table, const Catalog& catalog);
-[[nodiscard]] inline bool serves_claim_order(const Table& table, const Catalog& catalog) {
-    return claim_index(table, catalog) != nullptr;
+// The best index for one kind of search.
+struct IndexChoice {
+    const CatalogIndex* index = nullptr; // null: no index fits
+    bool skips_finished = false;         // the search reads no rows whose processed_at is set
+};
+
+// Chooses the index that yields the due rows of a group in claim order without sorting.
+[[nodiscard]] IndexChoice choose_claim_index(
+    const Dialect& dialect, const Table& table, const Catalog& catalog);
+[[nodiscard]] inline bool serves_claim_order(
+    const Dialect& dialect, const Table& table, const Catalog& catalog) {
+    return choose_claim_index(dialect, table, catalog).index != nullptr;
 }
 
-// Whether an index leads to the leased rows of a group.
-[[nodiscard]] bool finds_rows_in_work(const Table& table, const Catalog& catalog);
+// Chooses the index that finds the leased rows of a FIFO group.
+[[nodiscard]] IndexChoice choose_lease_index(
+    const Dialect& dialect, const Table& table, const Catalog& catalog);
 
 } // namespace rowq::detail::sql

@@ -23,11 +23,20 @@ std::string Dialect::quote_table(std::string_view name) const {
 
 std::vector<std::string> Dialect::advice(const Table& table, const Catalog& catalog) const {
     std::vector<std::string> texts;
-    if (!serves_claim_order(table, catalog))
+    const auto claims = choose_claim_index(*this, table, catalog);
+    if (claims.index == nullptr)
         texts.push_back(
             "no index serves the claim order, so claims grow slow with the backlog; add: " +
             claim_index_ddl(table));
-    if (table.fifo() && table.form() == Form::lease && !finds_rows_in_work(table, catalog))
+    else if (!claims.skips_finished)
+        texts.push_back(
+            "claims scan finished rows in index \"" + claims.index->name +
+            "\" and slow down as these accumulate; add: " + claim_index_ddl(table));
+    if (!table.fifo() || table.form() != Form::lease) return texts;
+    const auto leases = choose_lease_index(*this, table, catalog);
+    // MySQL reads no index range in a correlated subquery, which a search of all groups needs.
+    const bool reads_whole_group = table.all_groups() && !index_features().partial;
+    if (leases.index == nullptr || (reads_whole_group && !leases.skips_finished))
         texts.push_back(
             "no index finds the row in work of a group, so claims grow slow with the group; add: " +
             in_work_index_ddl(table));

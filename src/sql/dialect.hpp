@@ -82,6 +82,14 @@ struct Syntax {
     bool bracket_names = false;  // [name]
 };
 
+// How a database's indexes can exclude finished rows, and how statements select an index.
+struct IndexFeatures {
+    bool partial = false;             // CREATE INDEX .. WHERE
+    bool ordered_after_null = false;  // an index on (a, b) serves "WHERE a IS NULL ORDER BY b"
+    bool hints = false;               // statements name their index with FORCE INDEX
+    bool prefers_primary_key = false; // for ORDER BY id, even over a partial index on (queue, id)
+};
+
 class Dialect {
 public:
     virtual ~Dialect() = default;
@@ -89,6 +97,7 @@ public:
     [[nodiscard]] virtual std::string_view name() const noexcept = 0; // "PostgreSQL"
 
     [[nodiscard]] virtual Syntax syntax() const noexcept = 0;
+    [[nodiscard]] virtual IndexFeatures index_features() const noexcept = 0;
 
     // The oldest server that knows all of the statements.
     [[nodiscard]] virtual Version oldest_server() const noexcept = 0;

@@ -81,9 +81,17 @@ Pieces::Pieces(const Dialect& dialect, const Table& table, const Catalog& catalo
       nulls_first_(nulls_first),
       passes_keys_(table.keyed()),
       excludes_ids_(true) {
+    claims_ = choose_claim_index(dialect, table, catalog);
+    if (table.fifo() && table.form() == Form::lease)
+        leases_ = choose_lease_index(dialect, table, catalog);
     if (!table.has(Role::retry_after)) return;
     const auto* column = catalog.find(table.column(Role::retry_after));
     undated_ = column != nullptr && column->nullable;
+}
+
+std::string Pieces::table_by(const CatalogIndex* index) const {
+    if (index == nullptr || !dialect_.index_features().hints) return table();
+    return table() + " FORCE INDEX (" + dialect_.quote(index->name) + ")";
 }
 
 void Pieces::due(
@@ -117,6 +125,19 @@ Pieces Pieces::of_subscription(std::string_view dead_letter) const {
     return pieces;
 }
 
+Pieces Pieces::for_ordered_scan() const {
+    Pieces pieces = *this;
+    pieces.group_as_range_ = dialect_.index_features().prefers_primary_key &&
+                             table_.has(Role::group) && ordering().size() == 1 &&
+                             claims_.index != nullptr && !claims_.index->predicate.empty();
+    return pieces;
+}
+
+// By group first where an expression names it: MySQL sorts all rows of the group otherwise.
+std::string Pieces::scan_order() const {
+    return (group_as_range_ || !group_.empty() ? column(Role::group) + ", " : "") + claim_order();
+}
+
 void Pieces::in_groups(Writer& text, std::string_view& glue) const {
     if (!table_.has(Role::group)) return;
     if (table_.queue_column() != nullptr) {
@@ -125,14 +146,19 @@ void Pieces::in_groups(Writer& text, std::string_view& glue) const {
     }
     text << glue << column(Role::group);
     glue = " AND ";
-    if (groups_ == Groups::all)
+    const auto group_after = [&](std::string_view word) -> Writer& {
+        return group_.empty() ? text << word << Parameter::group : text << word << group_;
+    };
+    if (groups_ == Groups::all) {
         text << " IS NOT NULL";
-    else if (groups_ == Groups::all_but_dead_letters)
+    } else if (groups_ == Groups::all_but_dead_letters) {
         text << " <> " << Parameter::destination;
-    else if (group_.empty())
-        text << " = " << Parameter::group;
-    else
-        text << " = " << group_;
+    } else if (group_as_range_) {
+        group_after(" BETWEEN ");
+        group_after(" AND ");
+    } else {
+        group_after(" = ");
+    }
 }
 
 void Pieces::due_in_group(
@@ -175,10 +201,11 @@ void Pieces::not_skipped(Writer& text) const {
 void Pieces::select_due(
     Writer& text, std::string_view columns, std::string_view readable,
     std::string_view locking) const {
+    const auto scan = for_ordered_scan();
     const auto select = [&](Instants instants) {
         text << "SELECT " << columns << " FROM " << table();
-        due(text, " WHERE ", readable, instants);
-        text << " ORDER BY " << claim_order() << " LIMIT " << Parameter::limit << locking;
+        scan.due(text, " WHERE ", readable, instants);
+        text << " ORDER BY " << scan.scan_order() << " LIMIT " << Parameter::limit << locking;
     };
     if (!undated_) return select(Instants::given);
     if (table_.has(Role::priority)) return select(Instants::any);
@@ -269,16 +296,26 @@ MovedColumns Pieces::moved(const Catalog& catalog) const {
     return moved;
 }
 
+// Indexes with different definitions get different names, so that one can be added beside another.
+IndexParts Pieces::index_on(
+    std::string ending, const std::string& order, std::string predicate) const {
+    std::vector<std::string> columns;
+    if (const auto* queue = table_.queue_column()) columns.push_back(dialect_.quote(*queue));
+    if (table_.has(Role::group)) columns.push_back(column(Role::group));
+    if (table_.has(Role::processed_at)) {
+        ending += table_.all_groups() ? "_all_pending" : "_pending";
+        if (!dialect_.index_features().partial)
+            columns.insert(
+                columns.end() - (table_.all_groups() ? 1 : 0), column(Role::processed_at));
+    }
+    columns.push_back(order);
+    return {std::move(ending), "(" + joined(columns, ", ") + ")", std::move(predicate)};
+}
+
 IndexParts Pieces::claim_index() const {
-    std::vector<std::string> columns = ordering();
-    if (table_.has(Role::group)) columns.insert(columns.begin(), column(Role::group));
-    if (const auto* queue = table_.queue_column())
-        columns.insert(columns.begin(), dialect_.quote(*queue));
-    std::string unfinished;
-    if (table_.has(Role::processed_at)) unfinished = column(Role::processed_at) + " IS NULL";
-    return {
-        table_.ordered_by_key() ? "_by_key" : "_claim", "(" + joined(columns, ", ") + ")",
-        std::move(unfinished)};
+    return index_on(
+        table_.ordered_by_key() ? "_by_key" : "_claim", claim_order(),
+        table_.has(Role::processed_at) ? column(Role::processed_at) + " IS NULL" : "");
 }
 
 Statement Pieces::look(std::optional<ResultColumn> further) const {
@@ -327,7 +364,7 @@ Statement Pieces::due_groups(Writer numbered, std::string_view readable) const {
 
 Statement Pieces::unfinished(std::string_view readable) const {
     Writer text(dialect_);
-    text << "SELECT 1 FROM " << table() << " WHERE true";
+    text << "SELECT 1 FROM " << pending_rows() << " WHERE true";
     unfinished_rows(text, " AND ");
     not_skipped(text);
     if (!readable.empty()) text << " AND " << readable;

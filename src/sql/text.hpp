@@ -88,6 +88,25 @@ public:
     Pieces(const Dialect& dialect, const Table& table, const Catalog& catalog, bool nulls_first);
 
     [[nodiscard]] std::string table() const { return dialect_.quote_table(table_.name()); }
+    // The table with an index hint, where the dialect uses hints and the index exists.
+    [[nodiscard]] std::string table_by(const CatalogIndex* index) const;
+    [[nodiscard]] std::string table_in_claim_order() const { return table_by(claims_.index); }
+    // The table for searches among unfinished and among leased rows. Statistics mislead the planner
+    // when most rows are finished, so tables that keep finished rows get a hint.
+    [[nodiscard]] std::string pending_rows() const {
+        return keeps_finished() ? table_in_claim_order() : table();
+    }
+    [[nodiscard]] std::string leased_rows() const {
+        return keeps_finished() ? table_by(leases_.index) : table();
+    }
+    // True if the table has processed_at and the claim index excludes the finished rows.
+    [[nodiscard]] bool claims_skip_finished() const {
+        return table_.has(Role::processed_at) && claims_.skips_finished;
+    }
+    // True if leased_rows() may have to read past finished rows.
+    [[nodiscard]] bool leases_among_finished() const {
+        return !table_.condition().empty() || (keeps_finished() && !leases_.skips_finished);
+    }
     [[nodiscard]] std::string column(Role role) const {
         return dialect_.quote(table_.column(role));
     }
@@ -106,6 +125,11 @@ public:
     // all groups but the one that dead letters go to.
     [[nodiscard]] Pieces of_group(std::string expression) const;
     [[nodiscard]] Pieces of_subscription(std::string_view dead_letter) const;
+    // The same pieces for a search that ends in "ORDER BY scan_order()". Where the planner would walk
+    // the primary key past all finished rows, the group becomes a range and a part of the order,
+    // which only the claim index can serve.
+    [[nodiscard]] Pieces for_ordered_scan() const;
+    [[nodiscard]] std::string scan_order() const;
     // Where partition keys are the groups: the condition that they are those of the subscription, behind `glue`.
     void in_queue(Writer& text, std::string_view glue) const;
     [[nodiscard]] bool has_queue() const noexcept { return table_.queue_column() != nullptr; }
@@ -173,6 +197,9 @@ public:
 
 private:
     enum class Groups : std::uint8_t { one, all, all_but_dead_letters };
+    // An index on the group columns and `order`, with processed_at if it cannot be partial.
+    [[nodiscard]] IndexParts index_on(
+        std::string ending, const std::string& order, std::string predicate) const;
     // The column's text.
     [[nodiscard]] std::string text_of(std::string_view column) const;
     // Which rows are read, the first condition after `glue`; behind one, " AND ".
@@ -186,6 +213,9 @@ private:
 
     const Dialect& dialect_;
     const Table& table_;
+    IndexChoice claims_;
+    IndexChoice leases_;
+    bool group_as_range_ = false;
     bool undated_ = false;
     bool nulls_first_ = false;
     bool passes_keys_ = false;

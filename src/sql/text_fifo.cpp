@@ -20,26 +20,25 @@ void Pieces::due_head(Writer& text, std::string_view readable) const {
     text << ")";
 }
 
-// By group first where an expression names it: MySQL sorts all rows of the group otherwise.
 void Pieces::head(Writer& text, std::string_view readable) const {
-    text << "(SELECT " << column(Role::id) << " FROM " << table();
-    unfinished_rows(text, " WHERE ");
+    text << "(SELECT " << column(Role::id) << " FROM " << pending_rows();
+    const auto scan = for_ordered_scan();
+    scan.unfinished_rows(text, " WHERE ");
     not_skipped(text);
     if (!readable.empty()) text << " AND " << readable;
-    text << " ORDER BY " << (group_.empty() ? "" : column(Role::group) + ", ") << claim_order()
-         << " LIMIT 1)";
+    text << " ORDER BY " << scan.scan_order() << " LIMIT 1)";
 }
 
 void Pieces::none_in_work(Writer& text, std::string_view glue) const {
     if (table_.form() != Form::lease) return;
-    text << glue << "NOT EXISTS (SELECT 1 FROM " << table();
+    text << glue << "NOT EXISTS (SELECT 1 FROM " << leased_rows();
     unfinished_rows(text, " WHERE ");
     text << " AND " << column(Role::locked_until) << " > " << Parameter::lease_cutoff << ")";
 }
 
 void Pieces::none_leased(Writer& text, std::string_view glue) const {
     if (table_.form() != Form::lease) return;
-    text << glue << "NOT EXISTS (SELECT 1 FROM " << table();
+    text << glue << "NOT EXISTS (SELECT 1 FROM " << leased_rows();
     unfinished_rows(text, " WHERE ");
     text << " AND " << column(Role::locked_until) << " IS NOT NULL)";
 }
@@ -50,12 +49,8 @@ ResultColumn Pieces::group_result() const {
 
 IndexParts Pieces::in_work_index() const {
     const std::string lease = column(Role::locked_until);
-    std::vector<std::string> columns{column(Role::group), lease};
-    if (const auto* queue = table_.queue_column())
-        columns.insert(columns.begin(), dialect_.quote(*queue));
-    return {
-        table_.ordered_by_key() ? "_key_in_work" : "_in_work", "(" + joined(columns, ", ") + ")",
-        lease + " IS NOT NULL"};
+    return index_on(
+        table_.ordered_by_key() ? "_key_in_work" : "_in_work", lease, lease + " IS NOT NULL");
 }
 
 void Pieces::lease_ended(Writer& text, std::string_view glue) const {

@@ -39,13 +39,13 @@ std::vector<ResultColumn> claimed_columns(const Table& table, const Pieces& piec
 
 // The table as statements read it that name their rows. Left to itself, the server may read the whole of a small table, and would wait for every row
 // that others have locked.
-std::string rows_by_id(
-    const Dialect& dialect, const Table& table, const Catalog& catalog, const Pieces& pieces) {
-    const auto index = std::ranges::find_if(catalog.indexes, [&](const CatalogIndex& each) {
-        return !each.columns.empty() && each.columns[0] == table.column(Role::id);
-    });
-    if (index == catalog.indexes.end()) return pieces.table();
-    return pieces.table() + " FORCE INDEX (" + dialect.quote(index->name) + ")";
+std::string rows_by_id(const Table& table, const Catalog& catalog, const Pieces& pieces) {
+    const CatalogIndex* best = nullptr;
+    for (const auto& index : catalog.indexes) {
+        const bool by_id = !index.columns.empty() && index.columns[0] == table.column(Role::id);
+        if (by_id && (best == nullptr || index.name == "PRIMARY")) best = &index;
+    }
+    return pieces.table_by(best);
 }
 
 enum class From : std::uint8_t { head, place };
@@ -65,9 +65,10 @@ void behind_place(Writer& text, const Table& table, const Pieces& pieces) {
     text << pieces.column(Role::id) << " > " << Parameter::behind_id << end;
 }
 
-// Whether rows can be read from a place on: no column of the claim order is NULL, and an index serves it.
+// Whether rows can be read from a place on: no column of the claim order is NULL.
+// The answer must not depend on indexes, which can change while the subscription runs.
 bool has_places(const Table& table, const Catalog& catalog, const Pieces& pieces) {
-    if (table.fifo() || pieces.undated() || claim_index(table, catalog) == nullptr) return false;
+    if (table.fifo() || pieces.undated()) return false;
     if (!table.has(Role::priority)) return true;
     const auto* priority = catalog.find(table.column(Role::priority));
     return priority != nullptr && !priority->nullable;
@@ -88,9 +89,7 @@ Statement due_rows(
     }
     Writer text(dialect);
     text << "SELECT " << expressions(columns) << " FROM (SELECT " << joined(found, ", ") << " FROM "
-         << pieces.table();
-    if (const auto* index = claim_index(table, catalog))
-        text << " FORCE INDEX (" << dialect.quote(index->name) << ")";
+         << pieces.table_in_claim_order();
     if (table.fifo()) {
         pieces.unfinished_rows(text, " WHERE ");
         pieces.not_skipped(text);
@@ -99,7 +98,7 @@ Statement due_rows(
         if (from == From::place) behind_place(text, table, pieces);
         pieces.due(text, from == From::place ? " AND " : " WHERE ");
     }
-    text << ") AS rowq_due STRAIGHT_JOIN " << rows_by_id(dialect, table, catalog, pieces) << " ON "
+    text << ") AS rowq_due STRAIGHT_JOIN " << rows_by_id(table, catalog, pieces) << " ON "
          << ordering.back() << " = " << order.back();
     pieces.due(text, " WHERE ");
     if (table.fifo()) {
@@ -144,31 +143,34 @@ Statement take_group(const Dialect& dialect, const Table& table, const Pieces& p
 }
 
 // The next so many groups behind a place, by a look into the index each; few, for all are found before the first is tried.
-void next_groups(
-    Writer& text, const Dialect& dialect, const Table& table, const Catalog& catalog,
-    const Pieces& pieces) {
+void next_groups(Writer& text, const Dialect& dialect, const Table& table, const Pieces& pieces) {
     const std::string group = pieces.column(Role::group);
-    text << "(SELECT DISTINCT " << group << " AS rowq_group";
+    // Finished rows distort the statistics, and the server then reads each group to its end instead
+    // of skipping to the next. So a page is a limited number of unfinished rows, not of groups.
+    const bool by_rows = pieces.claims_skip_finished();
+    text << "(SELECT DISTINCT " << (by_rows ? "* FROM (SELECT " : "") << group << " AS rowq_group";
     if (const auto* queue = table.queue_column())
         text << ", " << dialect.quote(*queue) << " AS rowq_queue";
-    text << " FROM " << pieces.table();
-    if (const auto* index = claim_index(table, catalog))
-        text << " FORCE INDEX (" << dialect.quote(index->name) << ")";
+    text << " FROM " << pieces.table_in_claim_order();
     text << " WHERE (" << Parameter::group << " IS NULL OR " << group << " > " << Parameter::group
          << ")";
     pieces.in_queue(text, " AND ");
+    if (by_rows)
+        text << " AND " << pieces.unfinished() << " AND " << group << " IS NOT NULL ORDER BY "
+             << group << " LIMIT 200) AS rowq_page";
     const bool many = table.form() == Form::lease; // else a claim takes one
-    text << " ORDER BY " << group << " LIMIT " << (many ? "100" : "20") << ") AS rowq_groups";
+    text << " ORDER BY " << (by_rows ? "rowq_group" : group) << " LIMIT " << (many ? "100" : "20")
+         << ") AS rowq_groups";
 }
 
 // That the group `rowq_group` has no row in work, or none whose lease has not been cleared. By its latest lease, the last of its index entries: for a
 // condition on them all would be read. Where rows stay when they are finished, they would be in the way.
 void no_lease(Writer& text, const Pieces& own, bool ended_too) {
-    if (own.keeps_finished())
+    if (own.leases_among_finished())
         return ended_too ? own.none_leased(text, " AND ") : own.none_in_work(text, " AND ");
     const std::string lease = own.column(Role::locked_until);
     text << (ended_too ? " AND " : " AND COALESCE(") << "(SELECT " << lease << " FROM "
-         << own.table();
+         << own.leased_rows();
     own.unfinished_rows(text, " WHERE ");
     text << " ORDER BY " << own.column(Role::group) << " DESC, " << lease << " DESC LIMIT 1)";
     if (ended_too)
@@ -186,9 +188,9 @@ Statement due_heads(
     text << "SELECT " << expressions(columns) << " FROM (SELECT rowq_group, ";
     own.head(text, "");
     text << " AS rowq_head FROM ";
-    next_groups(text, dialect, table, catalog, pieces);
+    next_groups(text, dialect, table, pieces);
     text << " WHERE rowq_group IN (" << Parameter::ids << "...)) AS rowq_heads STRAIGHT_JOIN "
-         << rows_by_id(dialect, table, catalog, pieces) << " ON " << pieces.column(Role::id)
+         << rows_by_id(table, catalog, pieces) << " ON " << pieces.column(Role::id)
          << " = rowq_head";
     own.due(text, " WHERE ");
     no_lease(text, own, true);
@@ -201,7 +203,7 @@ void add_groups(
     const Pieces& pieces, std::string_view dead_letter) {
     Writer free(dialect), last(dialect);
     free << "SELECT rowq_group FROM ";
-    next_groups(free, dialect, table, catalog, pieces);
+    next_groups(free, dialect, table, pieces);
     free << " WHERE ";
     if (!dead_letter.empty() && !table.ordered_by_key())
         free << "rowq_group <> " << Parameter::destination << " AND ";
@@ -216,7 +218,7 @@ void add_groups(
     statements.free_groups = free.returns({Output::group}).done();
     statements.free_groups.locks_names = true;
     last << "SELECT rowq_group FROM ";
-    next_groups(last, dialect, table, catalog, pieces);
+    next_groups(last, dialect, table, pieces);
     last << " ORDER BY rowq_group DESC LIMIT 1";
     statements.last_group = last.returns({Output::group}).done();
 }
@@ -225,12 +227,13 @@ void add_groups(
 Statement clear_ended(
     const Dialect& dialect, const Table& table, const Catalog& catalog, const Pieces& pieces) {
     Writer text(dialect);
-    text << "UPDATE (SELECT " << pieces.column(Role::id) << " AS rowq_id FROM " << pieces.table();
+    text << "UPDATE (SELECT " << pieces.column(Role::id) << " AS rowq_id FROM "
+         << pieces.leased_rows();
     pieces.lease_ended(text, " WHERE ");
     text << group_taken(table) << " LIMIT 1000" << mysql_skipping
-         << ") AS rowq_ended STRAIGHT_JOIN " << rows_by_id(dialect, table, catalog, pieces)
-         << " ON " << pieces.column(Role::id) << " = rowq_id SET "
-         << pieces.column(Role::locked_until) << " = NULL";
+         << ") AS rowq_ended STRAIGHT_JOIN " << rows_by_id(table, catalog, pieces) << " ON "
+         << pieces.column(Role::id) << " = rowq_id SET " << pieces.column(Role::locked_until)
+         << " = NULL";
     return text.done();
 }
 
@@ -307,10 +310,9 @@ void add_mysql_claims(
     if (table.form() == Form::row_lock && from_a_place && has_places(table, catalog, pieces))
         statements.claim_behind = due_rows(dialect, table, catalog, pieces, From::place);
     if (table.keeps_apart()) statements.claim_found = lock_found(dialect, table, pieces);
-    if (table.form() == Form::advisory)
-        add_mysql_key_claims(statements, dialect, table, catalog, pieces);
+    if (table.form() == Form::advisory) add_mysql_key_claims(statements, dialect, table, pieces);
     if (table.form() != Form::lease) return;
-    const std::string rows = rows_by_id(dialect, table, catalog, pieces);
+    const std::string rows = rows_by_id(table, catalog, pieces);
     statements.candidates = due_rows(dialect, table, catalog, pieces);
     if (has_places(table, catalog, pieces))
         statements.candidates_behind = due_rows(dialect, table, catalog, pieces, From::place);

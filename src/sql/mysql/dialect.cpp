@@ -23,6 +23,9 @@ public:
     Syntax syntax() const noexcept override {
         return {.hash_comments = true, .dashes_need_space = true};
     }
+    IndexFeatures index_features() const noexcept override {
+        return {.ordered_after_null = true, .hints = true};
+    }
     Version oldest_server() const noexcept override { return oldest_; }
     std::string placeholder(std::size_t number) const override {
         return "?" + std::to_string(number);
@@ -132,10 +135,10 @@ Statement Mysql::due_groups(
     if (!table.named_column().empty()) {
         const std::string group = quote(table.named_column());
         text << "SELECT DISTINCT FIELD(" << group << ", " << Parameter::ids << "...) - 1 FROM "
-             << pieces.table() << " WHERE " << group << " IN (" << Parameter::ids << "...)";
+             << pieces.pending_rows() << " WHERE " << group << " IN (" << Parameter::ids << "...)";
         pieces.due_in_group(text, " AND ", "", instants);
     } else {
-        text << "SELECT 0 FROM " << pieces.table();
+        text << "SELECT 0 FROM " << pieces.pending_rows();
         pieces.of_subscription(dead_letter).due(text, " WHERE ", "", instants);
         text << " LIMIT 1";
     }
@@ -144,7 +147,7 @@ Statement Mysql::due_groups(
 
 Statements Mysql::statements(
     const Table& table, const Catalog& catalog, std::string_view dead_letter) const {
-    const Pieces pieces(*this, table);
+    const Pieces pieces(*this, table, catalog, true);
     Statements s;
     add_mysql_claims(s, *this, table, catalog, dead_letter, claims_from_a_place_);
     s.ack = pieces.ack();
@@ -165,14 +168,12 @@ Statements Mysql::statements(
 }
 
 std::vector<std::string> Mysql::advice(const Table& table, const Catalog& catalog) const {
-    std::vector<std::string> texts;
-    if (!serves_claim_order(table, catalog) && table.form() != Form::advisory)
-        texts.push_back(
+    auto texts = Dialect::advice(table, catalog);
+    if (!serves_claim_order(*this, table, catalog) && table.form() != Form::advisory)
+        texts.front() =
             "no index serves the claim order, so a claim locks all due rows and other workers find "
             "none; add: " +
-            claim_index_ddl(table));
-    else
-        texts = Dialect::advice(table, catalog);
+            claim_index_ddl(table);
     const auto* due =
         table.has(Role::retry_after) ? catalog.find(table.column(Role::retry_after)) : nullptr;
     if (due != nullptr && due->type.find('(') == std::string::npos)

@@ -20,13 +20,10 @@ std::string lock_name(const Table& table, const Pieces& pieces) {
 }
 
 // Due rows with their locks, those that nobody holds. Few: all are read before the first is tried.
-void free_keys(
-    Writer& text, const Dialect& dialect, const Table& table, const Catalog& catalog,
-    const Pieces& pieces) {
+void free_keys(Writer& text, const Table& table, const Pieces& pieces) {
     text << "SELECT " << pieces.column(Role::id) << " AS rowq_id, " << pieces.lock_key()
-         << " AS rowq_key, " << lock_name(table, pieces) << " AS rowq_lock FROM " << pieces.table();
-    if (const auto* index = claim_index(table, catalog))
-        text << " FORCE INDEX (" << dialect.quote(index->name) << ")";
+         << " AS rowq_key, " << lock_name(table, pieces) << " AS rowq_lock FROM "
+         << pieces.table_in_claim_order();
     pieces.due(text, " WHERE ");
     text << " HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY " << pieces.claim_order() << " LIMIT "
          << Parameter::limit;
@@ -41,12 +38,11 @@ Statement forget_found(const Dialect& dialect) {
 
 // The first row whose key is free and, with it in hand, the row is too: still due under the same key by now, and locked by nobody. A key whose row is
 // not to be had is let go of at once. Not by SET, which would lock all that it reads.
-Statement find_free(
-    const Dialect& dialect, const Table& table, const Catalog& catalog, const Pieces& pieces) {
+Statement find_free(const Dialect& dialect, const Table& table, const Pieces& pieces) {
     const auto& own = table.key_lock();
     Writer text(dialect);
     text << "SELECT rowq_id, rowq_lock FROM (";
-    free_keys(text, dialect, table, catalog, pieces);
+    free_keys(text, table, pieces);
     text << ") AS rowq_due WHERE CASE WHEN "
          << own_lock(dialect, own.lock, "rowq_lock", "GET_LOCK(rowq_lock, 0) = 1")
          << " THEN COALESCE((SELECT 1 FROM " << pieces.table() << " WHERE "
@@ -79,12 +75,12 @@ Statement found_row(const Dialect& dialect, const Table& table, const Pieces& pi
 }
 
 // Where others were faster with all that were looked at, as many are told as may be looked at, so that the claim tries again.
-Statement passed_over(
-    const Dialect& dialect, const Table& table, const Catalog& catalog, const Pieces& pieces) {
+Statement passed_over(const Dialect& dialect, const Table& table, const Pieces& pieces) {
     Writer text(dialect);
     text << "SELECT CASE WHEN EXISTS (";
-    free_keys(text, dialect, table, catalog, pieces);
-    text << ") THEN " << Parameter::limit << " ELSE EXISTS (SELECT 1 FROM " << pieces.table();
+    free_keys(text, table, pieces);
+    text << ") THEN " << Parameter::limit << " ELSE EXISTS (SELECT 1 FROM "
+         << pieces.pending_rows();
     pieces.due(text, " WHERE ");
     text << ") END";
     return text.returns({Output::seen}).done();
@@ -99,13 +95,12 @@ Statement release(const Dialect& dialect) {
 } // namespace
 
 void add_mysql_key_claims(
-    Statements& statements, const Dialect& dialect, const Table& table, const Catalog& catalog,
-    const Pieces& pieces) {
+    Statements& statements, const Dialect& dialect, const Table& table, const Pieces& pieces) {
     statements.before_claim.push_back(forget_found(dialect));
-    statements.before_claim.push_back(find_free(dialect, table, catalog, pieces));
+    statements.before_claim.push_back(find_free(dialect, table, pieces));
     if (table.has(Role::attempt)) statements.before_claim.push_back(count_attempt(dialect, pieces));
     statements.claim = found_row(dialect, table, pieces);
-    statements.passed_over = passed_over(dialect, table, catalog, pieces);
+    statements.passed_over = passed_over(dialect, table, pieces);
     statements.unlock = table.key_lock().unlock.empty()
                             ? release(dialect)
                             : own_unlock(dialect, table.key_lock().unlock);

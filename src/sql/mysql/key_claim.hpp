@@ -6,7 +6,6 @@
 namespace rowq::detail::sql {
 
 void add_mysql_key_claims(
-    Statements& statements, const Dialect& dialect, const Table& table, const Catalog& catalog,
-    const Pieces& pieces);
+    Statements& statements, const Dialect& dialect, const Table& table, const Pieces& pieces);
 
 } // namespace rowq::detail::sql

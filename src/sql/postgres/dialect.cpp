@@ -23,6 +23,9 @@ public:
     Syntax syntax() const noexcept override {
         return {.nested_comments = true, .dollar_quotes = true, .escape_strings = true};
     }
+    IndexFeatures index_features() const noexcept override {
+        return {.partial = true, .prefers_primary_key = true};
+    }
     Version oldest_server() const noexcept override { return {12, 0}; }
     std::string_view lacks(Isolation level) const noexcept override {
         return level == Isolation::read_uncommitted

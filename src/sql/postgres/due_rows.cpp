@@ -22,14 +22,15 @@ struct DueRange {
 void select(
     Writer& text, const Pieces& pieces, std::string_view columns, std::string_view locking,
     const std::vector<DueRange>& ranges) {
+    const auto scan = pieces.for_ordered_scan();
     const bool several = ranges.size() > 1;
     std::string_view glue;
     for (std::size_t i = 0; i < ranges.size(); ++i) {
         if (several) text << glue << "SELECT * FROM (";
         text << "SELECT " << columns << " FROM " << pieces.table() << " WHERE ";
         ranges[i].condition(text);
-        pieces.due(text, " AND ", "", ranges[i].instants);
-        text << " ORDER BY " << pieces.claim_order() << " LIMIT " << Parameter::limit << locking;
+        scan.due(text, " AND ", "", ranges[i].instants);
+        text << " ORDER BY " << scan.scan_order() << " LIMIT " << Parameter::limit << locking;
         if (several) text << ") AS rowq_range" << std::to_string(i + 1);
         glue = " UNION ALL ";
     }
@@ -43,8 +44,8 @@ PostgresDueRows::PostgresDueRows(const Dialect& dialect, const Table& table, con
     if (!table.has(Role::priority)) return;
     const auto* priority = catalog.find(table.column(Role::priority));
     loose_priority_ = priority == nullptr || priority->nullable;
-    by_priority_ =
-        !loose_priority_ && table.has(Role::retry_after) && serves_claim_order(table, catalog);
+    by_priority_ = !loose_priority_ && table.has(Role::retry_after) &&
+                   serves_claim_order(dialect, table, catalog);
 }
 
 // The queue's priorities, each by one look into the index, as far as they are asked for.

@@ -64,7 +64,8 @@ DueRows::DueRows(
     }
     if (!table.has(Role::priority) || !table.has(Role::retry_after)) return;
     const auto* priority = catalog.find(table.column(Role::priority));
-    by_priority_ = priority != nullptr && !priority->nullable && serves_claim_order(table, catalog);
+    by_priority_ =
+        priority != nullptr && !priority->nullable && serves_claim_order(dialect, table, catalog);
 }
 
 // Leases are taken without a second look, so all that a handler needs is read at once.

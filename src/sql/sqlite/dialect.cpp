@@ -27,6 +27,9 @@ class Sqlite final : public Dialect {
 public:
     std::string_view name() const noexcept override { return "SQLite"; }
     Syntax syntax() const noexcept override { return {.bracket_names = true}; }
+    IndexFeatures index_features() const noexcept override {
+        return {.partial = true, .ordered_after_null = true};
+    }
     Version oldest_server() const noexcept override { return {3, 37}; }
     std::string_view lacks(Isolation level) const noexcept override {
         return level == Isolation::serializable

@@ -1,0 +1,195 @@
+// With the recommended indexes, claims and polls read neither finished rows nor the whole backlog.
+#include "claim/opening.hpp"
+#include "db/values.hpp"
+#include "support/matrix.hpp"
+#include "support/sqlite_steps.hpp"
+
+#include <array>
+#include <string>
+#include <vector>
+
+namespace rowq::test { namespace {
+
+class FinishedRows : public QueueTest {
+protected:
+    static constexpr long long finished = 2'000;
+    static constexpr long long backlog = 1'000;
+    static constexpr long long max_reads = 700;
+    static constexpr Roles id_order{.priority = false, .retry_after = false, .processed_at = true};
+
+    void SetUp() override {
+        QueueTest::SetUp();
+        if (IsSkipped() || HasFatalFailure()) return;
+        driver_ = detail::db::open_database(database().url(), {});
+        drop_claim_index(database());
+    }
+
+    [[nodiscard]] detail::claim::Opened open(const Roles& roles, const std::string& queue = "q") {
+        detail::Table table(jobs(roles).description());
+        if (queue.empty()) table.read_all_groups();
+        return detail::claim::open_queue(
+            *driver_, clock_, detail::sql::dialect_for(driver_->kind()),
+            {.table = table,
+             .group = queue,
+             .options = subscription,
+             .lease = std::chrono::seconds(30)});
+    }
+
+    void create_recommended_indexes(const Roles& roles, const std::string& queue = "q") {
+        for (const auto& warning : open(roles, queue).warnings)
+            session().run(warning.substr(warning.find("CREATE INDEX")));
+    }
+
+    // Checks every search, first with ten delayed jobs and then with a backlog. Half of the finished
+    // rows share the group of the unfinished ones; the others have a group each.
+    void expect_few_reads(const Roles& roles, const std::string& queue = "q") {
+        const auto opened = open(roles, queue);
+        EXPECT_EQ(opened.warnings, std::vector<std::string>{});
+        const std::string past = "'2020-01-01 00:00:00.000000'";
+        const std::string unique = "CAST(i AS char(20))";
+        fill(finished / 2, (queue.empty() ? unique : "'q'") + ", " + unique, past, past);
+        fill(finished / 2, roles.processed_at ? "'q', 'q'" : "'q', 'done'", past, past);
+        fill(10, "'q', 'q'", literal(far_future), "NULL");
+        expect_few_reads(opened.queue, true);
+        fill(backlog, advisory() ? "'q', " + unique : "'q', 'q'", past, "NULL");
+        SCOPED_TRACE("with a backlog");
+        expect_few_reads(opened.queue, false);
+    }
+
+    detail::SubscriptionOptions subscription;
+
+private:
+    // Inserts rows in their final state: updates would leave dead index entries that count as reads.
+    void fill(
+        long long rows, const std::string& queue_and_account, const std::string& due,
+        const std::string& processed) {
+        session().run(
+            "INSERT INTO jobs (queue, account, retry_after, processed_at, payload) WITH RECURSIVE n(i) "
+            "AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < " +
+            std::to_string(rows) + ") SELECT " + queue_and_account + ", " + due + ", " + processed +
+            ", '' FROM n");
+    }
+
+    void expect_few_reads(const detail::claim::Queue& queue, bool idle) {
+        session().run(of("ANALYZE jobs", "ANALYZE jobs", "ANALYZE TABLE jobs"));
+        const detail::query::Position start{
+            std::int64_t{0}, Timestamp{}, std::int64_t{idle ? 0 : finished}};
+        auto inputs = queue.inputs();
+        inputs.behind = &start;
+        inputs.locks = queue.dialect.list_of({});
+        const auto& s = queue.statements;
+        std::vector searches{&s.free_groups, &s.last_group, &s.due_heads};
+        for (const auto& statement : s.before_claim) searches.push_back(&statement);
+        for (const auto* statement :
+             {&s.claim, &s.claim_behind, &s.candidates, &s.candidates_behind, &s.next_priority,
+              &s.passed_over, &s.due_groups, &s.unfinished})
+            searches.push_back(statement);
+        const auto transaction = driver_->lend({});
+        for (const auto* search : searches) {
+            if (search->empty() || (search == &s.due_groups && !idle)) continue;
+            const bool lists_groups = search == &s.due_groups || search == &s.due_heads;
+            const bool walks_groups =
+                search == &s.free_groups || search == &s.last_group || search == &s.due_heads;
+            inputs.group = walks_groups ? Value{} : Value{std::string("q")};
+            inputs.ids = queue.dialect.list_of(std::vector<Id>(lists_groups ? 1 : 0, "q"));
+            const auto before = reads(transaction->session());
+            static_cast<void>(transaction->session().run(std::array{search->call(inputs)}));
+            EXPECT_LT(reads(transaction->session()) - before, max_reads) << search->query().text();
+        }
+    }
+
+    // Rows read so far by this connection. SQLite needs at least three steps to skip a row.
+    [[nodiscard]] long long reads(detail::db::Connection& connection) const {
+        if (sqlite()) return SqliteSteps::count() / 3;
+        const detail::db::Query counters(
+            postgres()
+                ? "SELECT relname, seq_tup_read + idx_tup_fetch FROM pg_stat_xact_user_tables"
+                : "SHOW SESSION STATUS WHERE variable_name LIKE 'Handler_read%' OR "
+                  "variable_name = 'Handler_icp_attempts'");
+        const auto results = connection.run(std::array{detail::db::Call{&counters, {}}});
+        long long sum = 0;
+        for (std::size_t row = 0; row < results[0].rows(); ++row) {
+            const auto& value = results[0].at(row, 1);
+            sum += postgres() ? std::get<std::int64_t>(value)
+                              : std::stoll(std::get<std::string>(value));
+        }
+        return sum;
+    }
+
+    SqliteSteps steps_;
+    Clock clock_;
+    std::unique_ptr<detail::db::Database> driver_;
+};
+
+ROWQ_EVERY_CASE(FinishedRows);
+
+TEST_P(FinishedRows, are_skipped_in_id_order) {
+    create_recommended_indexes(id_order);
+    expect_few_reads(id_order);
+}
+
+TEST_P(FinishedRows, cause_a_warning_until_an_index_skips_them) {
+    const Roles roles{.processed_at = true};
+    create_claim_index(database());
+    EXPECT_EQ(open(roles).warnings.size(), 1U);
+    create_recommended_indexes(roles);
+    expect_few_reads(roles);
+}
+
+class FinishedFifoRows : public FinishedRows {};
+
+ROWQ_CASES(FinishedFifoRows, cases_where([](const Case& c) { return c.form != Form::advisory; }));
+
+TEST_P(FinishedFifoRows, are_skipped_in_one_group) {
+    Roles roles = id_order;
+    roles.fifo = true;
+    create_recommended_indexes(roles);
+    expect_few_reads(roles);
+}
+
+TEST_P(FinishedFifoRows, are_skipped_in_all_groups) {
+    const Roles roles{.processed_at = true, .fifo = true};
+    create_recommended_indexes(roles, "");
+    expect_few_reads(roles, "");
+}
+
+TEST_P(FinishedFifoRows, are_skipped_in_key_order) {
+    Roles roles = id_order;
+    roles.partition_key = true;
+    require_account(database());
+    subscription.ordered_by_key = true;
+    create_recommended_indexes(roles);
+    expect_few_reads(roles);
+}
+
+TEST_P(FinishedFifoRows, do_not_hide_groups_behind_a_large_blocked_one) {
+    const Roles roles{.processed_at = true, .fifo = true};
+    create_recommended_indexes(roles, "");
+    insert_range(session(), 1, 500);
+    session().run("UPDATE jobs SET retry_after = " + literal(far_future));
+    for (int id = 501; id <= 506; ++id) add({.id = id, .queue = id % 2 == 0 ? "a" : "z"});
+    Broker worker = broker();
+    worker.subscribe(jobs(roles), fifo_all, [](const std::string&) {}).poll_interval(often);
+    worker.start();
+    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 6)) << recorder->troubles();
+}
+
+class FinishedRowsInFullIndex : public FinishedRows {};
+
+ROWQ_CASES(FinishedRowsInFullIndex, cases_where([](const Case& c) {
+               return c.server != Server::postgres && c.form == Form::row_lock;
+           }));
+
+TEST_P(FinishedRowsInFullIndex, are_skipped_when_processed_at_comes_first) {
+    session().run("CREATE INDEX mine ON jobs (processed_at, queue, id)");
+    expect_few_reads(id_order);
+}
+
+TEST_P(FinishedRowsInFullIndex, are_skipped_by_a_status_column) {
+    session().run(
+        "CREATE INDEX a ON jobs (queue, id); CREATE INDEX b ON jobs (queue, account, id)");
+    subscription.own.where = "account = 'q' AND attempt < 9";
+    expect_few_reads({.priority = false, .retry_after = false});
+}
+
+}} // namespace rowq::test

@@ -2,6 +2,7 @@
 #include "broker/minder.hpp"
 
 #include "broker/failover_probe.hpp"
+#include "claim/schema_tracker.hpp"
 #include "db/values.hpp"
 
 #include <array>
@@ -101,10 +102,12 @@ void Minder::look(const Unattended& unattended) {
         auto inputs = queue.inputs();
         inputs.oldest_lease = Timestamp::max(); // this poll also serves other subscriptions
         inputs.ids = queue.dialect.list_of(groups);
-        const std::array calls{queue.statements.due_groups.call(inputs)};
-        const auto found = std::move(
-            queue.gate->pass([&] { return database_.read(calls, {.lock = wait_for_table}); })
-                .front());
+        const auto found = claim::retry_on_schema_change(queue, [&] {
+            const std::array calls{queue.statements.due_groups.call(inputs)};
+            auto results =
+                queue.gate->pass([&] { return database_.read(calls, {.lock = wait_for_table}); });
+            return std::move(results.front());
+        });
         for (const Value& number : found.values)
             due.at(static_cast<std::size_t>(db::as_integer(number).value())) = true;
     } catch (const std::exception& failure) {

@@ -1,6 +1,7 @@
 // The claim loop of a subscription.
 #include "broker/service.hpp"
 
+#include "claim/schema_tracker.hpp"
 #include "db/values.hpp"
 
 #include <fmt/format.h>
@@ -346,8 +347,10 @@ void Service::check_drained() {
     };
     const auto before = woken();
     try {
-        const std::array calls{queue_->statements.unfinished.call(queue_->inputs())};
-        empty = around_.database.read(calls).front().rows() == 0;
+        empty = claim::retry_on_schema_change(*queue_, [&] {
+            const std::array calls{queue_->statements.unfinished.call(queue_->inputs())};
+            return around_.database.read(calls).front().rows() == 0;
+        });
     } catch (...) {
         if (!stop_.stop_requested()) tell_error(caught("a look whether the queue is empty"));
     }

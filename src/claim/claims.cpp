@@ -7,6 +7,7 @@
 #include "claim/lease.hpp"
 #include "claim/row_lock.hpp"
 #include "claim/row_lock_batch.hpp"
+#include "claim/schema_tracker.hpp"
 
 #include <rowq/error.hpp>
 
@@ -46,7 +47,8 @@ std::unique_ptr<Claims> claims_of_form(
 std::unique_ptr<Claims> make_claims(
     const Queue& queue, Watcher& watcher, Settler& settler, Keeper& keeper, Reports reports) {
     auto report = reports.error;
-    auto claims = claims_of_form(queue, watcher, settler, keeper, std::move(reports));
+    auto claims = schema_tracking_claims(
+        queue, claims_of_form(queue, watcher, settler, keeper, std::move(reports)));
     return queue.statements.fetch.empty()
                ? std::move(claims)
                : fetching_claims(queue, std::move(claims), std::move(report));

@@ -1,5 +1,6 @@
 // The leases of one subscription: kept, renewed in rounds, and told of.
 #include "claim/keeper.hpp"
+#include "claim/schema_tracker.hpp"
 
 #include <algorithm>
 #include <array>
@@ -106,7 +107,8 @@ void Keeper::Line::renew() {
     std::optional<Error> error;
     lock.unlock();
     try {
-        tokens = queue_.gate->pass([&] { return send(round, expiry); });
+        tokens = queue_.gate->pass(
+            [&] { return retry_on_schema_change(queue_, [&] { return send(round, expiry); }); });
     } catch (const Error& e) {
         error = e;
     } catch (const std::exception& e) {

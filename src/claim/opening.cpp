@@ -2,6 +2,7 @@
 #include "claim/opening.hpp"
 
 #include "claim/own_statements.hpp"
+#include "claim/schema_tracker.hpp"
 #include "db/values.hpp"
 #include "sql/own.hpp"
 
@@ -178,8 +179,8 @@ QueueStatements prepare_all(sql::Statements texts) {
     return s;
 }
 
-// Each on the server, under its own name, so that an error says which one it refuses. MySQL tells missing rights here, one at a time.
-void check_statements(db::Database& database, const Request& request, const QueueStatements& s) {
+// Lists every statement with the name that error messages use for it.
+auto statements_by_name(const QueueStatements& s) {
     std::vector<std::pair<std::string_view, const Prepared*>> named{
         {"claim", &s.claim},
         {"claim", &s.claim_behind},
@@ -216,8 +217,13 @@ void check_statements(db::Database& database, const Request& request, const Queu
     for (const auto& statement : s.before_claim) named.emplace_back("claim", &statement);
     for (const auto& own : s.own) named.emplace_back("a settlement of your own", &own);
     for (const auto& statement : s.dead_letter) named.emplace_back("dead letter", &statement);
+    return named;
+}
+
+// Each on the server, under its own name, so that an error says which one it refuses. MySQL tells missing rights here, one at a time.
+void check_statements(db::Database& database, const Request& request, const QueueStatements& s) {
     std::vector<std::string> denied;
-    for (const auto& [name, statement] : named) {
+    for (const auto& [name, statement] : statements_by_name(s)) {
         if (statement->empty()) continue;
         try {
             database.prepare(std::array{statement->query()});
@@ -380,7 +386,15 @@ Opened open_queue(
                 std::move(table), request.group, request.options.dead_letter,
                 request.lease,    batch,         std::move(statements)};
     queue.lease_step = step;
+    queue.schema = std::make_shared<SchemaTracker>(queue, catalog, moves_to(request));
     return {std::move(queue), std::move(warned)};
+}
+
+void replace_texts(const QueueStatements& statements, sql::Statements texts) {
+    const auto regenerated = prepare_all(std::move(texts));
+    const auto from = statements_by_name(regenerated);
+    const auto to = statements_by_name(statements);
+    for (std::size_t i = 0; i < to.size(); ++i) to[i].second->replace_text(*from.at(i).second);
 }
 
 } // namespace rowq::detail::claim

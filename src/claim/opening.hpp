@@ -21,4 +21,7 @@ struct Opened {
 [[nodiscard]] Opened open_queue(
     db::Database& database, const Clock& clock, const sql::Dialect& dialect, Request request);
 
+// Switches an open queue to statements that were generated from a newer catalog.
+void replace_texts(const QueueStatements& statements, sql::Statements texts);
+
 } // namespace rowq::detail::claim

@@ -108,6 +108,8 @@ private:
     Ids ids_;
 };
 
+class SchemaTracker;
+
 struct Queue {
     db::Database& database;
     const sql::Dialect& dialect;
@@ -129,6 +131,8 @@ struct Queue {
     // Keeper::Line. Claims take over only leases that ended earlier, and so never their own.
     std::shared_ptr<std::atomic<Timestamp>> oldest_lease =
         std::make_shared<std::atomic<Timestamp>>(Timestamp::max());
+
+    std::shared_ptr<SchemaTracker> schema = {}; // set by open_queue()
 
     // As the column keeps it: a settlement compares the two.
     [[nodiscard]] Timestamp end_of_lease(Timestamp begin) const {

@@ -2,6 +2,7 @@
 #include "claim/settling.hpp"
 
 #include "claim/own_statements.hpp"
+#include "claim/schema_tracker.hpp"
 
 #include <algorithm>
 #include <string>
@@ -68,6 +69,7 @@ std::string_view event_name(Outcome::Kind kind) noexcept {
 SettlementCalls settlement_calls(
     const Queue& queue, const Content& content, const Settlement& settlement,
     std::optional<Timestamp> token) {
+    if (settlement.kind == Outcome::Kind::dead_letter) queue.schema->refresh_columns(queue);
     Inputs inputs = queue.inputs();
     if (queue.group.empty()) inputs.group = content.group;
     inputs.id = content.id;

@@ -32,7 +32,7 @@ void check_moves(std::span<const Call> calls, const Results& results) {
             throw Error(
                 ErrorCode::database,
                 "rows would have been copied but not removed, or removed but not copied, so none were moved: a "
-                "trigger keeps them, or their table has other columns than at the start (restart the worker)");
+                "trigger keeps them, or their table changed its columns during the move");
     }
 }
 

@@ -7,6 +7,8 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
+#include <forward_list>
 #include <limits>
 
 namespace rowq::detail::query {
@@ -113,12 +115,34 @@ void read_output(ClaimedRow& row, sql::Output output, Value& value) {
 
 } // namespace
 
+// Calls in flight point to their text, so every version lives as long as the statement.
+struct Prepared::Versions {
+    std::forward_list<db::Query> all;
+    std::atomic<const db::Query*> current{nullptr};
+};
+
 Prepared::Prepared(sql::Statement statement) : statement_(std::move(statement)) {
-    if (!statement_.empty()) query_ = db::Query(statement_.text);
+    if (statement_.empty()) return;
+    versions_ = std::make_shared<Versions>();
+    versions_->current = &versions_->all.emplace_front(statement_.text);
+}
+
+const db::Query& Prepared::query() const noexcept {
+    static const db::Query no_query;
+    return versions_ ? *versions_->current : no_query;
+}
+
+void Prepared::replace_text(const Prepared& other) const {
+    if (empty() || other.empty() || other.statement_.parameters != statement_.parameters ||
+        other.statement_.outputs != statement_.outputs)
+        return;
+    auto& all = versions_->all;
+    const auto known = std::ranges::find(all, other.query());
+    versions_->current = known != all.end() ? &*known : &all.emplace_front(other.query());
 }
 
 db::Call Prepared::call(const Inputs& inputs) const {
-    db::Call call{&query_, {}, false, statement_.locks_names};
+    db::Call call{&query(), {}, false, statement_.locks_names};
     std::size_t written = 0;
     for (const auto parameter : statement_.parameters)
         call.parameters.push_back(argument(parameter, inputs, written));

@@ -70,13 +70,20 @@ public:
 
     [[nodiscard]] bool empty() const noexcept { return statement_.empty(); }
     [[nodiscard]] const sql::Statement& statement() const noexcept { return statement_; }
-    [[nodiscard]] const db::Query& query() const noexcept { return query_; }
+    [[nodiscard]] const db::Query& query() const noexcept;
     // Throws `dialect` if the statement asks for more than an insert or a claim has.
     [[nodiscard]] db::Call call(const Inputs& inputs) const;
 
+    // Makes later calls use the text of `other`, unless its parameters or outputs differ.
+    // statement() keeps the original text. Safe while other threads make or run calls, but only one
+    // thread at a time may replace.
+    void replace_text(const Prepared& other) const;
+
 private:
+    struct Versions;
+
     sql::Statement statement_;
-    db::Query query_;
+    std::shared_ptr<Versions> versions_; // null for an empty statement
 };
 
 // One statement that only reads.

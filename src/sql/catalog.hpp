@@ -19,6 +19,8 @@ struct CatalogColumn {
     std::string type; // as the database writes it: "bigint", "timestamp with time zone", "TEXT"
     bool nullable = true;
     bool computed = false; // cannot be written
+
+    bool operator==(const CatalogColumn&) const = default;
 };
 
 struct CatalogIndex {
@@ -26,6 +28,8 @@ struct CatalogIndex {
     std::vector<std::string>
         columns;           // leading plain columns, ascending; cut at the first that is not
     std::string predicate; // of a partial index, as the database writes it
+
+    bool operator==(const CatalogIndex&) const = default;
 };
 
 struct Catalog {

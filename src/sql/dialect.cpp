@@ -21,7 +21,7 @@ std::string Dialect::quote_table(std::string_view name) const {
     return quote(name.substr(0, dot)) + '.' + quote(name.substr(dot + 1));
 }
 
-std::vector<std::string> Dialect::advice(const Table& table, const Catalog& catalog) const {
+std::vector<std::string> Dialect::index_advice(const Table& table, const Catalog& catalog) const {
     std::vector<std::string> texts;
     const auto claims = choose_claim_index(*this, table, catalog);
     if (claims.index == nullptr)

@@ -168,6 +168,11 @@ public:
 
     // What works, but not as well as it could, each with the DDL that mends it.
     [[nodiscard]] virtual std::vector<std::string> advice(
+        const Table& table, const Catalog& catalog) const {
+        return index_advice(table, catalog);
+    }
+    // The part of advice() that is about missing indexes.
+    [[nodiscard]] std::vector<std::string> index_advice(
         const Table& table, const Catalog& catalog) const;
 
     // The DDL of an index that serves the claim order, and of one that finds what is in work of a fifo group in the lease form.

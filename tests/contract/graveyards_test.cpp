@@ -28,27 +28,21 @@ protected:
 
 ROWQ_EVERY_CASE(Graveyards);
 
-// The worker was started before it, and knows nothing of the column.
+// The job stays in its table until the dead-letter table has the column, too.
 TEST_P(Graveyards, lose_no_column_that_was_added_meanwhile) {
     Broker broker = this->broker();
     bury(broker);
     broker.start();
     add({.id = 1});
     ASSERT_TRUE(eventually([&] { return buried() == 1; })) << recorder->troubles();
-    for (const char* table : {"jobs", "graveyard"})
-        session().run(
-            "ALTER TABLE " + std::string(table) + " ADD COLUMN tenant varchar(10) DEFAULT 'acme'");
+    session().run("ALTER TABLE jobs ADD COLUMN tenant varchar(10) DEFAULT 'acme'");
     add({.id = 2});
-    ASSERT_TRUE(eventually([&] {
-        return recorder->has_said(Event::Kind::error, "restart the worker");
-    })) << recorder->troubles();
-    broker.stop();
+    ASSERT_TRUE(eventually([&] { return recorder->has_said(Event::Kind::error, "tenant"); }))
+        << recorder->troubles();
     EXPECT_EQ(session().column("SELECT id FROM jobs"), std::vector<std::string>{"2"});
     EXPECT_EQ(buried(), 1);
 
-    Broker again = this->broker();
-    bury(again);
-    again.start();
+    session().run("ALTER TABLE graveyard ADD COLUMN tenant varchar(10)");
     EXPECT_TRUE(eventually([&] { return buried() == 2; })) << recorder->troubles();
     EXPECT_EQ(session().one("SELECT tenant FROM graveyard WHERE id = 2"), "acme");
 }

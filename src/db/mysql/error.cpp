@@ -16,6 +16,7 @@ namespace {
 // Numbers that mysqld_error.h lacks: MariaDB's are not in MySQL's, and the other way round.
 constexpr unsigned killed_by_mariadb = 1927;
 constexpr unsigned changed_since_read = 1020;
+constexpr unsigned no_such_index = 1176;
 constexpr unsigned locked_nowait = 3572;
 constexpr unsigned idle_too_long = 4031;
 constexpr unsigned too_long_on_mysql = 3024;
@@ -28,7 +29,8 @@ bool is_one_of(unsigned number, const std::array<unsigned, N>& numbers) {
 
 Refusal meaning_of(unsigned number) {
     constexpr std::array conflicts{
-        unsigned{ER_LOCK_DEADLOCK}, changed_since_read, unsigned{ER_XA_RBDEADLOCK}};
+        unsigned{ER_LOCK_DEADLOCK}, changed_since_read, unsigned{ER_XA_RBDEADLOCK},
+        unsigned{ER_TABLE_DEF_CHANGED}};
     constexpr std::array locked{unsigned{ER_LOCK_WAIT_TIMEOUT}, locked_nowait};
     constexpr std::array duplicates{
         unsigned{ER_DUP_ENTRY}, unsigned{ER_TABLE_EXISTS_ERROR}, unsigned{ER_DUP_KEYNAME},
@@ -45,9 +47,9 @@ Refusal meaning_of(unsigned number) {
 }
 
 bool is_not_as_described(unsigned number) {
-    constexpr std::array numbers{
-        unsigned{ER_NO_SUCH_TABLE}, unsigned{ER_BAD_FIELD_ERROR}, unsigned{ER_BAD_DB_ERROR},
-        unsigned{ER_SP_DOES_NOT_EXIST}};
+    constexpr std::array numbers{unsigned{ER_NO_SUCH_TABLE},     unsigned{ER_BAD_FIELD_ERROR},
+                                 unsigned{ER_BAD_DB_ERROR},      unsigned{ER_SP_DOES_NOT_EXIST},
+                                 unsigned{ER_TABLE_DEF_CHANGED}, no_such_index};
     return is_one_of(number, numbers);
 }
 

@@ -3,6 +3,7 @@
 
 #include "db/postgres/error.hpp"
 #include "db/postgres/settings.hpp"
+#include "db/postgres/types.hpp"
 
 #include <fmt/format.h>
 #include <sys/socket.h>
@@ -28,6 +29,18 @@ bool reports_writable(const PGconn* connection) {
 std::string random_prefix() {
     std::random_device random;
     return fmt::format("rowq_{:08x}{:08x}_", random(), random());
+}
+
+// True if an integer is too large for the type that its parameter was prepared with. The column may
+// have been widened since.
+bool exceeds_prepared_types(const Parameters& values, const std::vector<Oid>& types) {
+    for (std::size_t i = 0; i < std::min(values.size(), types.size()); ++i) {
+        const auto* number = std::get_if<std::int64_t>(&values[i]);
+        if (number == nullptr) continue;
+        if (types[i] == pg::int2 && !std::in_range<std::int16_t>(*number)) return true;
+        if (types[i] == pg::int4 && !std::in_range<std::int32_t>(*number)) return true;
+    }
+    return false;
 }
 
 } // namespace
@@ -57,12 +70,15 @@ PostgresConnection::PostgresConnection(PgHandle handle, PgShared& shared)
 }
 
 void PostgresConnection::add_unknown(std::vector<const Query*>& unknown, const Run& run) {
-    const auto add = [&](const Query& query) {
+    const auto add = [&](const Query& query, const Parameters* values = nullptr) {
         const auto is_same = [&](const Query* known) { return *known == query; };
-        if (statements_.find(query) == nullptr && std::ranges::none_of(unknown, is_same))
-            unknown.push_back(&query);
+        const auto* prepared = statements_.find(query);
+        const bool needed =
+            prepared == nullptr ||
+            (values != nullptr && exceeds_prepared_types(*values, prepared->parameters));
+        if (needed && std::ranges::none_of(unknown, is_same)) unknown.push_back(&query);
     };
-    for (const Call& call : run.calls) add(*call.query);
+    for (const Call& call : run.calls) add(*call.query, &call.parameters);
     if (run.frame.begin) add(begin_verb(run.frame.limits.isolation));
     if (run.frame.commit) add(commit_verb());
 }
@@ -172,7 +188,10 @@ void PostgresConnection::read_answers(const Trip& trip, const OnAnswer& on_answe
 void PostgresConnection::refuse(const Collected& collected, bool preparing) {
     const PGresult& failure = *collected.failure;
     const std::string state = sqlstate_of(failure);
-    stale_ = is_stale_statement(failure);
+    // Parameters keep the types that their columns had when the statement was prepared. After a
+    // migration, that shows as "out of range", "datatype mismatch" or "no such operator".
+    const bool outdated_types = state == "22003" || state == "42804" || state == "42883";
+    stale_ = is_stale_statement(failure) || outdated_types;
     // Types may have been others when the statement was described: look again before the next use.
     if (stale_ || state.starts_with("42") || state.starts_with("22")) forget_statements();
     const Error error = preparing ? refused_text(failure) : refused(failure);

@@ -127,6 +127,11 @@ bool is_stale_statement(const PGresult& answer) {
 Error refused(const PGresult& answer) {
     auto details = details_of(answer);
     details.retryable = details.retryable || is_stale_statement(answer);
+    // A migration changed the type of a result column: running the transaction again succeeds.
+    if (details.sqlstate == "0A000" && is_stale_statement(answer)) {
+        details.refusal = Refusal::conflict;
+        return refusal(ErrorCode::schema, std::move(details));
+    }
     const auto code =
         is_one_of(details.sqlstate, not_as_described) ? ErrorCode::schema : ErrorCode::database;
     return refusal(code, std::move(details));

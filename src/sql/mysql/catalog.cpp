@@ -37,11 +37,13 @@ Statement mysql_columns(const Dialect& dialect, const Table& table) {
     return text.done();
 }
 
-// An index on the beginning of a column does not order by it.
+// An index on the beginning of a column does not order by it. A disabled index cannot be named in
+// a hint; the natural join filters on `is_visible` (MySQL) or `ignored` (MariaDB).
 Statement mysql_indexes(const Dialect& dialect, const Table& table) {
     Writer text(dialect);
     text << "SELECT index_name, seq_in_index, CASE WHEN sub_part IS NULL THEN column_name END,"
-            " COALESCE(collation, 'A') = 'D', '' FROM information_schema.statistics";
+            " COALESCE(collation, 'A') = 'D', '' FROM information_schema.statistics"
+            " NATURAL JOIN (SELECT 'YES' AS is_visible, 'NO' AS ignored) AS rowq_usable";
     where_table(text, table);
     text << " AND index_type = 'BTREE' ORDER BY index_name, seq_in_index";
     return text.done();

@@ -168,7 +168,7 @@ Statements Mysql::statements(
 }
 
 std::vector<std::string> Mysql::advice(const Table& table, const Catalog& catalog) const {
-    auto texts = Dialect::advice(table, catalog);
+    auto texts = index_advice(table, catalog);
     if (!serves_claim_order(*this, table, catalog) && table.form() != Form::advisory)
         texts.front() =
             "no index serves the claim order, so a claim locks all due rows and other workers find "

@@ -138,7 +138,8 @@ void read_row(Writer& text, const Pieces& pieces, const std::vector<ResultColumn
 std::string list_type(
     const Table& table, const Catalog& catalog, Role role, std::string_view otherwise) {
     const auto* column = catalog.find(table.column(role));
-    return " AS " + (column == nullptr ? std::string(otherwise) : column->type) + "[])";
+    return " AS " + (column == nullptr ? std::string(otherwise) : postgres_any_length(column)) +
+           "[])";
 }
 
 // Locks in work here whose further rows the claim has passed over.

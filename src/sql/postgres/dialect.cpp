@@ -77,7 +77,8 @@ public:
         return {"SET CONSTRAINTS ALL IMMEDIATE", {}, {}};
     }
     std::pair<std::string, std::string> each_of_list(std::string_view type) const override {
-        return {"SELECT unnest(CAST(", " AS " + std::string(type) + "[]))"};
+        const CatalogColumn column{"", std::string(type)};
+        return {"SELECT unnest(CAST(", " AS " + postgres_any_length(&column) + "[]))"};
     }
     std::string drop_schema(std::string_view name) const override {
         return Dialect::drop_schema(name) + " CASCADE";
@@ -135,7 +136,7 @@ Statement Postgres::dead_letter_to_table(
          << " (" << list << ") OVERRIDING SYSTEM VALUE SELECT " << joined(values, ", ")
          << " FROM rowq_gone RETURNING 1) SELECT CASE WHEN NOT " << pieces.same_columns(catalog)
          << " THEN CAST(concat('rowq: ', " << literal(pieces.table())
-         << ", ' has other columns than at the start: restart the worker') AS integer)"
+         << ", ' changed its columns during the move') AS integer)"
             " WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', "
          << literal(quote_table(destination))
          << ", ' keeps no row that it is given: see to its triggers and rules') AS integer) END"

@@ -1,6 +1,8 @@
 // Ranges of due rows: a priority each, or what lies behind a place.
 #include "sql/postgres/due_rows.hpp"
 
+#include "sql/postgres/fifo.hpp"
+
 #include <functional>
 #include <vector>
 
@@ -104,7 +106,7 @@ void PostgresDueRows::behind_undated(
     const std::string id = pieces_.column(Role::id);
     const auto cast = [&](Writer& to, Parameter parameter, Role role) {
         const auto* column = catalog_.find(table_.column(role));
-        to << "CAST(" << parameter << " AS " << column->type << ")";
+        to << "CAST(" << parameter << " AS " << postgres_any_length(column) << ")";
     };
     const auto in_priority = [&](Writer& to) -> Writer& {
         if (!priority.empty()) to << priority << " = " << Parameter::behind_priority << " AND ";

@@ -110,7 +110,9 @@ void add_postgres_groups(
 
 std::string postgres_any_length(const CatalogColumn* column) {
     if (column == nullptr) return "text";
-    const std::string type = column->type.substr(0, column->type.find('('));
+    std::string type = column->type; // such as "timestamp(3) with time zone"
+    if (const auto open = type.find('('); open != std::string::npos)
+        type.erase(open, type.find(')') + 1 - open);
     if (type == "character") return "bpchar";
     return type == "smallint" || type == "integer" ? "bigint" : type;
 }

@@ -280,11 +280,12 @@ UPDATE `jobs` SET `queue` = ?1 WHERE `id` = ?2;
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
 -- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
-SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
+SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
+    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
 
 -- unfinished: ?1 group -> seen
-SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 AND `processed_at` IS NULL LIMIT 1;
+SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `processed_at` IS NULL
+    LIMIT 1;
 
 -- unlock: ?1 lock
 DO RELEASE_LOCK(?1);
@@ -351,7 +352,8 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1 AND `processed_at` <= ?2 AND `queue` = ?
 DELETE FROM `jobs` WHERE `id` = ?1;
 
 -- the claim index
-CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
+CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`, `retry_after`,
+    `id`);
 
 ---- advisory_keyed
 

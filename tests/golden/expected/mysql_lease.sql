@@ -1,12 +1,12 @@
 ---- lease_bare
 
--- candidates: ?1 now, ?2 excluded ids, ?3 limit -> id
+-- candidates: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id
 SELECT `id` FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE (`locked_until` IS
     NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due STRAIGHT_JOIN
     `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <=
     ?1) AND COALESCE(`id` NOT IN (?2...), true) ORDER BY rowq_1 LIMIT ?3 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind id, ?2 now, ?3 excluded ids, ?4 limit -> id
+-- candidates behind a row: ?1 behind id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id
 SELECT `id` FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE `id` > ?1 AND
     (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS
     rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS
@@ -59,7 +59,7 @@ UPDATE `jobs` FORCE INDEX (`claim`) SET `locked_until` = ?1 WHERE `id` IN (?2...
 SELECT `id`, `locked_until` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: ?1 now, ?2 excluded ids -> seen
+-- due groups: ?1 lease cutoff, ?2 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN
     (?2...), true) LIMIT 1;
 
@@ -93,21 +93,21 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 
 ---- lease_usual
 
--- candidates: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after
+-- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after
 SELECT `id`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE
     INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR
-    `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs`
+    `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `jobs`
     ON `id` = rowq_2 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR
-    `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1, rowq_2 LIMIT ?4
+    `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true) ORDER BY rowq_1, rowq_2 LIMIT ?5
     FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 now, ?5 excluded ids, ?6 limit -> id, retry_after
+-- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, retry_after
 SELECT `id`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE
     INDEX (`claim`) WHERE (`retry_after` > ?1 OR `retry_after` = ?1 AND `id` > ?2) AND `queue` = ?3
-    AND `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id`
-    NOT IN (?5...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?3 AND
-    `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT
-    IN (?5...), true) ORDER BY rowq_1, rowq_2 LIMIT ?6 FOR UPDATE SKIP LOCKED;
+    AND `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id`
+    NOT IN (?6...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?3 AND
+    `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT
+    IN (?6...), true) ORDER BY rowq_1, rowq_2 LIMIT ?7 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, attempt, payload
 SELECT `id`, `attempt` - 1, `payload` FROM `jobs` WHERE `id` IN (?1...) AND `locked_until` = ?2;
@@ -152,9 +152,9 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renewable: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true);
+    ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -193,13 +193,13 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- lease_undated
 
--- candidates: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after
+-- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after
 SELECT `id`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE
     INDEX (`claim`) WHERE `queue` = ?1 AND (`retry_after` IS NULL OR `retry_after` <= ?2) AND
-    (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS
+    (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)) AS
     rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?1 AND (`retry_after` IS NULL OR
-    `retry_after` <= ?2) AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT
-    IN (?3...), true) ORDER BY rowq_1, rowq_2 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+    `retry_after` <= ?2) AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT
+    IN (?4...), true) ORDER BY rowq_1, rowq_2 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, payload
 SELECT `id`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND `locked_until` = ?2;
@@ -238,10 +238,10 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renewable: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND (`retry_after` IS
-    NULL OR `retry_after` <= ?2) AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND
-    COALESCE(`id` NOT IN (?3...), true);
+    NULL OR `retry_after` <= ?2) AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND
+    COALESCE(`id` NOT IN (?4...), true);
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -285,19 +285,19 @@ SELECT MAX(GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
     HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0)) INTO @rowq_group_taken FROM (SELECT
     COALESCE(?1, `queue`) AS rowq_group FROM `jobs` LIMIT 1) AS rowq_named;
 
--- before the claim: ?1 group, ?2 now
+-- before the claim: ?1 group, ?2 lease cutoff
 UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at` IS NULL AND
     `locked_until` <= ?2 AND @rowq_group_taken = 1 LIMIT 1000 FOR UPDATE SKIP LOCKED) AS rowq_ended
     STRAIGHT_JOIN `jobs` ON `id` = rowq_id SET `locked_until` = NULL;
 
--- candidates: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
+-- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `processed_at` IS NULL
     ORDER BY `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` =
     rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until`
-    IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true) AND @rowq_group_taken =
+    IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true) AND @rowq_group_taken =
     1 AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?1 AND `processed_at` IS NULL AND
-    `locked_until` IS NOT NULL) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+    `locked_until` IS NOT NULL) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, attempt, headers, payload
 SELECT `id`, `attempt` - 1, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
@@ -344,13 +344,14 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renewable: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
-SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND
-    COALESCE(`id` NOT IN (?3...), true);
+-- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
+    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
+    <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
 -- unfinished: ?1 group -> seen
-SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 AND `processed_at` IS NULL LIMIT 1;
+SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `processed_at` IS NULL
+    LIMIT 1;
 
 -- insert: ?1 payload, ?2 group
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
@@ -387,23 +388,24 @@ SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WH
     IS NULL AND `queue` = ?1 ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
 -- the claim index
-CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
+CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`, `retry_after`,
+    `id`);
 
 ---- lease_fifo_all
 
--- before the claim: ?1 group, ?2 now
+-- before the claim: ?1 group, ?2 lease cutoff
 UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at` IS NULL AND
     `locked_until` <= ?2 LIMIT 1000 FOR UPDATE SKIP LOCKED) AS rowq_ended STRAIGHT_JOIN `jobs` ON
     `id` = rowq_id SET `locked_until` = NULL;
 
--- candidates: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
+-- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `processed_at` IS NULL
     ORDER BY `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` =
     rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until`
-    IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true) AND NOT EXISTS (SELECT
+    IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true) AND NOT EXISTS (SELECT
     1 FROM `jobs` WHERE `queue` = ?1 AND `processed_at` IS NULL AND `locked_until` IS NOT NULL)
-    ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+    ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, attempt, headers, group, payload
 SELECT `id`, `attempt` - 1, `headers`, `queue`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
@@ -413,32 +415,32 @@ SELECT `id`, `attempt` - 1, `headers`, `queue`, `payload` FROM `jobs` WHERE `id`
 UPDATE `jobs` SET `locked_until` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` IN (?2...);
 
--- free groups: ?1 group, ?2 destination, ?3 now, ?4 excluded ids, ?5 limit -> group
+-- free groups: ?1 group, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> group
 SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
     WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 100) AS rowq_groups WHERE rowq_group
-    <> ?2 AND CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT `id` FROM `jobs` WHERE
-    `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue`, `priority`, `retry_after`,
-    `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR
-    `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)) AND NOT EXISTS (SELECT 1 FROM
-    `jobs` WHERE `queue` = rowq_group AND `processed_at` IS NULL AND `locked_until` > ?3) THEN
-    GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
-    HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?5;
+    <> ?2 AND CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT `id` FROM `jobs` FORCE
+    INDEX (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue`,
+    `priority`, `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND
+    (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true)) AND
+    NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = rowq_group AND `processed_at` IS NULL AND
+    `locked_until` > ?4) THEN GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
+    HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?6;
 
 -- last group: ?1 group -> group
 SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
     WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 100) AS rowq_groups ORDER BY
     rowq_group DESC LIMIT 1;
 
--- due heads: ?1 group, ?2 ids, ?3 now, ?4 excluded ids -> id, priority, retry_after
-SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT `id` FROM `jobs` WHERE
-    `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue`, `priority`, `retry_after`,
-    `id` LIMIT 1) AS rowq_head FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX
-    (`claim`) WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 100) AS rowq_groups WHERE
-    rowq_group IN (?2...)) AS rowq_heads STRAIGHT_JOIN `jobs` ON `id` = rowq_head WHERE `queue` =
-    rowq_group AND `retry_after` <= ?3 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR
-    `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true) AND NOT EXISTS (SELECT 1 FROM
-    `jobs` WHERE `queue` = rowq_group AND `processed_at` IS NULL AND `locked_until` IS NOT NULL) FOR
-    UPDATE SKIP LOCKED;
+-- due heads: ?1 group, ?2 ids, ?3 now, ?4 lease cutoff, ?5 excluded ids -> id, priority, retry_after
+SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT `id` FROM `jobs` FORCE INDEX
+    (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue`, `priority`,
+    `retry_after`, `id` LIMIT 1) AS rowq_head FROM (SELECT DISTINCT `queue` AS rowq_group FROM
+    `jobs` FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 100) AS
+    rowq_groups WHERE rowq_group IN (?2...)) AS rowq_heads STRAIGHT_JOIN `jobs` ON `id` = rowq_head
+    WHERE `queue` = rowq_group AND `retry_after` <= ?3 AND `processed_at` IS NULL AND
+    (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) AND NOT
+    EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = rowq_group AND `processed_at` IS NULL AND
+    `locked_until` IS NOT NULL) FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
@@ -477,12 +479,14 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renewable: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
--- due groups: ?1 destination, ?2 now, ?3 excluded ids -> seen
-SELECT 0 FROM `jobs` WHERE `queue` <> ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND
-    (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true) LIMIT 1;
+-- due groups: ?1 destination, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+SELECT 0 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` <> ?1 AND `retry_after` <= ?2 AND
+    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id`
+    NOT IN (?4...), true) LIMIT 1;
 
 -- unfinished: ?1 destination -> seen
-SELECT 1 FROM `jobs` WHERE true AND `queue` <> ?1 AND `processed_at` IS NULL LIMIT 1;
+SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` <> ?1 AND `processed_at` IS NULL
+    LIMIT 1;
 
 -- insert: ?1 payload, ?2 group
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
@@ -519,28 +523,29 @@ SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WH
     IS NULL AND `queue` = ?1 ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
 -- the claim index
-CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
+CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `priority`, `retry_after`,
+    `id`);
 
 ---- lease_full
 
--- candidates: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
+-- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
-    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id`
-    NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND
+    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id`
+    NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
-    ?2) AND COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE
+    ?3) AND COALESCE(`id` NOT IN (?4...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE
     SKIP LOCKED;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 now, ?6 excluded ids, ?7 limit -> id, priority, retry_after
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
     (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` = ?4 AND `retry_after` <=
-    ?5 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?5) AND
-    COALESCE(`id` NOT IN (?6...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
+    ?5 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?6) AND
+    COALESCE(`id` NOT IN (?7...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
     `queue` = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR
-    `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true) ORDER BY rowq_1, rowq_2, rowq_3
-    LIMIT ?7 FOR UPDATE SKIP LOCKED;
+    `locked_until` <= ?6) AND COALESCE(`id` NOT IN (?7...), true) ORDER BY rowq_1, rowq_2, rowq_3
+    LIMIT ?8 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, attempt, headers, payload
 SELECT `id`, `attempt` - 1, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
@@ -587,13 +592,14 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renewable: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
-SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND
-    COALESCE(`id` NOT IN (?3...), true);
+-- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
+    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
+    <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
 -- unfinished: ?1 group -> seen
-SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 AND `processed_at` IS NULL LIMIT 1;
+SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `processed_at` IS NULL
+    LIMIT 1;
 
 -- insert: ?1 payload, ?2 group
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
@@ -632,15 +638,15 @@ SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WH
 -- insert two rows: ?1 payload, ?2 group, ?3 payload
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2), (?3, ?2);
 
--- redrive: find: ?1 group, ?2 now, ?3 limit -> id
+-- redrive: find: ?1 group, ?2 lease cutoff, ?3 limit -> id
 SELECT `id` FROM `jobs` WHERE true AND `queue` = ?1 AND `processed_at` IS NULL AND (`locked_until`
     IS NULL OR `locked_until` <= ?2) ORDER BY `id` LIMIT ?3;
 
--- redrive: find behind a row: ?1 behind id, ?2 group, ?3 now, ?4 limit -> id
+-- redrive: find behind a row: ?1 behind id, ?2 group, ?3 lease cutoff, ?4 limit -> id
 SELECT `id` FROM `jobs` WHERE true AND `id` > ?1 AND `queue` = ?2 AND `processed_at` IS NULL AND
     (`locked_until` IS NULL OR `locked_until` <= ?3) ORDER BY `id` LIMIT ?4;
 
--- redrive: lock: ?1 id, ?2 group, ?3 now -> id
+-- redrive: lock: ?1 id, ?2 group, ?3 lease cutoff -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1 AND `queue` = ?2 AND `processed_at` IS NULL AND
     (`locked_until` IS NULL OR `locked_until` <= ?3) FOR UPDATE SKIP LOCKED;
 
@@ -663,29 +669,30 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1 AND `processed_at` <= ?2 AND `queue` = ?
 DELETE FROM `jobs` WHERE `id` = ?1;
 
 -- the claim index
-CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
+CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`, `retry_after`,
+    `id`);
 
 ---- lease_keyed
 
--- candidates: ?1 group, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
+-- candidates: ?1 group, ?2 partition keys, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND COALESCE(CAST(`account`
     AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND (`locked_until` IS NULL OR
-    `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `jobs`
+    `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true)) AS rowq_due STRAIGHT_JOIN `jobs`
     ON `id` = rowq_3 WHERE `queue` = ?1 AND COALESCE(CAST(`account` AS char) NOT IN (?2...), true)
-    AND `retry_after` <= ?3 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id`
-    NOT IN (?4...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+    AND `retry_after` <= ?3 AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id`
+    NOT IN (?5...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?6 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 partition keys, ?6 now, ?7 excluded ids, ?8 limit -> id, priority, retry_after
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 partition keys, ?6 now, ?7 lease cutoff, ?8 excluded ids, ?9 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
     (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` = ?4 AND
     COALESCE(CAST(`account` AS char) NOT IN (?5...), true) AND `retry_after` <= ?6 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?6) AND COALESCE(`id` NOT IN (?7...), true)) AS
+    (`locked_until` IS NULL OR `locked_until` <= ?7) AND COALESCE(`id` NOT IN (?8...), true)) AS
     rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?4 AND COALESCE(CAST(`account` AS
     char) NOT IN (?5...), true) AND `retry_after` <= ?6 AND (`locked_until` IS NULL OR
-    `locked_until` <= ?6) AND COALESCE(`id` NOT IN (?7...), true) ORDER BY rowq_1, rowq_2, rowq_3
-    LIMIT ?8 FOR UPDATE SKIP LOCKED;
+    `locked_until` <= ?7) AND COALESCE(`id` NOT IN (?8...), true) ORDER BY rowq_1, rowq_2, rowq_3
+    LIMIT ?9 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, attempt, partition key, payload
 SELECT `id`, `attempt` - 1, CAST(`account` AS char), `payload` FROM `jobs` WHERE `id` IN (?1...) AND
@@ -731,9 +738,9 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renewable: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true);
+    ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
@@ -773,20 +780,20 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- lease_ordered
 
--- before the claim: ?1 queue, ?2 group, ?3 now
+-- before the claim: ?1 queue, ?2 group, ?3 lease cutoff
 UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `account` = ?2 AND `processed_at`
     IS NULL AND `locked_until` <= ?3 LIMIT 1000 FOR UPDATE SKIP LOCKED) AS rowq_ended STRAIGHT_JOIN
     `jobs` ON `id` = rowq_id SET `locked_until` = NULL;
 
--- candidates: ?1 queue, ?2 group, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
+-- candidates: ?1 queue, ?2 group, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `account` = ?2 AND
     `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due
     STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `account` = ?2 AND `retry_after` <=
-    ?3 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND
-    COALESCE(`id` NOT IN (?4...), true) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?1 AND
+    ?3 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND
+    COALESCE(`id` NOT IN (?5...), true) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?1 AND
     `account` = ?2 AND `processed_at` IS NULL AND `locked_until` IS NOT NULL) ORDER BY rowq_1,
-    rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+    rowq_2, rowq_3 LIMIT ?6 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, attempt, partition key, payload
 SELECT `id`, `attempt` - 1, `account`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
@@ -796,32 +803,33 @@ SELECT `id`, `attempt` - 1, `account`, `payload` FROM `jobs` WHERE `id` IN (?1..
 UPDATE `jobs` SET `locked_until` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` IN (?2...);
 
--- free groups: ?1 group, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> group
+-- free groups: ?1 group, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> group
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
     FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `account` > ?1) AND `queue` = ?2 ORDER BY `account`
     LIMIT 100) AS rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT `id`
-    FROM `jobs` WHERE `queue` = ?2 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY
-    `account`, `priority`, `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at`
-    IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...),
-    true)) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?2 AND `account` = rowq_group AND
-    `processed_at` IS NULL AND `locked_until` > ?3) THEN GET_LOCK(SHA2(CONCAT('rowq group ',
-    LOWER(DATABASE()), '.jobs ', HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' ',
-    HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?5;
+    FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND
+    `processed_at` IS NULL ORDER BY `account`, `priority`, `retry_after`, `id` LIMIT 1) AND
+    `retry_after` <= ?3 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
+    ?4) AND COALESCE(`id` NOT IN (?5...), true)) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue`
+    = ?2 AND `account` = rowq_group AND `processed_at` IS NULL AND `locked_until` > ?4) THEN
+    GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
+    HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1
+    END LIMIT ?6;
 
 -- last group: ?1 group, ?2 queue -> group
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
     FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `account` > ?1) AND `queue` = ?2 ORDER BY `account`
     LIMIT 100) AS rowq_groups ORDER BY rowq_group DESC LIMIT 1;
 
--- due heads: ?1 queue, ?2 group, ?3 ids, ?4 now, ?5 excluded ids -> id, priority, retry_after
-SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT `id` FROM `jobs` WHERE
-    `queue` = ?1 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY `account`,
-    `priority`, `retry_after`, `id` LIMIT 1) AS rowq_head FROM (SELECT DISTINCT `account` AS
-    rowq_group, `queue` AS rowq_queue FROM `jobs` FORCE INDEX (`claim`) WHERE (?2 IS NULL OR
+-- due heads: ?1 queue, ?2 group, ?3 ids, ?4 now, ?5 lease cutoff, ?6 excluded ids -> id, priority, retry_after
+SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT `id` FROM `jobs` FORCE INDEX
+    (`claim`) WHERE `queue` = ?1 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY
+    `account`, `priority`, `retry_after`, `id` LIMIT 1) AS rowq_head FROM (SELECT DISTINCT `account`
+    AS rowq_group, `queue` AS rowq_queue FROM `jobs` FORCE INDEX (`claim`) WHERE (?2 IS NULL OR
     `account` > ?2) AND `queue` = ?1 ORDER BY `account` LIMIT 100) AS rowq_groups WHERE rowq_group
     IN (?3...)) AS rowq_heads STRAIGHT_JOIN `jobs` ON `id` = rowq_head WHERE `queue` = ?1 AND
     `account` = rowq_group AND `retry_after` <= ?4 AND `processed_at` IS NULL AND (`locked_until` IS
-    NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) AND NOT EXISTS (SELECT 1
+    NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true) AND NOT EXISTS (SELECT 1
     FROM `jobs` WHERE `queue` = ?1 AND `account` = rowq_group AND `processed_at` IS NULL AND
     `locked_until` IS NOT NULL) FOR UPDATE SKIP LOCKED;
 
@@ -862,36 +870,37 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renewable: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
-SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND
-    COALESCE(`id` NOT IN (?3...), true);
+-- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
+    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
+    <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
 -- unfinished: ?1 queue -> seen
-SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 AND `account` IS NOT NULL AND `processed_at` IS
-    NULL LIMIT 1;
+SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `account` IS NOT NULL AND
+    `processed_at` IS NULL LIMIT 1;
 
 -- the claim index
-CREATE INDEX `jobs_by_key` ON `jobs` (`queue`, `account`, `priority`, `retry_after`, `id`);
+CREATE INDEX `jobs_by_key_all_pending` ON `jobs` (`queue`, `processed_at`, `account`, `priority`,
+    `retry_after`, `id`);
 
 ---- lease_one_queue
 
--- candidates: ?1 now, ?2 excluded ids, ?3 limit -> id, priority, retry_after
+-- candidates: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1 AND (`locked_until`
-    IS NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due
+    IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due
     STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR
-    `locked_until` <= ?1) AND COALESCE(`id` NOT IN (?2...), true) ORDER BY rowq_1, rowq_2, rowq_3
-    LIMIT ?3 FOR UPDATE SKIP LOCKED;
+    `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1, rowq_2, rowq_3
+    LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 now, ?5 excluded ids, ?6 limit -> id, priority, retry_after
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
     (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `retry_after` <= ?4 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true)) AS
+    (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true)) AS
     rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?4 AND (`locked_until` IS
-    NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) ORDER BY rowq_1, rowq_2,
-    rowq_3 LIMIT ?6 FOR UPDATE SKIP LOCKED;
+    NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true) ORDER BY rowq_1, rowq_2,
+    rowq_3 LIMIT ?7 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, attempt, headers, payload
 SELECT `id`, `attempt` - 1, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
@@ -946,9 +955,9 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 -- renewable: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
--- due groups: ?1 now, ?2 excluded ids -> seen
-SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?1)
-    AND COALESCE(`id` NOT IN (?2...), true) LIMIT 1;
+-- due groups: ?1 now, ?2 lease cutoff, ?3 excluded ids -> seen
+SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2)
+    AND COALESCE(`id` NOT IN (?3...), true) LIMIT 1;
 
 -- unfinished -> seen
 SELECT 1 FROM `jobs` WHERE true LIMIT 1;
@@ -984,15 +993,15 @@ SELECT `id`, NULL, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` ORDER
 -- insert two rows: ?1 payload, ?2 payload
 INSERT INTO `jobs` (`payload`) VALUES (?1), (?2);
 
--- redrive: find: ?1 now, ?2 limit -> id
+-- redrive: find: ?1 lease cutoff, ?2 limit -> id
 SELECT `id` FROM `graveyard` WHERE true AND (`locked_until` IS NULL OR `locked_until` <= ?1) ORDER
     BY `id` LIMIT ?2;
 
--- redrive: find behind a row: ?1 behind id, ?2 now, ?3 limit -> id
+-- redrive: find behind a row: ?1 behind id, ?2 lease cutoff, ?3 limit -> id
 SELECT `id` FROM `graveyard` WHERE true AND `id` > ?1 AND (`locked_until` IS NULL OR `locked_until`
     <= ?2) ORDER BY `id` LIMIT ?3;
 
--- redrive: lock: ?1 id, ?2 now -> id
+-- redrive: lock: ?1 id, ?2 lease cutoff -> id
 SELECT `id` FROM `graveyard` WHERE `id` = ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2)
     FOR UPDATE SKIP LOCKED;
 
@@ -1010,13 +1019,13 @@ CREATE INDEX `jobs_claim` ON `jobs` (`priority`, `retry_after`, `id`);
 
 ---- lease_rows
 
--- candidates: ?1 now, ?2 excluded ids, ?3 limit -> id
+-- candidates: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id
 SELECT `id` FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE (`locked_until` IS
     NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due STRAIGHT_JOIN
     `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <=
     ?1) AND COALESCE(`id` NOT IN (?2...), true) ORDER BY rowq_1 LIMIT ?3 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind id, ?2 now, ?3 excluded ids, ?4 limit -> id
+-- candidates behind a row: ?1 behind id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id
 SELECT `id` FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE `id` > ?1 AND
     (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS
     rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS
@@ -1071,7 +1080,7 @@ UPDATE `jobs` FORCE INDEX (`claim`) SET `locked_until` = ?1 WHERE `id` IN (?2...
 SELECT `id`, `locked_until` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: ?1 now, ?2 excluded ids -> seen
+-- due groups: ?1 lease cutoff, ?2 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN
     (?2...), true) LIMIT 1;
 
@@ -1104,14 +1113,14 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 
 ---- lease_quoted
 
--- candidates: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id
+-- candidates: ?1 group, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id
 SELECT `The "Id"` FROM (SELECT `The "Id"` AS rowq_1 FROM `main`.`Two "Words"` FORCE INDEX (`claim`)
     WHERE `select` = ?1 AND (`lease end` IS NULL OR `lease end` <= ?2) AND COALESCE(`The "Id"` NOT
     IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `main`.`Two "Words"` ON `The "Id"` = rowq_1 WHERE
     `select` = ?1 AND (`lease end` IS NULL OR `lease end` <= ?2) AND COALESCE(`The "Id"` NOT IN
     (?3...), true) ORDER BY rowq_1 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind id, ?2 group, ?3 now, ?4 excluded ids, ?5 limit -> id
+-- candidates behind a row: ?1 behind id, ?2 group, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id
 SELECT `The "Id"` FROM (SELECT `The "Id"` AS rowq_1 FROM `main`.`Two "Words"` FORCE INDEX (`claim`)
     WHERE `The "Id"` > ?1 AND `select` = ?2 AND (`lease end` IS NULL OR `lease end` <= ?3) AND
     COALESCE(`The "Id"` NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `main`.`Two "Words"` ON
@@ -1156,7 +1165,7 @@ UPDATE `main`.`Two "Words"` SET `lease end` = ?1 WHERE `The "Id"` IN (?2...);
 SELECT `The "Id"`, `lease end` FROM `main`.`Two "Words"` WHERE `The "Id"` IN (?1...) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- due groups: ?1 ids, ?2 lease cutoff, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`select`, ?1...) - 1 FROM `main`.`Two "Words"` WHERE `select` IN (?1...) AND
     (`lease end` IS NULL OR `lease end` <= ?2) AND COALESCE(`The "Id"` NOT IN (?3...), true);
 

@@ -201,11 +201,12 @@ UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 214748364
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
 -- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
-SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
+SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
+    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
 
 -- unfinished: ?1 group -> seen
-SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 AND `processed_at` IS NULL LIMIT 1;
+SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `processed_at` IS NULL
+    LIMIT 1;
 
 -- insert: ?1 payload, ?2 group
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
@@ -237,7 +238,8 @@ SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WH
     IS NULL AND `queue` = ?1 ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
 -- the claim index
-CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
+CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`, `retry_after`,
+    `id`);
 
 ---- row_lock_fifo_all
 
@@ -252,11 +254,11 @@ SELECT `id`, COALESCE(`attempt`, 1), `headers`, `queue`, `payload`, `priority`, 
 -- free groups: ?1 group, ?2 destination, ?3 now, ?4 excluded ids, ?5 limit -> group
 SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
     WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 20) AS rowq_groups WHERE rowq_group <>
-    ?2 AND CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT `id` FROM `jobs` WHERE
-    `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue`, `priority`, `retry_after`,
-    `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN
-    (?4...), true)) THEN GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
-    HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?5;
+    ?2 AND CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT `id` FROM `jobs` FORCE INDEX
+    (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue`, `priority`,
+    `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND
+    COALESCE(`id` NOT IN (?4...), true)) THEN GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()),
+    '.jobs ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?5;
 
 -- last group: ?1 group -> group
 SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
@@ -282,11 +284,12 @@ UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 214748364
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
 -- due groups: ?1 destination, ?2 now, ?3 excluded ids -> seen
-SELECT 0 FROM `jobs` WHERE `queue` <> ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND
-    COALESCE(`id` NOT IN (?3...), true) LIMIT 1;
+SELECT 0 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` <> ?1 AND `retry_after` <= ?2 AND
+    `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) LIMIT 1;
 
 -- unfinished: ?1 destination -> seen
-SELECT 1 FROM `jobs` WHERE true AND `queue` <> ?1 AND `processed_at` IS NULL LIMIT 1;
+SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` <> ?1 AND `processed_at` IS NULL
+    LIMIT 1;
 
 -- insert: ?1 payload, ?2 group
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
@@ -318,7 +321,8 @@ SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WH
     IS NULL AND `queue` = ?1 ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
 -- the claim index
-CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
+CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `priority`, `retry_after`,
+    `id`);
 
 ---- row_lock_isolated
 
@@ -417,11 +421,12 @@ UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 214748364
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
 -- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
-SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
+SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
+    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
 
 -- unfinished: ?1 group -> seen
-SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 AND `processed_at` IS NULL LIMIT 1;
+SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `processed_at` IS NULL
+    LIMIT 1;
 
 -- insert: ?1 payload, ?2 group
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
@@ -485,7 +490,8 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1 AND `processed_at` <= ?2 AND `queue` = ?
 DELETE FROM `jobs` WHERE `id` = ?1;
 
 -- the claim index
-CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
+CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`, `retry_after`,
+    `id`);
 
 ---- row_lock_keyed
 
@@ -565,11 +571,12 @@ SELECT `id`, COALESCE(`attempt`, 1), `account`, `payload`, `priority`, `retry_af
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
     FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `account` > ?1) AND `queue` = ?2 ORDER BY `account`
     LIMIT 20) AS rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT `id`
-    FROM `jobs` WHERE `queue` = ?2 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY
-    `account`, `priority`, `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at`
-    IS NULL AND COALESCE(`id` NOT IN (?4...), true)) THEN GET_LOCK(SHA2(CONCAT('rowq group ',
-    LOWER(DATABASE()), '.jobs ', HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' ',
-    HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?5;
+    FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND
+    `processed_at` IS NULL ORDER BY `account`, `priority`, `retry_after`, `id` LIMIT 1) AND
+    `retry_after` <= ?3 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?4...), true)) THEN
+    GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
+    HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1
+    END LIMIT ?5;
 
 -- last group: ?1 group, ?2 queue -> group
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
@@ -595,15 +602,16 @@ UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 214748364
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
 -- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
-SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
-    ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
+SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
+    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
 
 -- unfinished: ?1 queue -> seen
-SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 AND `account` IS NOT NULL AND `processed_at` IS
-    NULL LIMIT 1;
+SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `account` IS NOT NULL AND
+    `processed_at` IS NULL LIMIT 1;
 
 -- the claim index
-CREATE INDEX `jobs_by_key` ON `jobs` (`queue`, `account`, `priority`, `retry_after`, `id`);
+CREATE INDEX `jobs_by_key_all_pending` ON `jobs` (`queue`, `processed_at`, `account`, `priority`,
+    `retry_after`, `id`);
 
 ---- row_lock_one_queue
 

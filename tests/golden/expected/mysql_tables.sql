@@ -45,8 +45,9 @@ SELECT column_name, column_type, is_nullable = 'YES', COALESCE(generation_expres
 
 -- the indexes of jobs
 SELECT index_name, seq_in_index, CASE WHEN sub_part IS NULL THEN column_name END,
-    COALESCE(collation, 'A') = 'D', '' FROM information_schema.statistics WHERE table_name = 'jobs'
-    AND table_schema = DATABASE() AND index_type = 'BTREE' ORDER BY index_name, seq_in_index;
+    COALESCE(collation, 'A') = 'D', '' FROM information_schema.statistics NATURAL JOIN (SELECT 'YES'
+    AS is_visible, 'NO' AS ignored) AS rowq_usable WHERE table_name = 'jobs' AND table_schema =
+    DATABASE() AND index_type = 'BTREE' ORDER BY index_name, seq_in_index;
 
 -- the columns of main.It's "mine"
 SELECT column_name, column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '' FROM
@@ -55,8 +56,9 @@ SELECT column_name, column_type, is_nullable = 'YES', COALESCE(generation_expres
 
 -- the indexes of main.It's "mine"
 SELECT index_name, seq_in_index, CASE WHEN sub_part IS NULL THEN column_name END,
-    COALESCE(collation, 'A') = 'D', '' FROM information_schema.statistics WHERE table_name = 'It''s
-    "mine"' AND table_schema = 'main' AND index_type = 'BTREE' ORDER BY index_name, seq_in_index;
+    COALESCE(collation, 'A') = 'D', '' FROM information_schema.statistics NATURAL JOIN (SELECT 'YES'
+    AS is_visible, 'NO' AS ignored) AS rowq_usable WHERE table_name = 'It''s "mine"' AND
+    table_schema = 'main' AND index_type = 'BTREE' ORDER BY index_name, seq_in_index;
 
 -- the server's clock
 SELECT UTC_TIMESTAMP(6);

@@ -49,10 +49,10 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     format_type(t.typbasetype, t.typtypmod) ELSE format_type(a.atttypid, a.atttypmod) END, NOT
     (a.attnotnull OR t.typnotnull), a.attgenerated <> '' FROM pg_attribute a JOIN pg_type t ON t.oid
     = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped
-    ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' has other
-    columns than at the start: restart the worker') AS integer) WHEN NOT EXISTS (SELECT 1 FROM
-    rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"', ' keeps no row that it is given: see to
-    its triggers and rules') AS integer) END FROM rowq_gone;
+    ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its
+    columns during the move') AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN
+    CAST(concat('rowq: ', '"graveyard"', ' keeps no row that it is given: see to its triggers and
+    rules') AS integer) END FROM rowq_gone;
 
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
@@ -431,8 +431,8 @@ SELECT "id" FROM "jobs" WHERE "id" = ANY($1) AND "processed_at" <= $2 AND "queue
 DELETE FROM "jobs" WHERE "id" = ANY($1);
 
 -- the claim index
-CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id") WHERE
-    "processed_at" IS NULL;
+CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after", "id")
+    WHERE "processed_at" IS NULL;
 
 ---- advisory_keyed
 
@@ -598,10 +598,10 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     format_type(t.typbasetype, t.typtypmod) ELSE format_type(a.atttypid, a.atttypmod) END, NOT
     (a.attnotnull OR t.typnotnull), a.attgenerated <> '' FROM pg_attribute a JOIN pg_type t ON t.oid
     = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped
-    ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' has other
-    columns than at the start: restart the worker') AS integer) WHEN NOT EXISTS (SELECT 1 FROM
-    rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"', ' keeps no row that it is given: see to
-    its triggers and rules') AS integer) END FROM rowq_gone;
+    ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its
+    columns during the move') AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN
+    CAST(concat('rowq: ', '"graveyard"', ' keeps no row that it is given: see to its triggers and
+    rules') AS integer) END FROM rowq_gone;
 
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
@@ -723,10 +723,10 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     format_type(t.typbasetype, t.typtypmod) ELSE format_type(a.atttypid, a.atttypmod) END, NOT
     (a.attnotnull OR t.typnotnull), a.attgenerated <> '' FROM pg_attribute a JOIN pg_type t ON t.oid
     = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped
-    ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' has other
-    columns than at the start: restart the worker') AS integer) WHEN NOT EXISTS (SELECT 1 FROM
-    rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"', ' keeps no row that it is given: see to
-    its triggers and rules') AS integer) END FROM rowq_gone;
+    ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its
+    columns during the move') AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN
+    CAST(concat('rowq: ', '"graveyard"', ' keeps no row that it is given: see to its triggers and
+    rules') AS integer) END FROM rowq_gone;
 
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;

@@ -1,24 +1,24 @@
 ---- lease_bare
 
--- claim: $1 now, $2 excluded ids, $3 limit, $4 expiry -> id, token, payload
+-- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 expiry -> id, token, payload
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("locked_until" IS NULL OR
     "locked_until" <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP
     LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $4 FROM rowq_due WHERE "id" = rowq_id
     RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "id" AS o0) SELECT c0, c1, c2 FROM
     rowq_taken ORDER BY o0;
 
--- claim behind a row: $1 behind id, $2 now, $3 excluded ids, $4 limit, $5 expiry -> id, token, payload
+-- claim behind a row: $1 behind id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, token, payload
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("id") > ($1) AND
     ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY
     "id" LIMIT $4 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $5 FROM
     rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "id"
     AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
 
--- candidates: $1 now, $2 excluded ids, $3 limit -> id
+-- candidates: $1 lease cutoff, $2 excluded ids, $3 limit -> id
 SELECT "id" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND COALESCE("id" <>
     ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: $1 behind id, $2 now, $3 excluded ids, $4 limit -> id
+-- candidates behind a row: $1 behind id, $2 lease cutoff, $3 excluded ids, $4 limit -> id
 SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "locked_until" <= $2) AND
     COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR UPDATE SKIP LOCKED;
 
@@ -51,10 +51,9 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT 
     format_type(a.atttypid, a.atttypmod) END, NOT (a.attnotnull OR t.typnotnull), a.attgenerated <>
     '' FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid WHERE a.attrelid =
     to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum) AS
-    rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' has other columns than at the start:
-    restart the worker') AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN
-    CAST(concat('rowq: ', '"graveyard"', ' keeps no row that it is given: see to its triggers and
-    rules') AS integer) END FROM rowq_gone;
+    rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its columns during the move')
+    AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"',
+    ' keeps no row that it is given: see to its triggers and rules') AS integer) END FROM rowq_gone;
 
 -- look: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
@@ -73,7 +72,7 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- due groups: $1 ids, $2 lease cutoff, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id"
@@ -109,34 +108,34 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_usual
 
--- claim: $1 group, $2 now, $3 excluded ids, $4 limit, $5 expiry -> id, attempt, token, payload, retry_after
+-- claim: $1 group, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, attempt, token, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1 AND
-    "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <>
-    ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED), rowq_taken AS
-    (UPDATE "jobs" SET "locked_until" = $5, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
+    "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
+    ALL($4), true) ORDER BY "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED), rowq_taken AS
+    (UPDATE "jobs" SET "locked_until" = $6, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id"
     AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "payload" AS c3, "retry_after" AS c4,
     "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM rowq_taken ORDER BY o0, o1;
 
--- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 excluded ids, $6 limit, $7 expiry -> id, attempt, token, payload, retry_after
+-- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, attempt, token, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("retry_after", "id") > ($1,
     $2) AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <=
-    $4) AND COALESCE("id" <> ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE SKIP
-    LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $7, "attempt" = CASE WHEN "attempt" +
+    $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP
+    LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $8, "attempt" = CASE WHEN "attempt" +
     0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" =
     rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "payload" AS c3,
     "retry_after" AS c4, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM rowq_taken
     ORDER BY o0, o1;
 
--- candidates: $1 group, $2 now, $3 excluded ids, $4 limit -> id, retry_after
+-- candidates: $1 group, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
 SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
-    ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY
-    "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED;
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
+    "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 excluded ids, $6 limit -> id, retry_after
+-- candidates behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, retry_after
 SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND
-    "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <>
-    ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED;
+    "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <>
+    ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -185,11 +184,11 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- due groups: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND ("locked_until" IS
-    NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true));
+    NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
 -- unfinished: $1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
@@ -228,53 +227,53 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- lease_undated
 
--- claim: $1 group, $2 now, $3 excluded ids, $4 limit, $5 expiry -> id, token, payload, retry_after
+-- claim: $1 group, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1
-    AND "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id"
-    <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_first
+    AND "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id"
+    <> ALL($4), true) ORDER BY "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_first
     UNION ALL SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1 AND "retry_after"
-    IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true)
-    ORDER BY "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_second LIMIT $4),
-    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $5 FROM rowq_due WHERE "id" = rowq_id
+    IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
+    ORDER BY "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_second LIMIT $5),
+    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $6 FROM rowq_due WHERE "id" = rowq_id
     RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "retry_after" AS c3, "retry_after"
     AS o0, "id" AS o1) SELECT c0, c1, c2, c3 FROM rowq_taken ORDER BY o0, o1;
 
--- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 excluded ids, $6 limit, $7 expiry -> id, token, payload, retry_after
+-- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, token, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE
     ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS
-    NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY "retry_after", "id"
-    LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_range1 UNION ALL SELECT * FROM (SELECT "id" AS rowq_id
+    NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id"
+    LIMIT $7 FOR UPDATE SKIP LOCKED) AS rowq_range1 UNION ALL SELECT * FROM (SELECT "id" AS rowq_id
     FROM "jobs" WHERE "id" > CASE WHEN CAST($1 AS timestamp with time zone) IS NULL THEN CAST($2 AS
     bigint) END AND "queue" = $3 AND "retry_after" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6
+    "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7
     FOR UPDATE SKIP LOCKED) AS rowq_range2 UNION ALL SELECT * FROM (SELECT "id" AS rowq_id FROM
     "jobs" WHERE CAST($1 AS timestamp with time zone) IS NOT NULL AND "queue" = $3 AND "retry_after"
-    IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true)
-    ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $6),
-    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $7 FROM rowq_due WHERE "id" = rowq_id
+    IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true)
+    ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $7),
+    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $8 FROM rowq_due WHERE "id" = rowq_id
     RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "retry_after" AS c3, "retry_after"
     AS o0, "id" AS o1) SELECT c0, c1, c2, c3 FROM rowq_taken ORDER BY o0, o1;
 
--- candidates: $1 group, $2 now, $3 excluded ids, $4 limit -> id, retry_after
+-- candidates: $1 group, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
-    ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY
-    "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_first UNION ALL SELECT * FROM
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
+    "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_first UNION ALL SELECT * FROM
     (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY
-    "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_second LIMIT $4;
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
+    "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_second LIMIT $5;
 
--- candidates behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 excluded ids, $6 limit -> id, retry_after
+-- candidates behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, retry_after
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND
-    "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $4) AND
-    COALESCE("id" <> ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS
+    "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
+    COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED) AS
     rowq_range1 UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "id" > CASE
     WHEN CAST($1 AS timestamp with time zone) IS NULL THEN CAST($2 AS bigint) END AND "queue" = $3
-    AND "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id"
-    <> ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_range2
+    AND "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id"
+    <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED) AS rowq_range2
     UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE CAST($1 AS timestamp with
     time zone) IS NOT NULL AND "queue" = $3 AND "retry_after" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6
-    FOR UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $6;
+    "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7
+    FOR UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $7;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -318,11 +317,11 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- due groups: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS NULL OR "retry_after" <=
-    $2) AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true));
+    $2) AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
 -- unfinished: $1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
@@ -365,19 +364,19 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 SELECT set_config('rowq.group_taken', CAST(pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS
     text), CAST(CAST('"jobs"' AS regclass) AS bigint))) AS text), true);
 
--- before the claim: $1 group, $2 now
+-- before the claim: $1 group, $2 lease cutoff
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" IN (SELECT "id" FROM "jobs" WHERE "queue" = $1
     AND "processed_at" IS NULL AND "locked_until" <= $2 AND current_setting('rowq.group_taken') =
     'true' FOR UPDATE SKIP LOCKED);
 
--- claim: $1 group, $2 now, $3 excluded ids, $4 expiry -> id, attempt, token, headers, payload, priority, retry_after
+-- claim: $1 group, $2 now, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" = (SELECT "id" FROM
     "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id"
     LIMIT 1) AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until"
-    IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) AND NOT EXISTS (SELECT 1
+    IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT EXISTS (SELECT 1
     FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL AND "locked_until" IS NOT NULL) AND
     current_setting('rowq.group_taken') = 'true' FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE
-    "jobs" SET "locked_until" = $4, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
+    "jobs" SET "locked_until" = $5, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id"
     AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3, "payload" AS c4, "priority"
     AS c5, "retry_after" AS c6, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1,
@@ -431,11 +430,11 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- due groups: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
-    NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true));
+    NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
 -- unfinished: $1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 AND "processed_at" IS NULL LIMIT 1;
@@ -475,33 +474,33 @@ SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WH
     IS NULL AND "queue" = $1 ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- the claim index
-CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id") WHERE
-    "processed_at" IS NULL;
+CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after", "id")
+    WHERE "processed_at" IS NULL;
 
 ---- lease_fifo_all
 
--- before the claim: $1 now
+-- before the claim: $1 lease cutoff
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" IN (SELECT "id" FROM "jobs" WHERE "queue" =
     ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND "processed_at" IS NULL
     AND "locked_until" <= $1 FOR UPDATE SKIP LOCKED);
 
--- claim: $1 now, $2 excluded ids, $3 expiry -> id, attempt, token, headers, group, payload, priority, retry_after
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 expiry -> id, attempt, token, headers, group, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
     (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue",
     "priority", "retry_after", "id" LIMIT 1) AND "queue" = rowq_group AND "retry_after" <= $1 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $1) AND COALESCE("id" <>
-    ALL($2), true) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <>
+    ALL($3), true) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND
     "processed_at" IS NULL AND "locked_until" IS NOT NULL) FOR UPDATE SKIP LOCKED) AS rowq_head),
-    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $3, "attempt" = CASE WHEN "attempt" + 0 >=
+    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $4, "attempt" = CASE WHEN "attempt" + 0 >=
     2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" =
     rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3,
     "queue" AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7, "priority" AS o0,
     "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY
     o0, o1, o2;
 
--- free groups: $1 destination, $2 now, $3 excluded ids, $4 limit -> group
+-- free groups: $1 destination, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups WHERE rowq_group IS NOT
@@ -509,13 +508,13 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "pr
     CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" =
     rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1)
     AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until"
-    <= $2) AND COALESCE("id" <> ALL($3), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" =
-    rowq_group AND "processed_at" IS NULL AND "locked_until" > $2) THEN
+    <= $3) AND COALESCE("id" <> ALL($4), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" =
+    rowq_group AND "processed_at" IS NULL AND "locked_until" > $3) THEN
     pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text), CAST(CAST('"jobs"' AS
-    regclass) AS bigint))) END LIMIT $4) SELECT rowq_group FROM rowq_free WHERE (SELECT
+    regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free WHERE (SELECT
     set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
 
--- free groups behind one: $1 group, $2 destination, $3 now, $4 excluded ids, $5 limit -> group
+-- free groups behind one: $1 group, $2 destination, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     AND "queue" > $1 ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs" WHERE
     "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups WHERE
@@ -523,23 +522,23 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "pr
     rowq_group <> $2 AND CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM
     "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority",
     "retry_after", "id" LIMIT 1) AND "retry_after" <= $3 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)) AND NOT
+    ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true)) AND NOT
     EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND
-    "locked_until" > $3) THEN pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text),
-    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free
+    "locked_until" > $4) THEN pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text),
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $6) SELECT rowq_group FROM rowq_free
     WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
     rowq_free) IS NOT NULL;
 
--- free group: $1 group, $2 destination, $3 now, $4 excluded ids, $5 limit -> group
+-- free group: $1 group, $2 destination, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     AND "queue" = $1 ORDER BY "queue" LIMIT 1)), rowq_free AS MATERIALIZED (SELECT rowq_group FROM
     rowq_groups WHERE rowq_group <> $2 AND CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" =
     (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue",
     "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= $3 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)) AND NOT
+    ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true)) AND NOT
     EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND
-    "locked_until" > $3) THEN pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text),
-    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free
+    "locked_until" > $4) THEN pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text),
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $6) SELECT rowq_group FROM rowq_free
     WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
     rowq_free) IS NOT NULL;
 
@@ -591,11 +590,11 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: $1 ids, $2 destination, $3 now, $4 excluded ids -> seen
+-- due groups: $1 ids, $2 destination, $3 now, $4 lease cutoff, $5 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" <> $2 AND "retry_after" <= $3 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
+    ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true));
 
 -- unfinished: $1 destination -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" <> $1 AND "processed_at" IS NULL LIMIT 1;
@@ -635,12 +634,12 @@ SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WH
     IS NULL AND "queue" = $1 ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- the claim index
-CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id") WHERE
-    "processed_at" IS NULL;
+CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priority", "retry_after",
+    "id") WHERE "processed_at" IS NULL;
 
 ---- lease_full
 
--- claim: $1 group, $2 now, $3 excluded ids, $4 limit, $5 expiry -> id, attempt, token, headers, payload, priority, retry_after
+-- claim: $1 group, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, attempt, token, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY
     "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
@@ -648,31 +647,31 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100)
     SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id
     FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <>
-    ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
+    ALL($4), true) ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS
     rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE
     "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" =
     $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after",
-    "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4), rowq_taken AS (UPDATE "jobs" SET
-    "locked_until" = $5, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY "priority", "retry_after",
+    "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5), rowq_taken AS (UPDATE "jobs" SET
+    "locked_until" = $6, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0,
     "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3, "payload" AS c4, "priority" AS c5,
     "retry_after" AS c6, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
     c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
 
--- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 group, $5 now, $6 excluded ids, $7 limit, $8 expiry -> id, attempt, token, headers, payload, priority, retry_after
+-- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 group, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 expiry -> id, attempt, token, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("priority", "retry_after",
     "id") > ($1, $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs"
-    SET "locked_until" = $8, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    ("locked_until" IS NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $8 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs"
+    SET "locked_until" = $9, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0,
     "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3, "payload" AS c4, "priority" AS c5,
     "retry_after" AS c6, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
     c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
 
--- candidates: $1 group, $2 now, $3 excluded ids, $4 limit -> id, priority, retry_after
+-- candidates: $1 group, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -680,19 +679,19 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
     rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
     "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL
-    AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER
-    BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first
+    AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER
+    BY "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first
     UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" >
     (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND
     "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
-    $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR
-    UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
+    $3) AND COALESCE("id" <> ALL($4), true) ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR
+    UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5;
 
--- candidates behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 group, $5 now, $6 excluded ids, $7 limit -> id, priority, retry_after
+-- candidates behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 group, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
     $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND ("locked_until"
-    IS NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED;
+    IS NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $8 FOR UPDATE SKIP LOCKED;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
@@ -742,11 +741,11 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- due groups: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
-    NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true));
+    NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
 -- unfinished: $1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 AND "processed_at" IS NULL LIMIT 1;
@@ -788,15 +787,15 @@ SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WH
 -- insert two rows: $1 payload, $2 group, $3 payload -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2), ($3, $2) RETURNING "id";
 
--- redrive: find: $1 group, $2 now, $3 limit -> id
+-- redrive: find: $1 group, $2 lease cutoff, $3 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "queue" = $1 AND "processed_at" IS NULL AND ("locked_until"
     IS NULL OR "locked_until" <= $2) ORDER BY "id" LIMIT $3;
 
--- redrive: find behind a row: $1 behind id, $2 group, $3 now, $4 limit -> id
+-- redrive: find behind a row: $1 behind id, $2 group, $3 lease cutoff, $4 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "id" > $1 AND "queue" = $2 AND "processed_at" IS NULL AND
     ("locked_until" IS NULL OR "locked_until" <= $3) ORDER BY "id" LIMIT $4;
 
--- redrive: lock: $1 ids, $2 group, $3 now -> id
+-- redrive: lock: $1 ids, $2 group, $3 lease cutoff -> id
 SELECT "id" FROM "jobs" WHERE "id" = ANY($1) AND "queue" = $2 AND "processed_at" IS NULL AND
     ("locked_until" IS NULL OR "locked_until" <= $3) FOR UPDATE SKIP LOCKED;
 
@@ -819,12 +818,12 @@ SELECT "id" FROM "jobs" WHERE "id" = ANY($1) AND "processed_at" <= $2 AND "queue
 DELETE FROM "jobs" WHERE "id" = ANY($1);
 
 -- the claim index
-CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id") WHERE
-    "processed_at" IS NULL;
+CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after", "id")
+    WHERE "processed_at" IS NULL;
 
 ---- lease_keyed
 
--- claim: $1 group, $2 partition keys, $3 now, $4 excluded ids, $5 limit, $6 expiry -> id, attempt, token, partition key, payload, priority, retry_after
+-- claim: $1 group, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit, $7 expiry -> id, attempt, token, partition key, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL
     SELECT (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY
@@ -832,14 +831,14 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL
     (SELECT "id" AS rowq_id FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND
     COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
-    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first
+    ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first
     UNION ALL SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "priority" > (SELECT
     rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND
     COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
-    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5),
-    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $6, "attempt" = CASE WHEN "attempt" + 0 >=
+    ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $6),
+    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $7, "attempt" = CASE WHEN "attempt" + 0 >=
     2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" =
     rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, CAST("account" AS text)
     AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, "priority" AS o0, "retry_after"
@@ -892,11 +891,11 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- due groups: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND ("locked_until" IS
-    NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true));
+    NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
 -- unfinished: $1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
@@ -936,28 +935,28 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- lease_ordered
 
--- before the claim: $1 queue, $2 now
+-- before the claim: $1 queue, $2 lease cutoff
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" IN (SELECT "id" FROM "jobs" WHERE "queue" = $1
     AND "account" = ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND
     "processed_at" IS NULL AND "locked_until" <= $2 FOR UPDATE SKIP LOCKED);
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 expiry -> id, attempt, token, partition key, payload, priority, retry_after
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, partition key, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
     (SELECT "id" FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS
     NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AND "queue" = $1 AND "account"
     = rowq_group AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) AND NOT EXISTS (SELECT 1 FROM "jobs"
+    "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT EXISTS (SELECT 1 FROM "jobs"
     WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" IS
     NOT NULL) FOR UPDATE SKIP LOCKED) AS rowq_head), rowq_taken AS (UPDATE "jobs" SET "locked_until"
-    = $4, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt",
+    = $5, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt",
     1) + 1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
     "locked_until" AS c2, "account" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6,
     "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6 FROM
     rowq_taken ORDER BY o0, o1, o2;
 
--- free groups: $1 queue, $2 now, $3 excluded ids, $4 limit -> group
+-- free groups: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT "account" FROM "jobs"
     WHERE "processed_at" IS NULL AND "queue" = $1 AND "account" > rowq_group ORDER BY "account"
@@ -965,15 +964,15 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     rowq_group FROM rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT
     "id" FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER
     BY "account", "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= $2 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <>
-    ALL($3), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $1 AND "account" =
-    rowq_group AND "processed_at" IS NULL AND "locked_until" > $2) THEN
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
+    ALL($4), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $1 AND "account" =
+    rowq_group AND "processed_at" IS NULL AND "locked_until" > $3) THEN
     pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' || CAST(rowq_group AS text),
-    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $4) SELECT rowq_group FROM rowq_free
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free
     WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
     rowq_free) IS NOT NULL;
 
--- free groups behind one: $1 queue, $2 group, $3 now, $4 excluded ids, $5 limit -> group
+-- free groups behind one: $1 queue, $2 group, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 AND "account" > $2 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT
     "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = $1 AND "account" > rowq_group
@@ -982,24 +981,24 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND
     "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AND
     "retry_after" <= $3 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
-    $3) AND COALESCE("id" <> ALL($4), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $1
-    AND "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" > $3) THEN
+    $4) AND COALESCE("id" <> ALL($5), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $1
+    AND "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" > $4) THEN
     pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' || CAST(rowq_group AS text),
-    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $6) SELECT rowq_group FROM rowq_free
     WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
     rowq_free) IS NOT NULL;
 
--- free group: $1 queue, $2 group, $3 now, $4 excluded ids, $5 limit -> group
+-- free group: $1 queue, $2 group, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 AND "account" = $2 ORDER BY "account" LIMIT 1)), rowq_free AS MATERIALIZED
     (SELECT rowq_group FROM rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" =
     (SELECT "id" FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS
     NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= $3 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
-    ALL($4), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $1 AND "account" =
-    rowq_group AND "processed_at" IS NULL AND "locked_until" > $3) THEN
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <>
+    ALL($5), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $1 AND "account" =
+    rowq_group AND "processed_at" IS NULL AND "locked_until" > $4) THEN
     pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' || CAST(rowq_group AS text),
-    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $6) SELECT rowq_group FROM rowq_free
     WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
     rowq_free) IS NOT NULL;
 
@@ -1051,69 +1050,69 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- due groups: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
-    NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true));
+    NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
 -- unfinished: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 AND "account" IS NOT NULL AND "processed_at" IS
     NULL LIMIT 1;
 
 -- the claim index
-CREATE INDEX IF NOT EXISTS "jobs_by_key" ON "jobs" ("queue", "account", "priority", "retry_after",
-    "id") WHERE "processed_at" IS NULL;
+CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "account", "priority",
+    "retry_after", "id") WHERE "processed_at" IS NULL;
 
 ---- lease_one_queue
 
--- claim: $1 now, $2 excluded ids, $3 limit, $4 expiry -> id, attempt, token, headers, payload, priority, retry_after
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, attempt, token, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT
     "priority" FROM "jobs" WHERE "priority" > rowq_priority ORDER BY "priority" LIMIT 1),
     rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100)
     SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id
     FROM "jobs" WHERE "priority" = rowq_priority AND "retry_after" <= $1 AND ("locked_until" IS NULL
-    OR "locked_until" <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "priority", "retry_after",
-    "id" LIMIT $3 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT
+    OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after",
+    "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT
     "id" AS rowq_id FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
-    rowq_number = 100) AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $1)
-    AND COALESCE("id" <> ALL($2), true) ORDER BY "priority", "retry_after", "id" LIMIT $3 FOR UPDATE
-    SKIP LOCKED) AS rowq_rest LIMIT $3), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $4,
+    rowq_number = 100) AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $2)
+    AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE
+    SKIP LOCKED) AS rowq_rest LIMIT $4), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $5,
     "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) +
     1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
     "locked_until" AS c2, "headers" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6,
     "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6 FROM
     rowq_taken ORDER BY o0, o1, o2;
 
--- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 now, $5 excluded ids, $6 limit, $7 expiry -> id, attempt, token, headers, payload, priority, retry_after
+-- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, attempt, token, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("priority", "retry_after",
     "id") > ($1, $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <=
-    $4) AND COALESCE("id" <> ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR
-    UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $7, "attempt" = CASE WHEN
+    $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR
+    UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $8, "attempt" = CASE WHEN
     "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due
     WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers"
     AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, "priority" AS o0, "retry_after"
     AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
 
--- candidates: $1 now, $2 excluded ids, $3 limit -> id, priority, retry_after
+-- candidates: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
     rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
     "priority" = rowq_priority AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until"
-    <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "priority", "retry_after", "id" LIMIT $3 FOR
+    <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR
     UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority",
     "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
-    rowq_number = 100) AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $1)
-    AND COALESCE("id" <> ALL($2), true) ORDER BY "priority", "retry_after", "id" LIMIT $3 FOR UPDATE
-    SKIP LOCKED) AS rowq_rest LIMIT $3;
+    rowq_number = 100) AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $2)
+    AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE
+    SKIP LOCKED) AS rowq_rest LIMIT $4;
 
--- candidates behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 now, $5 excluded ids, $6 limit -> id, priority, retry_after
+-- candidates behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
-    $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $4) AND
-    COALESCE("id" <> ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR UPDATE
+    $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
+    COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR UPDATE
     SKIP LOCKED;
 
 -- ack: $1 id, $2 token
@@ -1154,10 +1153,9 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT 
     format_type(a.atttypid, a.atttypmod) END, NOT (a.attnotnull OR t.typnotnull), a.attgenerated <>
     '' FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid WHERE a.attrelid =
     to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum) AS
-    rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' has other columns than at the start:
-    restart the worker') AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN
-    CAST(concat('rowq: ', '"graveyard"', ' keeps no row that it is given: see to its triggers and
-    rules') AS integer) END FROM rowq_gone;
+    rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its columns during the move')
+    AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"',
+    ' keeps no row that it is given: see to its triggers and rules') AS integer) END FROM rowq_gone;
 
 -- look: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
@@ -1176,11 +1174,11 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- due groups: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <=
-    $2) AND COALESCE("id" <> ALL($3), true));
+    $3) AND COALESCE("id" <> ALL($4), true));
 
 -- unfinished -> seen
 SELECT 1 FROM "jobs" WHERE true LIMIT 1;
@@ -1217,15 +1215,15 @@ SELECT "id", NULL, 'dead', "attempt", "retry_after", "payload" FROM "jobs" ORDER
 -- insert two rows: $1 payload, $2 payload -> id
 INSERT INTO "jobs" ("payload") VALUES ($1), ($2) RETURNING "id";
 
--- redrive: find: $1 now, $2 limit -> id
+-- redrive: find: $1 lease cutoff, $2 limit -> id
 SELECT "id" FROM "graveyard" WHERE true AND ("locked_until" IS NULL OR "locked_until" <= $1) ORDER
     BY "id" LIMIT $2;
 
--- redrive: find behind a row: $1 behind id, $2 now, $3 limit -> id
+-- redrive: find behind a row: $1 behind id, $2 lease cutoff, $3 limit -> id
 SELECT "id" FROM "graveyard" WHERE true AND "id" > $1 AND ("locked_until" IS NULL OR "locked_until"
     <= $2) ORDER BY "id" LIMIT $3;
 
--- redrive: lock: $1 ids, $2 now -> id
+-- redrive: lock: $1 ids, $2 lease cutoff -> id
 SELECT "id" FROM "graveyard" WHERE "id" = ANY($1) AND ("locked_until" IS NULL OR "locked_until" <=
     $2) FOR UPDATE SKIP LOCKED;
 
@@ -1243,7 +1241,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 ---- lease_rows
 
--- claim: $1 now, $2 excluded ids, $3 limit, $4 expiry -> id, attempt, token, data, data, data
+-- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 expiry -> id, attempt, token, data, data, data
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("locked_until" IS NULL OR
     "locked_until" <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP
     LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $4, "attempt" = CASE WHEN "attempt" +
@@ -1251,7 +1249,7 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("locked
     rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "id" AS c3, "account"
     AS c4, "cents" AS c5, "id" AS o0) SELECT c0, c1, c2, c3, c4, c5 FROM rowq_taken ORDER BY o0;
 
--- claim behind a row: $1 behind id, $2 now, $3 excluded ids, $4 limit, $5 expiry -> id, attempt, token, data, data, data
+-- claim behind a row: $1 behind id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, attempt, token, data, data, data
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("id") > ($1) AND
     ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY
     "id" LIMIT $4 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $5,
@@ -1260,11 +1258,11 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("id") >
     "locked_until" AS c2, "id" AS c3, "account" AS c4, "cents" AS c5, "id" AS o0) SELECT c0, c1, c2,
     c3, c4, c5 FROM rowq_taken ORDER BY o0;
 
--- candidates: $1 now, $2 excluded ids, $3 limit -> id
+-- candidates: $1 lease cutoff, $2 excluded ids, $3 limit -> id
 SELECT "id" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND COALESCE("id" <>
     ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: $1 behind id, $2 now, $3 excluded ids, $4 limit -> id
+-- candidates behind a row: $1 behind id, $2 lease cutoff, $3 excluded ids, $4 limit -> id
 SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "locked_until" <= $2) AND
     COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR UPDATE SKIP LOCKED;
 
@@ -1298,10 +1296,9 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT 
     format_type(a.atttypid, a.atttypmod) END, NOT (a.attnotnull OR t.typnotnull), a.attgenerated <>
     '' FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid WHERE a.attrelid =
     to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum) AS
-    rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' has other columns than at the start:
-    restart the worker') AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN
-    CAST(concat('rowq: ', '"graveyard"', ' keeps no row that it is given: see to its triggers and
-    rules') AS integer) END FROM rowq_gone;
+    rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its columns during the move')
+    AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"',
+    ' keeps no row that it is given: see to its triggers and rules') AS integer) END FROM rowq_gone;
 
 -- look: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
@@ -1320,7 +1317,7 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
     LOCKED;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- due groups: $1 ids, $2 lease cutoff, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id"
@@ -1355,7 +1352,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_quoted
 
--- claim: $1 group, $2 now, $3 excluded ids, $4 limit, $5 expiry -> id, token, payload
+-- claim: $1 group, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, token, payload
 WITH rowq_due AS MATERIALIZED (SELECT "The ""Id""" AS rowq_id FROM "main"."Two ""Words""" WHERE
     "select" = $1 AND ("lease end" IS NULL OR "lease end" <= $2) AND COALESCE("The ""Id""" <>
     ALL($3), true) ORDER BY "The ""Id""" LIMIT $4 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE
@@ -1363,7 +1360,7 @@ WITH rowq_due AS MATERIALIZED (SELECT "The ""Id""" AS rowq_id FROM "main"."Two "
     "The ""Id""" AS c0, "lease end" AS c1, "payload" AS c2, "The ""Id""" AS o0) SELECT c0, c1, c2
     FROM rowq_taken ORDER BY o0;
 
--- claim behind a row: $1 behind id, $2 group, $3 now, $4 excluded ids, $5 limit, $6 expiry -> id, token, payload
+-- claim behind a row: $1 behind id, $2 group, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, payload
 WITH rowq_due AS MATERIALIZED (SELECT "The ""Id""" AS rowq_id FROM "main"."Two ""Words""" WHERE
     ("The ""Id""") > ($1) AND "select" = $2 AND ("lease end" IS NULL OR "lease end" <= $3) AND
     COALESCE("The ""Id""" <> ALL($4), true) ORDER BY "The ""Id""" LIMIT $5 FOR UPDATE SKIP LOCKED),
@@ -1371,12 +1368,12 @@ WITH rowq_due AS MATERIALIZED (SELECT "The ""Id""" AS rowq_id FROM "main"."Two "
     ""Id""" = rowq_id RETURNING "The ""Id""" AS c0, "lease end" AS c1, "payload" AS c2, "The ""Id"""
     AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
 
--- candidates: $1 group, $2 now, $3 excluded ids, $4 limit -> id
+-- candidates: $1 group, $2 lease cutoff, $3 excluded ids, $4 limit -> id
 SELECT "The ""Id""" FROM "main"."Two ""Words""" WHERE "select" = $1 AND ("lease end" IS NULL OR
     "lease end" <= $2) AND COALESCE("The ""Id""" <> ALL($3), true) ORDER BY "The ""Id""" LIMIT $4
     FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: $1 behind id, $2 group, $3 now, $4 excluded ids, $5 limit -> id
+-- candidates behind a row: $1 behind id, $2 group, $3 lease cutoff, $4 excluded ids, $5 limit -> id
 SELECT "The ""Id""" FROM "main"."Two ""Words""" WHERE ("The ""Id""") > ($1) AND "select" = $2 AND
     ("lease end" IS NULL OR "lease end" <= $3) AND COALESCE("The ""Id""" <> ALL($4), true) ORDER BY
     "The ""Id""" LIMIT $5 FOR UPDATE SKIP LOCKED;
@@ -1386,9 +1383,9 @@ DELETE FROM "main"."Two ""Words""" WHERE "The ""Id""" = $1 AND "lease end" IS NO
 
 -- ack many: $1 ids, $2 tokens -> id, token
 WITH rowq_done AS (DELETE FROM "main"."Two ""Words""" USING unnest(CAST($1 AS uuid[]), CAST($2 AS
-    timestamp(3) without time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE "The ""Id""" =
-    rowq_id AND "lease end" IS NOT DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all
-    AS (SELECT count(*) = cardinality(CAST($1 AS uuid[])) AS rowq_is FROM rowq_done) SELECT rowq_id,
+    timestamp without time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE "The ""Id""" = rowq_id
+    AND "lease end" IS NOT DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all AS
+    (SELECT count(*) = cardinality(CAST($1 AS uuid[])) AS rowq_is FROM rowq_done) SELECT rowq_id,
     rowq_token FROM rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL
     FROM rowq_all WHERE rowq_is;
 
@@ -1408,7 +1405,7 @@ UPDATE "main"."Two ""Words""" SET "select" = $1, "lease end" = NULL WHERE "The "
 SELECT "The ""Id""", "lease end" FROM "main"."Two ""Words""" WHERE "The ""Id""" = $1;
 
 -- renew: $1 ids, $2 tokens, $3 expiry -> id, token
-WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS uuid[]), CAST($2 AS timestamp(3)
+WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS uuid[]), CAST($2 AS timestamp
     without time zone[])) AS rowq_asked(rowq_id, rowq_token)), rowq_free AS MATERIALIZED (SELECT
     rowq_id FROM "main"."Two ""Words""" AS rowq_row JOIN rowq_asked ON "The ""Id""" = rowq_id AND
     "lease end" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS
@@ -1422,7 +1419,7 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS uuid[]), CAST($
 SELECT "The ""Id""", "lease end" FROM "main"."Two ""Words""" WHERE "The ""Id""" = ANY(CAST($1 AS
     uuid[])) FOR UPDATE SKIP LOCKED;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- due groups: $1 ids, $2 lease cutoff, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     character varying[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups
     WHERE EXISTS (SELECT 1 FROM "main"."Two ""Words""" WHERE "select" = rowq_group AND ("lease end"

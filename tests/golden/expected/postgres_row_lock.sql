@@ -22,10 +22,10 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     format_type(t.typbasetype, t.typtypmod) ELSE format_type(a.atttypid, a.atttypmod) END, NOT
     (a.attnotnull OR t.typnotnull), a.attgenerated <> '' FROM pg_attribute a JOIN pg_type t ON t.oid
     = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped
-    ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' has other
-    columns than at the start: restart the worker') AS integer) WHEN NOT EXISTS (SELECT 1 FROM
-    rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"', ' keeps no row that it is given: see to
-    its triggers and rules') AS integer) END FROM rowq_gone;
+    ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its
+    columns during the move') AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN
+    CAST(concat('rowq: ', '"graveyard"', ' keeps no row that it is given: see to its triggers and
+    rules') AS integer) END FROM rowq_gone;
 
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
@@ -265,8 +265,8 @@ SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WH
     IS NULL AND "queue" = $1 ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- the claim index
-CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id") WHERE
-    "processed_at" IS NULL;
+CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after", "id")
+    WHERE "processed_at" IS NULL;
 
 ---- row_lock_fifo_all
 
@@ -371,8 +371,8 @@ SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WH
     IS NULL AND "queue" = $1 ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- the claim index
-CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id") WHERE
-    "processed_at" IS NULL;
+CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priority", "retry_after",
+    "id") WHERE "processed_at" IS NULL;
 
 ---- row_lock_isolated
 
@@ -574,8 +574,8 @@ SELECT "id" FROM "jobs" WHERE "id" = ANY($1) AND "processed_at" <= $2 AND "queue
 DELETE FROM "jobs" WHERE "id" = ANY($1);
 
 -- the claim index
-CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id") WHERE
-    "processed_at" IS NULL;
+CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after", "id")
+    WHERE "processed_at" IS NULL;
 
 ---- row_lock_keyed
 
@@ -730,8 +730,8 @@ SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 AND "account" IS NOT NULL AND "
     NULL LIMIT 1;
 
 -- the claim index
-CREATE INDEX IF NOT EXISTS "jobs_by_key" ON "jobs" ("queue", "account", "priority", "retry_after",
-    "id") WHERE "processed_at" IS NULL;
+CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "account", "priority",
+    "retry_after", "id") WHERE "processed_at" IS NULL;
 
 ---- row_lock_one_queue
 
@@ -777,10 +777,10 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     format_type(t.typbasetype, t.typtypmod) ELSE format_type(a.atttypid, a.atttypmod) END, NOT
     (a.attnotnull OR t.typnotnull), a.attgenerated <> '' FROM pg_attribute a JOIN pg_type t ON t.oid
     = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped
-    ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' has other
-    columns than at the start: restart the worker') AS integer) WHEN NOT EXISTS (SELECT 1 FROM
-    rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"', ' keeps no row that it is given: see to
-    its triggers and rules') AS integer) END FROM rowq_gone;
+    ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its
+    columns during the move') AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN
+    CAST(concat('rowq: ', '"graveyard"', ' keeps no row that it is given: see to its triggers and
+    rules') AS integer) END FROM rowq_gone;
 
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
@@ -871,10 +871,10 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     format_type(t.typbasetype, t.typtypmod) ELSE format_type(a.atttypid, a.atttypmod) END, NOT
     (a.attnotnull OR t.typnotnull), a.attgenerated <> '' FROM pg_attribute a JOIN pg_type t ON t.oid
     = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped
-    ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' has other
-    columns than at the start: restart the worker') AS integer) WHEN NOT EXISTS (SELECT 1 FROM
-    rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"', ' keeps no row that it is given: see to
-    its triggers and rules') AS integer) END FROM rowq_gone;
+    ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its
+    columns during the move') AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN
+    CAST(concat('rowq: ', '"graveyard"', ' keeps no row that it is given: see to its triggers and
+    rules') AS integer) END FROM rowq_gone;
 
 -- look: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;

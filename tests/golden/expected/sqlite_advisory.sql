@@ -334,8 +334,8 @@ SELECT "id" FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND "pro
 DELETE FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1));
 
 -- the claim index
-CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id") WHERE
-    "processed_at" IS NULL;
+CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after", "id")
+    WHERE "processed_at" IS NULL;
 
 ---- advisory_keyed
 

@@ -1,10 +1,10 @@
 ---- lease_bare
 
--- candidates: ?1 now, ?2 excluded ids, ?3 limit -> id, payload
+-- candidates: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, payload
 SELECT "id", "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND
     COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true) ORDER BY "id" LIMIT ?3;
 
--- candidates behind a row: ?1 behind id, ?2 now, ?3 excluded ids, ?4 limit -> id, payload
+-- candidates behind a row: ?1 behind id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, payload
 SELECT "id", "payload" FROM "jobs" WHERE "id" > ?1 AND ("locked_until" IS NULL OR "locked_until" <=
     ?2) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true) ORDER BY "id" LIMIT ?4;
 
@@ -41,7 +41,7 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     "locked_until") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t ON t.key =
     i.key) RETURNING "id", "locked_until";
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- due groups: ?1 ids, ?2 lease cutoff, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until"
     <= ?2) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
@@ -77,17 +77,17 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_usual
 
--- candidates: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, payload, retry_after
+-- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, payload, retry_after
 SELECT "id", COALESCE("attempt", 1), "payload", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND
-    "retry_after" <= ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND COALESCE("id" NOT
-    IN (SELECT value FROM json_each(?3)), true) ORDER BY "retry_after", "id" LIMIT ?4;
+    "retry_after" <= ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND COALESCE("id" NOT
+    IN (SELECT value FROM json_each(?4)), true) ORDER BY "retry_after", "id" LIMIT ?5;
 
--- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 now, ?5 excluded ids, ?6 limit -> id, attempt, payload, retry_after
+-- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, payload, retry_after
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "payload", "retry_after" FROM "jobs" WHERE
     "retry_after" IS ?1 AND "id" > ?2 AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until"
     <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY "retry_after",
     "id" LIMIT ?6) UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "payload",
-    "retry_after" FROM "jobs" WHERE "retry_after" > ?1 AND "queue" = ?3 AND "retry_after" <= ?4 AND
+    "retry_after" FROM "jobs" WHERE "retry_after" > ?1 AND "queue" = ?3 AND "retry_after" <= ?7 AND
     ("locked_until" IS NULL OR "locked_until" <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM
     json_each(?5)), true) ORDER BY "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
@@ -124,11 +124,11 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     "locked_until") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t ON t.key =
     i.key) RETURNING "id", "locked_until";
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND COALESCE("id" NOT IN (SELECT value
-    FROM json_each(?3)), true));
+    ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND COALESCE("id" NOT IN (SELECT value
+    FROM json_each(?4)), true));
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -167,20 +167,20 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- lease_undated
 
--- candidates: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, payload, retry_after
+-- candidates: ?1 group, ?2 lease cutoff, ?3 excluded ids, ?4 limit, ?5 now -> id, payload, retry_after
 SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND
     "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND COALESCE("id" NOT
     IN (SELECT value FROM json_each(?3)), true) ORDER BY "retry_after", "id" LIMIT ?4) UNION ALL
     SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND
-    "retry_after" <= ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND COALESCE("id" NOT
+    "retry_after" <= ?5 AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND COALESCE("id" NOT
     IN (SELECT value FROM json_each(?3)), true) ORDER BY "retry_after", "id" LIMIT ?4) LIMIT ?4;
 
--- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 now, ?5 excluded ids, ?6 limit -> id, payload, retry_after
+-- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, payload, retry_after
 SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE "retry_after" IS ?1 AND "id"
     > ?2 AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND COALESCE("id" NOT
     IN (SELECT value FROM json_each(?5)), true) ORDER BY "retry_after", "id" LIMIT ?6) UNION ALL
     SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE "retry_after" >
-    COALESCE(?1, -9e999) AND "queue" = ?3 AND "retry_after" <= ?4 AND ("locked_until" IS NULL OR
+    COALESCE(?1, -9e999) AND "queue" = ?3 AND "retry_after" <= ?7 AND ("locked_until" IS NULL OR
     "locked_until" <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY
     "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
@@ -211,11 +211,11 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     "locked_until") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t ON t.key =
     i.key) RETURNING "id", "locked_until";
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS
-    NULL OR "retry_after" <= ?2) AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
+    NULL OR "retry_after" <= ?2) AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -254,16 +254,16 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- lease_fifo
 
--- before the claim: ?1 group, ?2 now
+-- before the claim: ?1 group, ?2 lease cutoff
 UPDATE "jobs" SET "locked_until" = NULL WHERE "queue" = ?1 AND "processed_at" IS NULL AND
     "locked_until" <= ?2;
 
--- candidates: ?1 group, ?2 now, ?3 excluded ids -> id, attempt, headers, payload, priority, retry_after
+-- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids -> id, attempt, headers, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after" FROM "jobs"
     WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?1 AND "processed_at" IS NULL ORDER BY
     "priority", "retry_after", "id" LIMIT 1) AND "queue" = ?1 AND "retry_after" <= ?2 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND COALESCE("id"
-    NOT IN (SELECT value FROM json_each(?3)), true) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND COALESCE("id"
+    NOT IN (SELECT value FROM json_each(?4)), true) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE
     "queue" = ?1 AND "processed_at" IS NULL AND "locked_until" IS NOT NULL);
 
 -- take: ?1 expiry, ?2 ids
@@ -299,11 +299,11 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     "locked_until") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t ON t.key =
     i.key) RETURNING "id", "locked_until";
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
+    ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "processed_at" IS NULL LIMIT 1;
@@ -343,28 +343,28 @@ SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WH
     IS NULL AND "queue" = ?1 ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
 -- the claim index
-CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id") WHERE
-    "processed_at" IS NULL;
+CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after", "id")
+    WHERE "processed_at" IS NULL;
 
 ---- lease_fifo_all
 
--- before the claim: ?1 group, ?2 now
+-- before the claim: ?1 group, ?2 lease cutoff
 UPDATE "jobs" SET "locked_until" = NULL WHERE "queue" = ?1 AND "processed_at" IS NULL AND
     "locked_until" <= ?2;
 
--- candidates: ?1 group, ?2 now, ?3 excluded ids -> id, attempt, headers, group, payload, priority, retry_after
+-- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids -> id, attempt, headers, group, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "headers", "queue", "payload", "priority", "retry_after" FROM
     "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?1 AND "processed_at" IS NULL ORDER
     BY "priority", "retry_after", "id" LIMIT 1) AND "queue" = ?1 AND "retry_after" <= ?2 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND COALESCE("id"
-    NOT IN (SELECT value FROM json_each(?3)), true) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND COALESCE("id"
+    NOT IN (SELECT value FROM json_each(?4)), true) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE
     "queue" = ?1 AND "processed_at" IS NULL AND "locked_until" IS NOT NULL);
 
 -- take: ?1 expiry, ?2 ids
 UPDATE "jobs" SET "locked_until" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" IN (SELECT value FROM json_each(?2));
 
--- free groups: ?1 destination, ?2 now, ?3 excluded ids, ?4 limit -> group
+-- free groups: ?1 destination, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" IS NOT NULL ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM
     "jobs" WHERE "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM
@@ -372,11 +372,11 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     ?1 AND EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" =
     rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1)
     AND "retry_after" <= ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until"
-    <= ?2) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) AND NOT EXISTS (SELECT
-    1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND "locked_until" > ?2)
-    LIMIT ?4;
+    <= ?3) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND NOT EXISTS (SELECT
+    1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND "locked_until" > ?3)
+    LIMIT ?5;
 
--- free groups behind one: ?1 group, ?2 destination, ?3 now, ?4 excluded ids, ?5 limit -> group
+-- free groups behind one: ?1 group, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" > ?1 ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs"
     WHERE "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups
@@ -384,9 +384,9 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group
     AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) AND
     "retry_after" <= ?3 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
-    ?3) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND NOT EXISTS (SELECT 1
-    FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND "locked_until" > ?3) LIMIT
-    ?5;
+    ?4) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) AND NOT EXISTS (SELECT 1
+    FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND "locked_until" > ?4) LIMIT
+    ?6;
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE "jobs" SET "processed_at" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
@@ -417,11 +417,11 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     "locked_until") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t ON t.key =
     i.key) RETURNING "id", "locked_until";
 
--- due groups: ?1 ids, ?2 destination, ?3 now, ?4 excluded ids -> seen
+-- due groups: ?1 ids, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" <> ?2 AND "retry_after" <= ?3 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND COALESCE("id"
-    NOT IN (SELECT value FROM json_each(?4)), true));
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND COALESCE("id"
+    NOT IN (SELECT value FROM json_each(?5)), true));
 
 -- unfinished: ?1 destination -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" <> ?1 AND "processed_at" IS NULL LIMIT 1;
@@ -461,25 +461,25 @@ SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WH
     IS NULL AND "queue" = ?1 ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
 -- the claim index
-CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id") WHERE
-    "processed_at" IS NULL;
+CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priority", "retry_after",
+    "id") WHERE "processed_at" IS NULL;
 
 ---- lease_full
 
--- candidates: ?1 behind priority, ?2 group, ?3 now, ?4 excluded ids, ?5 limit -> id, attempt, headers, payload, priority, retry_after
+-- candidates: ?1 behind priority, ?2 group, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, attempt, headers, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after" FROM "jobs"
     WHERE "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= ?3) AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?4)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?5;
+    ("locked_until" IS NULL OR "locked_until" <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?5)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?6;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 now, ?6 excluded ids, ?7 limit -> id, attempt, headers, payload, priority, retry_after
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 lease cutoff, ?6 excluded ids, ?7 limit, ?8 now -> id, attempt, headers, payload, priority, retry_after
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after"
     FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?5) AND COALESCE("id"
     NOT IN (SELECT value FROM json_each(?6)), true) ORDER BY "priority", "retry_after", "id" LIMIT
     ?7) UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload",
     "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue"
-    = ?4 AND "retry_after" <= ?5 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
+    = ?4 AND "retry_after" <= ?8 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
     "locked_until" <= ?5) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true) ORDER BY
     "priority", "retry_after", "id" LIMIT ?7) LIMIT ?7;
 
@@ -520,11 +520,11 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     "locked_until") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t ON t.key =
     i.key) RETURNING "id", "locked_until";
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
+    ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "processed_at" IS NULL LIMIT 1;
@@ -566,15 +566,15 @@ SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WH
 -- insert two rows: ?1 payload, ?2 group, ?3 payload -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2), (?3, ?2) RETURNING "id";
 
--- redrive: find: ?1 group, ?2 now, ?3 limit -> id
+-- redrive: find: ?1 group, ?2 lease cutoff, ?3 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "queue" = ?1 AND "processed_at" IS NULL AND ("locked_until"
     IS NULL OR "locked_until" <= ?2) ORDER BY "id" LIMIT ?3;
 
--- redrive: find behind a row: ?1 behind id, ?2 group, ?3 now, ?4 limit -> id
+-- redrive: find behind a row: ?1 behind id, ?2 group, ?3 lease cutoff, ?4 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "id" > ?1 AND "queue" = ?2 AND "processed_at" IS NULL AND
     ("locked_until" IS NULL OR "locked_until" <= ?3) ORDER BY "id" LIMIT ?4;
 
--- redrive: lock: ?1 ids, ?2 group, ?3 now -> id
+-- redrive: lock: ?1 ids, ?2 group, ?3 lease cutoff -> id
 SELECT "id" FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND "queue" = ?2 AND
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3);
 
@@ -597,19 +597,19 @@ SELECT "id" FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND "pro
 DELETE FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1));
 
 -- the claim index
-CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id") WHERE
-    "processed_at" IS NULL;
+CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after", "id")
+    WHERE "processed_at" IS NULL;
 
 ---- lease_keyed
 
--- candidates: ?1 behind priority, ?2 group, ?3 partition keys, ?4 now, ?5 excluded ids, ?6 limit -> id, attempt, partition key, payload, priority, retry_after
+-- candidates: ?1 behind priority, ?2 group, ?3 partition keys, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, attempt, partition key, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload", "priority", "retry_after"
     FROM "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND COALESCE(CAST("account" AS text) NOT IN
     (SELECT value FROM json_each(?3)), true) AND "retry_after" <= ?4 AND ("locked_until" IS NULL OR
-    "locked_until" <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT ?6;
+    "locked_until" <= ?5) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT ?7;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 partition keys, ?6 now, ?7 excluded ids, ?8 limit -> id, attempt, partition key, payload, priority, retry_after
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 partition keys, ?6 lease cutoff, ?7 excluded ids, ?8 limit, ?9 now -> id, attempt, partition key, payload, priority, retry_after
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload", "priority",
     "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND
     "queue" = ?4 AND COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?5)),
@@ -618,7 +618,7 @@ SELECT * FROM (SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "pa
     SELECT * FROM (SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload",
     "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue"
     = ?4 AND COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?5)), true) AND
-    "retry_after" <= ?6 AND ("locked_until" IS NULL OR "locked_until" <= ?6) AND COALESCE("id" NOT
+    "retry_after" <= ?9 AND ("locked_until" IS NULL OR "locked_until" <= ?6) AND COALESCE("id" NOT
     IN (SELECT value FROM json_each(?7)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?8)
     LIMIT ?8;
 
@@ -659,11 +659,11 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     "locked_until") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t ON t.key =
     i.key) RETURNING "id", "locked_until";
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND COALESCE("id" NOT IN (SELECT value
-    FROM json_each(?3)), true));
+    ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND COALESCE("id" NOT IN (SELECT value
+    FROM json_each(?4)), true));
 
 -- unfinished: ?1 group -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -703,16 +703,16 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- lease_ordered
 
--- before the claim: ?1 queue, ?2 group, ?3 now
+-- before the claim: ?1 queue, ?2 group, ?3 lease cutoff
 UPDATE "jobs" SET "locked_until" = NULL WHERE "queue" = ?1 AND "account" = ?2 AND "processed_at" IS
     NULL AND "locked_until" <= ?3;
 
--- candidates: ?1 queue, ?2 group, ?3 now, ?4 excluded ids -> id, attempt, partition key, payload, priority, retry_after
+-- candidates: ?1 queue, ?2 group, ?3 now, ?4 lease cutoff, ?5 excluded ids -> id, attempt, partition key, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "account", "payload", "priority", "retry_after" FROM "jobs"
     WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?1 AND "account" = ?2 AND "processed_at"
     IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) AND "queue" = ?1 AND "account" = ?2
     AND "retry_after" <= ?3 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until"
-    <= ?3) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) AND NOT EXISTS (SELECT
+    <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) AND NOT EXISTS (SELECT
     1 FROM "jobs" WHERE "queue" = ?1 AND "account" = ?2 AND "processed_at" IS NULL AND
     "locked_until" IS NOT NULL);
 
@@ -720,7 +720,7 @@ SELECT "id", COALESCE("attempt", 1), "account", "payload", "priority", "retry_af
 UPDATE "jobs" SET "locked_until" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" IN (SELECT value FROM json_each(?2));
 
--- free groups: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> group
+-- free groups: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 AND "account" IS NOT NULL ORDER BY "account" LIMIT 1) UNION ALL SELECT
     (SELECT "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = ?1 AND "account" >
@@ -728,11 +728,11 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     rowq_group FROM rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM
     "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER BY
     "account", "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= ?2 AND "processed_at"
-    IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND COALESCE("id" NOT IN (SELECT
-    value FROM json_each(?3)), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND
-    "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" > ?2) LIMIT ?4;
+    IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?4)), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND
+    "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" > ?3) LIMIT ?5;
 
--- free groups behind one: ?1 queue, ?2 group, ?3 now, ?4 excluded ids, ?5 limit -> group
+-- free groups behind one: ?1 queue, ?2 group, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 AND "account" > ?2 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT
     "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = ?1 AND "account" > rowq_group
@@ -740,9 +740,9 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     FROM rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE
     "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER BY "account",
     "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= ?3 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= ?3) AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?4)), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND "account" =
-    rowq_group AND "processed_at" IS NULL AND "locked_until" > ?3) LIMIT ?5;
+    ("locked_until" IS NULL OR "locked_until" <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?5)), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND "account" =
+    rowq_group AND "processed_at" IS NULL AND "locked_until" > ?4) LIMIT ?6;
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE "jobs" SET "processed_at" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
@@ -773,35 +773,35 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     "locked_until") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t ON t.key =
     i.key) RETURNING "id", "locked_until";
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
+    ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
 -- unfinished: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "account" IS NOT NULL AND "processed_at" IS
     NULL LIMIT 1;
 
 -- the claim index
-CREATE INDEX IF NOT EXISTS "jobs_by_key" ON "jobs" ("queue", "account", "priority", "retry_after",
-    "id") WHERE "processed_at" IS NULL;
+CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "account", "priority",
+    "retry_after", "id") WHERE "processed_at" IS NULL;
 
 ---- lease_one_queue
 
--- candidates: ?1 behind priority, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, headers, payload, priority, retry_after
+-- candidates: ?1 behind priority, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, headers, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after" FROM "jobs"
     WHERE "priority" IS ?1 AND "retry_after" <= ?2 AND ("locked_until" IS NULL OR "locked_until" <=
-    ?2) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?4;
+    ?3) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?5;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 now, ?5 excluded ids, ?6 limit -> id, attempt, headers, payload, priority, retry_after
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, headers, payload, priority, retry_after
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after"
     FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND ("locked_until" IS
     NULL OR "locked_until" <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)
     ORDER BY "priority", "retry_after", "id" LIMIT ?6) UNION ALL SELECT * FROM (SELECT "id",
     COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after" FROM "jobs" WHERE
-    "priority" IS ?1 AND "retry_after" > ?2 AND "retry_after" <= ?4 AND ("locked_until" IS NULL OR
+    "priority" IS ?1 AND "retry_after" > ?2 AND "retry_after" <= ?7 AND ("locked_until" IS NULL OR
     "locked_until" <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY
     "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
@@ -850,10 +850,10 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     "locked_until") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t ON t.key =
     i.key) RETURNING "id", "locked_until";
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "retry_after" <= ?2 AND ("locked_until" IS
-    NULL OR "locked_until" <= ?2) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
+    NULL OR "locked_until" <= ?3) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
 -- unfinished -> seen
 SELECT 1 FROM "jobs" WHERE true LIMIT 1;
@@ -890,15 +890,15 @@ SELECT "id", NULL, 'dead', "attempt", "retry_after", "payload" FROM "jobs" ORDER
 -- insert two rows: ?1 payload, ?2 payload -> id
 INSERT INTO "jobs" ("payload") VALUES (?1), (?2) RETURNING "id";
 
--- redrive: find: ?1 now, ?2 limit -> id
+-- redrive: find: ?1 lease cutoff, ?2 limit -> id
 SELECT "id" FROM "graveyard" WHERE true AND ("locked_until" IS NULL OR "locked_until" <= ?1) ORDER
     BY "id" LIMIT ?2;
 
--- redrive: find behind a row: ?1 behind id, ?2 now, ?3 limit -> id
+-- redrive: find behind a row: ?1 behind id, ?2 lease cutoff, ?3 limit -> id
 SELECT "id" FROM "graveyard" WHERE true AND "id" > ?1 AND ("locked_until" IS NULL OR "locked_until"
     <= ?2) ORDER BY "id" LIMIT ?3;
 
--- redrive: lock: ?1 ids, ?2 now -> id
+-- redrive: lock: ?1 ids, ?2 lease cutoff -> id
 SELECT "id" FROM "graveyard" WHERE "id" IN (SELECT value FROM json_each(?1)) AND ("locked_until" IS
     NULL OR "locked_until" <= ?2);
 
@@ -916,12 +916,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 ---- lease_rows
 
--- candidates: ?1 now, ?2 excluded ids, ?3 limit -> id, attempt, data, data, data
+-- candidates: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, attempt, data, data, data
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents" FROM "jobs" WHERE ("locked_until" IS
     NULL OR "locked_until" <= ?1) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true)
     ORDER BY "id" LIMIT ?3;
 
--- candidates behind a row: ?1 behind id, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, data, data, data
+-- candidates behind a row: ?1 behind id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, attempt, data, data, data
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents" FROM "jobs" WHERE "id" > ?1 AND
     ("locked_until" IS NULL OR "locked_until" <= ?2) AND COALESCE("id" NOT IN (SELECT value FROM
     json_each(?3)), true) ORDER BY "id" LIMIT ?4;
@@ -961,7 +961,7 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     "locked_until") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t ON t.key =
     i.key) RETURNING "id", "locked_until";
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- due groups: ?1 ids, ?2 lease cutoff, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until"
     <= ?2) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
@@ -996,12 +996,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_quoted
 
--- candidates: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, payload
+-- candidates: ?1 group, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, payload
 SELECT "The ""Id""", "payload" FROM "main"."Two ""Words""" WHERE "select" = ?1 AND ("lease end" IS
     NULL OR "lease end" <= ?2) AND rowq_is_id("The ""Id""") AND COALESCE("The ""Id""" NOT IN (SELECT
     value FROM json_each(?3)), true) ORDER BY "The ""Id""" LIMIT ?4;
 
--- candidates behind a row: ?1 behind id, ?2 group, ?3 now, ?4 excluded ids, ?5 limit -> id, payload
+-- candidates behind a row: ?1 behind id, ?2 group, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, payload
 SELECT "The ""Id""", "payload" FROM "main"."Two ""Words""" WHERE "The ""Id""" > ?1 AND "select" = ?2
     AND ("lease end" IS NULL OR "lease end" <= ?3) AND rowq_is_id("The ""Id""") AND COALESCE("The
     ""Id""" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY "The ""Id""" LIMIT ?5;
@@ -1032,7 +1032,7 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     ("The ""Id""", "lease end") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t
     ON t.key = i.key) RETURNING "The ""Id""", "lease end";
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- due groups: ?1 ids, ?2 lease cutoff, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "main"."Two ""Words""" WHERE "select" = rowq_group AND
     ("lease end" IS NULL OR "lease end" <= ?2) AND rowq_is_id("The ""Id""") AND COALESCE("The
@@ -1042,7 +1042,7 @@ SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM jso
 SELECT 1 FROM "main"."Two ""Words""" WHERE true AND "select" = ?1 AND COALESCE("The ""Id""" NOT IN
     (SELECT value FROM json_each(?2)), true) AND rowq_is_id("The ""Id""") LIMIT 1;
 
--- unreadable: ?1 group, ?2 now, ?3 excluded ids
+-- unreadable: ?1 group, ?2 lease cutoff, ?3 excluded ids
 SELECT count(*) OVER (), rowid FROM "main"."Two ""Words""" WHERE "select" = ?1 AND ("lease end" IS
     NULL OR "lease end" <= ?2) AND NOT rowq_is_id("The ""Id""") AND COALESCE("The ""Id""" NOT IN
     (SELECT value FROM json_each(?3)), true) LIMIT 5;

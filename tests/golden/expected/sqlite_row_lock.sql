@@ -271,8 +271,8 @@ SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WH
     IS NULL AND "queue" = ?1 ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
 -- the claim index
-CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id") WHERE
-    "processed_at" IS NULL;
+CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after", "id")
+    WHERE "processed_at" IS NULL;
 
 ---- row_lock_fifo_all
 
@@ -366,8 +366,8 @@ SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WH
     IS NULL AND "queue" = ?1 ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
 -- the claim index
-CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id") WHERE
-    "processed_at" IS NULL;
+CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priority", "retry_after",
+    "id") WHERE "processed_at" IS NULL;
 
 ---- row_lock_isolated
 
@@ -561,8 +561,8 @@ SELECT "id" FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND "pro
 DELETE FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1));
 
 -- the claim index
-CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id") WHERE
-    "processed_at" IS NULL;
+CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after", "id")
+    WHERE "processed_at" IS NULL;
 
 ---- row_lock_keyed
 
@@ -710,8 +710,8 @@ SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "account" IS NOT NULL AND "
     NULL LIMIT 1;
 
 -- the claim index
-CREATE INDEX IF NOT EXISTS "jobs_by_key" ON "jobs" ("queue", "account", "priority", "retry_after",
-    "id") WHERE "processed_at" IS NULL;
+CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "account", "priority",
+    "retry_after", "id") WHERE "processed_at" IS NULL;
 
 ---- row_lock_one_queue
 

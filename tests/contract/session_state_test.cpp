@@ -211,6 +211,19 @@ TEST_P(SessionStateOnPostgres, deferred_triggers_see_the_settings_of_the_handler
     EXPECT_EQ(session().column("SELECT who FROM tenant.log"), Statements(3, "ada"));
 }
 
+// Above READ COMMITTED, the row lock strategy keeps the row's location in a custom setting.
+TEST_P(SessionStateOnPostgres, reset_all_does_not_break_a_serializable_ack) {
+    if (!row_lock()) return;
+    add({.id = 1});
+    auto worker = broker();
+    worker.subscribe(
+        jobs().isolation(Isolation::serializable), "q",
+        [](const std::string&, Tx& tx) { tx.run("RESET ALL"); });
+    worker.start();
+    ASSERT_TRUE(eventually([&] { return count() == 0 || !recorder->troubles().empty(); }));
+    EXPECT_EQ(recorder->troubles().substr(0, 500), "");
+}
+
 TEST_P(SessionStateOnPostgres, settings_end_with_the_job_behind_pgbouncer) {
     const char* const proxy = std::getenv("ROWQ_TEST_PGBOUNCER");
     ROWQ_SKIP_IF(proxy == nullptr ? std::optional<std::string>("no PgBouncer") : std::nullopt);

@@ -8,7 +8,7 @@ namespace rowq::detail::sql {
 
 // Behind a condition on the id. At SERIALIZABLE a look into an index meets conflicts with every change beside the row; one at its place does not.
 inline constexpr std::string_view postgres_kept_row =
-    " AND ctid = CAST(current_setting('rowq.row') AS tid)";
+    " AND ctid = CAST(NULLIF(current_setting('rowq.row'), '') AS tid)";
 
 // Marks the row that a statement reads as the one that is kept.
 inline const ResultColumn postgres_keep_row{

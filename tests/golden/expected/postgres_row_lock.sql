@@ -404,22 +404,22 @@ SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_af
     ALL($5), true) FOR UPDATE SKIP LOCKED;
 
 -- ack: $1 id
-DELETE FROM "jobs" WHERE "id" = $1 AND ctid = CAST(current_setting('rowq.row') AS tid);
+DELETE FROM "jobs" WHERE "id" = $1 AND ctid = CAST(NULLIF(current_setting('rowq.row'), '') AS tid);
 
 -- retry: $1 id
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" = $1 AND ctid = CAST(current_setting('rowq.row') AS
-    tid);
+    COALESCE("attempt", 1) + 1 END WHERE "id" = $1 AND ctid =
+    CAST(NULLIF(current_setting('rowq.row'), '') AS tid);
 
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2 AND ctid =
-    CAST(current_setting('rowq.row') AS tid);
+    CAST(NULLIF(current_setting('rowq.row'), '') AS tid);
 
 -- dead_letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2 AND ctid = CAST(current_setting('rowq.row')
-    AS tid);
+    ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2 AND ctid =
+    CAST(NULLIF(current_setting('rowq.row'), '') AS tid);
 
 -- look: $1 id -> id, version
 SELECT "id", set_config('rowq.row', CAST(ctid AS text), true) FROM "jobs" WHERE "id" = $1;

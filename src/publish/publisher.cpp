@@ -289,9 +289,10 @@ std::optional<Id> PublisherCore::Push::id_of(
     if (returns_ids()) return row < result.rows() ? db::as_id(result.at(row, 0)) : std::nullopt;
     if (const auto* const given = inserts_.given_id(call, row)) return db::as_id(*given);
     if (result.rows() == 0) return std::nullopt;
-    const auto first = db::as_integer(result.at(0, 0));
-    if (!first) return std::nullopt;
-    return *first + static_cast<std::int64_t>(row) * step_;
+    const std::uint64_t id =
+        read_unsigned(result.at(0, 0)) + row * static_cast<std::uint64_t>(step_);
+    if (std::in_range<std::int64_t>(id)) return static_cast<std::int64_t>(id);
+    return std::to_string(id);
 }
 
 std::vector<Id> PublisherCore::State::write(const Rows& rows, const Run& run) {

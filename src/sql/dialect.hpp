@@ -216,6 +216,11 @@ public:
     // Like not_listed(), for a list that has the type of the id column.
     [[nodiscard]] virtual ListWords id_not_listed() const noexcept { return not_listed(); }
 
+    // What directly follows the placeholder of a list that is compared with a column of this type.
+    [[nodiscard]] virtual std::string_view list_suffix(std::string_view) const noexcept {
+        return "";
+    }
+
     // Around a list of ids, behind IN: for an id column of that type.
     [[nodiscard]] virtual std::pair<std::string, std::string> each_of_list(
         std::string_view type) const = 0;

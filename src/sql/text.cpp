@@ -81,6 +81,8 @@ Pieces::Pieces(const Dialect& dialect, const Table& table, const Catalog& catalo
       nulls_first_(nulls_first),
       passes_keys_(table.keyed()),
       excludes_ids_(true) {
+    if (const auto* id = catalog.find(table.column(Role::id)))
+        id_list_suffix_ = dialect.list_suffix(id->type);
     claims_ = choose_claim_index(dialect, table, catalog);
     if (table.fifo() && table.form() == Form::lease)
         leases_ = choose_lease_index(dialect, table, catalog);
@@ -189,7 +191,8 @@ void Pieces::due_in_group(
 // COALESCE accepts NULL as the empty list, and keeps planners from choosing an index by the list.
 void Pieces::id_not_in(Writer& text, Parameter list) const {
     const auto [before, after] = dialect_.id_not_listed();
-    text << "COALESCE(" << column(Role::id) << before << list << after << ", true)";
+    text << "COALESCE(" << column(Role::id) << before << list << id_list_suffix_ << after
+         << ", true)";
 }
 
 void Pieces::not_skipped(Writer& text) const {

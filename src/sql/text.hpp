@@ -111,6 +111,9 @@ public:
         return dialect_.quote(table_.column(role));
     }
 
+    // Dialect::list_suffix() for the id column.
+    [[nodiscard]] std::string_view id_list_suffix() const noexcept { return id_list_suffix_; }
+
     // What makes a row claimable, the first condition after `glue`: " WHERE " or " AND ". `readable`: a condition on the id, or empty.
     // A row whose retry_after is NULL is due at once.
     void due(Writer& text, std::string_view glue, std::string_view readable = {}) const {
@@ -220,6 +223,7 @@ private:
     bool nulls_first_ = false;
     bool passes_keys_ = false;
     bool excludes_ids_ = false;
+    std::string_view id_list_suffix_;
     Groups groups_ = Groups::one;
     std::string group_; // an expression; empty: the subscription's
 };

@@ -1,6 +1,7 @@
 // MySQL and MariaDB: values stay data, procedures can be called, and ids use all 64 bits.
 #include "support/matrix.hpp"
 
+#include <rowq/json.hpp>
 #include <rowq/tx.hpp>
 
 #include <atomic>
@@ -53,6 +54,11 @@ TEST_P(MysqlParameters, comments_contain_no_placeholders) {
         }
         EXPECT_EQ(tx.run("SELECT 1 /*! + ? */", 6)[0].get<int>(0), 7);
     });
+}
+
+TEST_P(MysqlParameters, comments_in_custom_sql_contain_no_placeholders) {
+    in_handler([](Tx&) {}, {.ack = "DELETE FROM jobs # it's {done}\n WHERE id = {id} # really?"});
+    EXPECT_EQ(count(), 0);
 }
 
 TEST_P(MysqlParameters, every_type_survives_a_round_trip) {
@@ -141,6 +147,64 @@ TEST_P(MysqlProcedures, a_custom_ack_may_return_result_sets) {
         "CREATE PROCEDURE p(n bigint) BEGIN DELETE FROM jobs WHERE id = n; SELECT 1; SELECT 2; END");
     in_handler([](Tx&) {}, {.ack = "/* archive */ call p({id})"});
     EXPECT_EQ(count(), 0);
+}
+
+class MysqlUnsignedIds : public MysqlParameters {};
+ROWQ_CASES(MysqlUnsignedIds, cases_where(is_mysql_case));
+
+// These ids are all equal when compared as doubles.
+TEST_P(MysqlUnsignedIds, are_exact_from_push_to_ack) {
+    constexpr std::uint64_t first = (std::uint64_t{1} << 63U) - 2;
+    session().run(
+        "ALTER TABLE jobs MODIFY id bigint unsigned NOT NULL AUTO_INCREMENT, AUTO_INCREMENT = " +
+        std::to_string(first));
+    auto worker = broker();
+    Publisher<std::string> publisher(worker, jobs(), "q");
+    std::vector<std::string> expected;
+    for (std::uint64_t i = 0; i < 32; ++i) expected.push_back(std::to_string(first + i));
+    auto ids = publisher.push_many(expected);
+    expected.push_back(std::to_string(first + 32));
+    ids.push_back(publisher.push(expected.back()));
+    for (std::size_t i = 0; i < ids.size(); ++i) ASSERT_EQ(to_string(ids[i]), expected[i]);
+
+    std::atomic<int> runs = 0;
+    worker
+        .subscribe(
+            jobs(), "q",
+            [&](const std::string& payload, const Delivery& delivery, Tx& tx) {
+                ++runs;
+                const auto index = std::stoull(payload) - first;
+                EXPECT_EQ(delivery.id(), ids.at(index));
+                if (index % 8 == 7) {
+                    EXPECT_EQ(tx.run("SELECT id FROM jobs WHERE id = ?", delivery.id()).size(), 1U);
+                }
+                return index % 3 == 0 ? retry_after(std::chrono::hours(1)) : ack();
+            })
+        .workers(4)
+        .poll_interval(often);
+    worker.start();
+    expect_acks(22);
+    EXPECT_TRUE(eventually_settled(Outcome::Kind::retry_after, 11));
+    worker.stop();
+    EXPECT_EQ(runs, 33);
+    EXPECT_EQ(count(), 11);
+    EXPECT_EQ(count("attempt = 2"), 11);
+}
+
+// The skipped job is excluded from claims by a list of ids, and the fetch takes such a list, too.
+TEST_P(MysqlUnsignedIds, lists_do_not_match_neighbouring_ids) {
+    session().run("ALTER TABLE jobs MODIFY id bigint unsigned NOT NULL");
+    insert_range(session(), 1, 8);
+    session().run("UPDATE jobs SET payload = 'undecodable' WHERE id <= 3");
+    session().run("UPDATE jobs SET id = id + 9223372036854775806");
+    auto worker = broker();
+    worker.subscribe(jobs({.retry_after = false}), "q", [](const int&) {})
+        .sql({.fetch = "SELECT id, payload FROM jobs WHERE id IN ({ids})"})
+        .poll_interval(often)
+        .drain();
+    worker.run();
+    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 5U);
+    EXPECT_EQ(count(), 3);
 }
 
 }} // namespace rowq::test

@@ -9,10 +9,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <cmath>
 #include <iterator>
 #include <numeric>
+#include <utility>
 #include <variant>
 
 namespace rowq::detail::db {
@@ -20,8 +22,8 @@ namespace rowq::detail::db {
 namespace {
 
 // Behind a parameter's number: what its text is a list of.
-constexpr std::string_view values_mark = "...";
-constexpr std::string_view pairs_mark = "(...)";
+// "..." is a list of values, "(...)" of pairs; "u" means that quoted digits are unsigned numbers.
+constexpr std::array<std::string_view, 4> list_marks{"...", "(...)", "u...", "u(...)"};
 
 bool is_space_or_control(char c) { return static_cast<unsigned char>(c) <= ' ' || c == '\x7f'; }
 
@@ -83,7 +85,7 @@ void each_part(
         on_text(statement.substr(begin, i - begin));
         begin = static_cast<std::size_t>(digits.ptr - statement.data());
         std::string_view mark;
-        for (const auto each : {values_mark, pairs_mark}) {
+        for (const auto each : list_marks) {
             if (statement.substr(begin).starts_with(each)) mark = each;
         }
         begin += mark.size();
@@ -98,6 +100,17 @@ void check_parameter_count(std::size_t expected, std::size_t given) {
         throw Error(
             ErrorCode::database,
             fmt::format("a statement with {} parameters was called with {}", expected, given));
+}
+
+void append_list(std::string& text, std::string_view list, std::string_view mark) {
+    while (mark.starts_with('u') && !list.empty()) {
+        const auto token = list.substr(0, std::max<std::size_t>(opaque(list).size(), 1));
+        list.remove_prefix(token.size());
+        const bool digits = token.size() > 2 && token.front() == '\'' &&
+                            token.find_first_not_of("0123456789", 1) == token.size() - 1;
+        text += digits ? token.substr(1, token.size() - 2) : token;
+    }
+    text += list;
 }
 
 struct Append {
@@ -190,7 +203,7 @@ void append_statement(std::string& text, std::string_view statement, const Param
             const Value& value = parameters.at(number);
             if (!text.empty() && is_word_character(text.back())) text += ' ';
             if (!mark.empty() && !std::holds_alternative<Null>(value))
-                text += std::get<std::string>(value);
+                append_list(text, std::get<std::string>(value), mark);
             else
                 std::visit(Append{text}, value);
         });
@@ -201,7 +214,7 @@ std::string to_prepare(std::string_view statement) {
     std::string text;
     each_part(
         statement, [&](std::string_view part) { text += part; },
-        [&](std::size_t, std::string_view mark) { text += mark == pairs_mark ? "(?, ?)" : "?"; });
+        [&](std::size_t, std::string_view mark) { text += mark.ends_with(')') ? "(?, ?)" : "?"; });
     return text;
 }
 
@@ -264,7 +277,10 @@ Result changed_rows(std::uint64_t affected, std::uint64_t generated_id) {
     result.affected = static_cast<std::int64_t>(affected);
     if (generated_id != 0) {
         result.columns = 1;
-        result.values.emplace_back(static_cast<std::int64_t>(generated_id));
+        if (std::in_range<std::int64_t>(generated_id))
+            result.values.emplace_back(static_cast<std::int64_t>(generated_id));
+        else
+            result.values.emplace_back(std::to_string(generated_id)); // as read_field() does
     }
     return result;
 }

@@ -189,9 +189,11 @@ Statement due_heads(
     own.head(text, "");
     text << " AS rowq_head FROM ";
     next_groups(text, dialect, table, pieces);
-    text << " WHERE rowq_group IN (" << Parameter::ids << "...)) AS rowq_heads STRAIGHT_JOIN "
-         << rows_by_id(table, catalog, pieces) << " ON " << pieces.column(Role::id)
-         << " = rowq_head";
+    const auto* group = catalog.find(table.column(Role::group));
+    text << " WHERE rowq_group IN (" << Parameter::ids
+         << dialect.list_suffix(group == nullptr ? "" : group->type)
+         << "...)) AS rowq_heads STRAIGHT_JOIN " << rows_by_id(table, catalog, pieces) << " ON "
+         << pieces.column(Role::id) << " = rowq_head";
     own.due(text, " WHERE ");
     no_lease(text, own, true);
     text << mysql_skipping;
@@ -238,14 +240,15 @@ Statement clear_ended(
 }
 
 void where_listed(Writer& text, const Pieces& pieces) {
-    text << " WHERE " << pieces.column(Role::id) << " IN (" << Parameter::ids << "...)";
+    text << " WHERE " << pieces.column(Role::id) << " IN (" << Parameter::ids
+         << pieces.id_list_suffix() << "...)";
 }
 
 // Pairs of id and token stand as ?1(...).
 void where_in_place(Writer& text, const Pieces& pieces) {
     where_listed(text, pieces);
     text << " AND (" << pieces.column(Role::id) << ", " << pieces.column(Role::locked_until)
-         << ") IN (" << Parameter::tokens << "(...))";
+         << ") IN (" << Parameter::tokens << pieces.id_list_suffix() << "(...))";
 }
 
 Statement set_expiry(

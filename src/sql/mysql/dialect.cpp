@@ -61,8 +61,13 @@ public:
         return statement;
     }
     std::string list_of(std::span<const Id> ids) const override;
-    std::pair<std::string, std::string> each_of_list(std::string_view) const override {
-        return {"", "..."};
+    // Ids above 2^63 and partition keys are text, which IN would compare with a number as doubles.
+    std::string_view list_suffix(std::string_view type) const noexcept override {
+        return type.starts_with("bigint") && type.find("unsigned") != std::string_view::npos ? "u"
+                                                                                             : "";
+    }
+    std::pair<std::string, std::string> each_of_list(std::string_view type) const override {
+        return {"", std::string(list_suffix(type)) + "..."};
     }
     std::string list_of(std::span<const Id> ids, std::span<const Timestamp> tokens) const override;
     Statement read_only() const override {

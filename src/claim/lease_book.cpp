@@ -114,6 +114,7 @@ std::optional<Timestamp> LeaseBook::next_end() const {
 
 std::vector<LeaseBook::Concerned> LeaseBook::ended(Timestamp now) {
     std::vector<Concerned> concerned;
+    told_until_ = std::min(told_until_, now); // the wall clock may have stepped back
     const auto rest = by_end_.upper_bound(now);
     for (auto together = by_end_.upper_bound(told_until_); together != rest; ++together) {
         for (const Number number : together->second) {

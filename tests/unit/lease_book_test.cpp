@@ -33,6 +33,15 @@ struct Book : testing::Test {
     }
 };
 
+TEST_F(Book, ReportsNoExpiryWhenTheClockStepsBack) {
+    add(1);
+    add(2, start + 2 * length);
+    EXPECT_EQ(ids(book.ended(start + length)), std::vector<std::int64_t>{1});
+    EXPECT_TRUE(book.ended(start).empty());
+    add(3, start + 10s);
+    EXPECT_EQ(ids(book.ended(start + 10s)), std::vector<std::int64_t>{3});
+}
+
 // Two in a row may have taken effect, the first one alone, or none.
 TEST_F(Book, AsksForEachTokenThatARenewalOfUnknownOutcomeMayHaveLeft) {
     const auto number = add(1);

@@ -72,7 +72,7 @@ std::vector<ClaimedRow> RefusedHeads::pass(std::size_t& n, const Take& take) {
         try {
             return take(n);
         } catch (const Error& error) {
-            if (!is_for_a_row(queue_, error)) throw;
+            if (!is_rejected_update(queue_, error)) throw;
         }
         round_.came_to(place); // whose turn it was has not had it
     }
@@ -127,7 +127,7 @@ bool RefusedHeads::take_some(
         if (n == 1) known_.erase(group);
         return true;
     } catch (const Error& error) {
-        if (!is_for_a_row(queue_, error)) throw;
+        if (!is_rejected_update(queue_, error)) throw;
         if (n == 1) refuse(group, error);
     }
     round_.came_to(place);

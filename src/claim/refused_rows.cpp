@@ -30,8 +30,29 @@ constexpr std::int64_t a_page = 100;
 
 constexpr std::size_t most_known = 100'000; // then each is told again
 
-// SQLSTATE classes: data, constraints, exceptions of PL/pgSQL and of triggers, and what MySQL has no class for.
-constexpr std::array<std::string_view, 5> classes{"22", "23", "P0", "45", "HY"};
+// SQLSTATE classes of errors that one row can cause: cardinality, data, constraints, check options,
+// and exceptions raised by stored routines.
+constexpr std::array<std::string_view, 6> row_classes{"21", "22", "23", "44", "45", "P0"};
+
+// SQLSTATE classes of errors in the statement, the session or the server.
+constexpr std::array<std::string_view, 13> server_classes{"08", "25", "26", "3D", "40", "42", "53",
+                                                          "57", "58", "70", "HY", "XA", "XX"};
+
+// MySQL reports these row errors under the same SQLSTATE as timeouts and I/O errors: invalid or
+// missing values, check options, missing partitions, SIGNAL and CHECK constraints. The driver
+// appends the error number to the server's text.
+constexpr std::array<std::string_view, 12> mysql_row_errors{"(1265)", "(1300)", "(1364)", "(1366)",
+                                                            "(1369)", "(1411)", "(1525)", "(1526)",
+                                                            "(1644)", "(1977)", "(3819)", "(3854)"};
+
+bool has_sqlstate_class(const Error& error, std::span<const std::string_view> classes) {
+    return std::ranges::any_of(classes, [&](auto c) { return error.sqlstate().starts_with(c); });
+}
+
+bool has_general_cause(const Error& error) {
+    return error.connection_lost() || error.retryable() ||
+           (error.refusal() != Refusal::other && error.refusal() != Refusal::duplicate);
+}
 
 // Of its result codes, while a statement runs: content such as malformed JSON; constraints and triggers.
 constexpr int sqlite_error = 1, sqlite_constraint = 19;
@@ -39,14 +60,28 @@ constexpr int sqlite_error = 1, sqlite_constraint = 19;
 } // namespace
 
 bool is_for_a_row(const Queue& queue, const Error& error) {
-    if (error.connection_lost() || error.retryable()) return false;
-    if (error.refusal() != Refusal::other && error.refusal() != Refusal::duplicate) return false;
+    if (has_general_cause(error)) return false;
     const auto& state = error.sqlstate();
     if (queue.database.kind() != db::Kind::sqlite)
-        return std::ranges::any_of(classes, [&](auto c) { return state.starts_with(c); });
+        return has_sqlstate_class(error, row_classes) ||
+               std::ranges::any_of(mysql_row_errors, [&](auto number) {
+                   return error.details().server_text.ends_with(number);
+               });
     const int code = state.empty() ? 0 : std::stoi(state) & 0xff;
     return error.code() == ErrorCode::database &&
            (code == sqlite_error || code == sqlite_constraint);
+}
+
+bool is_rejected_update(const Queue& queue, const Error& error) {
+    if (is_for_a_row(queue, error)) return true;
+    return queue.database.kind() != db::Kind::sqlite && error.code() == ErrorCode::database &&
+           !has_general_cause(error) && !error.sqlstate().empty() &&
+           !has_sqlstate_class(error, server_classes);
+}
+
+Error unclaimable_error(const Queue& queue, const Id& id, const Error& cause) {
+    const auto text = fmt::format("the row cannot be claimed and waits: {}", cause.text());
+    return queue.located(Error(cause.code(), text, cause.details()), id);
 }
 
 void add_leased(
@@ -66,7 +101,7 @@ std::vector<ClaimedRow> RefusedRows::pass(const Behind& behind, std::size_t& n, 
         found_none_ = rows.empty();
         if (!none_again || !may_pass) return rows;
     } catch (const Error& error) {
-        if (!may_pass || !is_for_a_row(queue_, error)) throw;
+        if (!may_pass || !is_rejected_update(queue_, error)) throw;
     }
     n = 1;
     return take_next(behind, take);
@@ -116,7 +151,7 @@ std::vector<ClaimedRow> RefusedRows::try_row(
         if (rows.empty()) known_[id].next_try = Time::clock::now() + pause_if_gone;
         return rows;
     } catch (const Error& error) {
-        if (!is_for_a_row(queue_, error)) throw;
+        if (!is_rejected_update(queue_, error)) throw;
         auto& known = known_[id];
         known.next_try = Time::clock::now() + pause;
         if (std::exchange(known.refused, true)) return {};
@@ -127,12 +162,7 @@ std::vector<ClaimedRow> RefusedRows::try_row(
 }
 
 void RefusedRows::tell(const Id& id, const Error& why) const {
-    if (!report_) return;
-    report_(queue_.located(
-        Error(
-            why.code(), fmt::format("the row cannot be claimed and waits: {}", why.text()),
-            why.details()),
-        id));
+    if (report_) report_(unclaimable_error(queue_, id, why));
 }
 
 } // namespace rowq::detail::claim

@@ -15,6 +15,12 @@ namespace rowq::detail::claim {
 // Whether a statement for many rows may succeed without one of them.
 [[nodiscard]] bool is_for_a_row(const Queue& queue, const Error& error);
 
+// Like is_for_a_row, for the update that claims rows: a trigger may raise almost any SQLSTATE.
+[[nodiscard]] bool is_rejected_update(const Queue& queue, const Error& error);
+
+// The error to report for a row whose claim failed with `cause`.
+[[nodiscard]] Error unclaimable_error(const Queue& queue, const Id& id, const Error& cause);
+
 // Adds the rows that a claim has given a lease, but those that a trigger kept as they were.
 void add_leased(
     std::vector<ClaimedRow>& rows, const sql::Statement& claim, db::Result& found, Timestamp now);

@@ -98,7 +98,7 @@ void Service::update_exclusions(ClaimPacer::Time now) {
     if (redeliveries_.advance(now)) {
         const auto [all, skipped] = redeliveries_.exclusions();
         const auto& dialect = queue_->dialect;
-        query::ExcludedIds lists{dialect.list_of(all), dialect.list_of(skipped)};
+        query::ExcludedIds lists{dialect.list_of(all), dialect.list_of(skipped), all};
         queue_->exclusions->set(
             all.empty() ? nullptr : std::make_shared<query::ExcludedIds>(std::move(lists)));
     }

@@ -2,12 +2,15 @@
 #include "claim/advisory.hpp"
 
 #include "claim/in_work.hpp"
+#include "claim/refused_rows.hpp"
 #include "claim/session.hpp"
 #include "claim/settling.hpp"
+#include "claim/skipped_rows.hpp"
 #include "db/retrying.hpp"
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <charconv>
 #include <functional>
 #include <mutex>
@@ -75,7 +78,14 @@ private:
     [[nodiscard]] std::int64_t first_limit() const noexcept {
         return queue_.statements.before_claim.empty() ? first_look : shortest_look;
     }
+    [[nodiscard]] Inputs claim_inputs(std::int64_t limit);
     void look(const Begun& begun, std::int64_t limit, Calls& calls);
+    [[nodiscard]] bool claims_in_two_steps() const { return suspects_row_ || !skipped_.empty(); }
+    [[nodiscard]] bool suspect_row(const Error& error);
+    [[nodiscard]] ClaimedRow lock_then_take(
+        db::Connection& connection, std::int64_t limit, const std::stop_token& stop);
+    [[nodiscard]] Claimed claim_first(const std::stop_token& stop);
+    void release_key(db::Connection& connection, const Value& lock) const;
     [[nodiscard]] ClaimedRow read(db::Result& result);
     void count_passed_over(ClaimedRow& none, db::Connection& connection, std::int64_t limit) const;
     [[nodiscard]] db::Call unlock(const Value& lock) const;
@@ -90,13 +100,13 @@ private:
     std::mutex line_; // for connections
     ClaimStarts starts_{queue_};
     InWork in_work_{starts_};
+    SkippedRows skipped_{queue_, reports_.error};
+    std::atomic<bool> suspects_row_{false}; // a claim failed, probably because of one row
 };
 
-// Adds what finds and takes a row; the last call answers.
-void AdvisoryClaims::look(const Begun& begun, std::int64_t limit, Calls& calls) {
+Inputs AdvisoryClaims::claim_inputs(std::int64_t limit) {
     auto inputs = queue_.inputs();
     inputs.limit = limit;
-    inputs.behind = begun.behind() ? &*begun.behind() : nullptr;
     if (queue_.statements.before_claim.empty()) { // else the server itself passes over held keys
         std::vector<Id> ids, locks;
         for (auto& [lock, id] : in_work_.rows()) {
@@ -106,6 +116,13 @@ void AdvisoryClaims::look(const Begun& begun, std::int64_t limit, Calls& calls) 
         inputs.ids = queue_.dialect.list_of(ids);
         inputs.locks = queue_.dialect.list_of(locks);
     }
+    return inputs;
+}
+
+// Adds what finds and takes a row; the last call answers.
+void AdvisoryClaims::look(const Begun& begun, std::int64_t limit, Calls& calls) {
+    auto inputs = claim_inputs(limit);
+    inputs.behind = begun.behind() ? &*begun.behind() : nullptr;
     for (auto& call : queue_.calls(queue_.claim_from(begun.behind()), inputs))
         calls.push_back(std::move(call));
 }
@@ -126,12 +143,49 @@ db::Call AdvisoryClaims::unlock(const Value& lock) const {
     return queue_.statements.unlock.call(inputs);
 }
 
+void AdvisoryClaims::release_key(db::Connection& connection, const Value& lock) const {
+    static_cast<void>(connection.run(std::array{unlock(lock)}));
+}
+
+// Returns true if one row may have caused the error. The next claim then identifies that row.
+bool AdvisoryClaims::suspect_row(const Error& error) {
+    if (queue_.statements.lock_next.empty() || !is_rejected_update(queue_, error)) return false;
+    suspects_row_ = true;
+    return true;
+}
+
+// A claim in two round trips, which identifies and skips rows that cannot be updated.
+ClaimedRow AdvisoryClaims::lock_then_take(
+    db::Connection& connection, std::int64_t limit, const std::stop_token& stop) {
+    while (!stop.stop_requested()) {
+        auto inputs = claim_inputs(limit);
+        skipped_.exclude_from(inputs);
+        Calls calls;
+        for (const auto& statement : queue_.statements.lock_next)
+            calls.push_back(statement.call(inputs));
+        auto row = read(connection.run(calls, {.begin = true}).back());
+        Calls update;
+        inputs.id = row.content.id;
+        if (row.has_id) update.push_back(queue_.statements.take.call(inputs));
+        const auto taken = connection.try_run({update, {.commit = true}});
+        if (taken.error && !is_rejected_update(queue_, *taken.error)) throw Error(*taken.error);
+        if (!taken.error && !changed_nothing(taken.results)) {
+            suspects_row_ = false;
+            return row;
+        }
+        skipped_.add(row.content.id, taken.error);
+        release_key(connection, row.lock.value());
+    }
+    return {};
+}
+
 void AdvisoryClaims::count_passed_over(
     ClaimedRow& none, db::Connection& connection, std::int64_t limit) const {
     const auto& statement = queue_.statements.passed_over;
     if (statement.empty()) return; // the claim has told it
     auto inputs = queue_.inputs();
     inputs.limit = limit;
+    skipped_.exclude_from(inputs);
     auto result = connection.run(std::array{statement.call(inputs)});
     none.seen = read_claimed(statement.statement(), result.back(), 0).seen;
 }
@@ -141,7 +195,9 @@ std::optional<ClaimedRow> AdvisoryClaims::take_first_free(
     const Begun& begun, db::Connection& connection, std::optional<ClaimedRow> found,
     const std::stop_token& stop, bool& passed_over) {
     std::int64_t limit = first_limit();
+    bool two_steps = !found && claims_in_two_steps();
     while (found || !stop.stop_requested()) {
+        if (two_steps) found = lock_then_take(connection, limit, stop);
         if (!found) {
             Calls calls;
             look(begun, limit, calls);
@@ -150,7 +206,11 @@ std::optional<ClaimedRow> AdvisoryClaims::take_first_free(
         auto row = std::move(*std::exchange(found, std::nullopt));
         if (row.lock && row.has_id) return row;
         if (!row.lock) count_passed_over(row, connection, limit);
-        if (row.lock) static_cast<void>(connection.run(std::array{unlock(*row.lock)}));
+        if (row.lock) release_key(connection, *row.lock);
+        if (row.lock && !two_steps && !queue_.statements.lock_next.empty()) {
+            two_steps = true; // a trigger ignored the update
+            continue;
+        }
         if (row.lock || row.seen < limit || limit >= widest_look) {
             passed_over = row.lock || row.seen > 0;
             return std::nullopt;
@@ -160,10 +220,23 @@ std::optional<ClaimedRow> AdvisoryClaims::take_first_free(
     return std::nullopt;
 }
 
+// A failed claim closes its session, so a retry needs another one. Several retries may be needed,
+// because a concurrent claim that succeeds resets `suspects_row_`.
+Claimed AdvisoryClaims::claim_first(const std::stop_token& stop) {
+    constexpr int max_tries = 4;
+    for (int tries = 1;; ++tries) {
+        try {
+            return claim_on({queue_.database.pool()->acquire_spare(line_, stop), watcher_}, stop);
+        } catch (const Error& error) {
+            if (!suspect_row(error) || tries == max_tries) throw;
+        }
+    }
+}
+
 // A batch: one row after another, each on a connection of its own, as many as are free.
 Claimed AdvisoryClaims::claim(std::size_t n, std::stop_token stop) {
     auto& pool = *queue_.database.pool();
-    auto claimed = claim_on({pool.acquire_spare(line_, stop), watcher_}, stop);
+    auto claimed = claim_first(stop);
     while (!claimed.rows.empty() && claimed.rows.size() < n && !stop.stop_requested()) {
         try {
             auto connection = pool.try_acquire_spare();
@@ -219,7 +292,8 @@ Claimed AdvisoryClaims::claim_from(
 std::optional<Claimed> AdvisoryClaims::settle_and_claim(Finished finished, std::stop_token stop) {
     const Id& id = finished.held->content.id;
     const auto kind = finished.settlement.kind;
-    if (queue_.database.pool()->waiting() > 0 || queue_.table.isolation() || finished.held->wrote())
+    if (queue_.database.pool()->waiting() > 0 || queue_.table.isolation() ||
+        finished.held->wrote() || claims_in_two_steps())
         return SettledAtOnce::settle_and_claim(std::move(finished), std::move(stop));
     WatchedSession session;
     db::Ran claimed;
@@ -241,12 +315,18 @@ std::optional<Claimed> AdvisoryClaims::settle_and_claim(Finished finished, std::
     if (claimed.results.empty()) {
         session.discard();
         if (refused) return std::nullopt;
+        if (suspect_row(claimed.error.value())) return claim_first(stop);
         throw Error(claimed.error.value());
     }
-    auto next = claim_from(begun, session, read(claimed.results.back()), stop);
-    if (!next.rows.empty() || !begun.behind()) return next;
-    begun.ended();
-    return claim_on(std::move(session), stop);
+    try {
+        auto next = claim_from(begun, session, read(claimed.results.back()), stop);
+        if (!next.rows.empty() || !begun.behind()) return next;
+        begun.ended();
+        return claim_on(std::move(session), stop);
+    } catch (const Error& error) {
+        if (!suspect_row(error)) throw;
+    }
+    return claim_first(stop);
 }
 
 // Conflicts are met with the key in hand. What a handler wrote is gone then: its row returns unspent, to be run again.

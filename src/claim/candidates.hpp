@@ -2,6 +2,7 @@
 #pragma once
 
 #include "claim/queue.hpp"
+#include "claim/skipped_rows.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -16,6 +17,8 @@ public:
 
     // behind: a row's place in the claim order; empty: from the head.
     Candidates(const Queue& queue, Ask ask, std::optional<Position> behind);
+
+    void exclude(const SkippedRows& skipped) { skipped.exclude_from(inputs_); }
 
     // Up to `limit` rows, to be read as those of queue.statements.candidates. None: the queue has no more that are due.
     [[nodiscard]] db::Result next(std::int64_t limit);

@@ -33,9 +33,9 @@ std::unique_ptr<Claims> claims_of_form(
     case Form::lease: return lease_claims(queue, settler, keeper, std::move(reports));
     case Form::advisory:
         return sessions_lock ? advisory_claims(queue, watcher, std::move(reports))
-                             : holding_claims(queue, settler);
+                             : holding_claims(queue, settler, reports);
     case Form::row_lock:
-        if (!sessions_lock) return holding_claims(queue, settler);
+        if (!sessions_lock) return holding_claims(queue, settler, reports);
         return queue.batch > 1 ? row_lock_batches(queue, watcher, std::move(reports))
                                : row_lock_claims(queue, watcher, std::move(reports));
     }

@@ -6,8 +6,10 @@
 #include "claim/candidates.hpp"
 #include "claim/group_round.hpp"
 #include "claim/in_work.hpp"
+#include "claim/refused_rows.hpp"
 #include "claim/settler.hpp"
 #include "claim/settling.hpp"
+#include "claim/skipped_rows.hpp"
 #include "db/holds.hpp"
 #include "db/retrying.hpp"
 #include "sql/text.hpp"
@@ -16,6 +18,7 @@
 #include <array>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -63,8 +66,11 @@ using HeldCandidates = std::vector<HeldCandidate>;
 
 class HoldingClaims final : public Claims {
 public:
-    HoldingClaims(const Queue& queue, Settler& settler)
-        : queue_(queue), table_(lower(queue.table.relation())), outcomes_(settler, queue) {}
+    HoldingClaims(const Queue& queue, Settler& settler, const Reports& reports)
+        : queue_(queue),
+          table_(lower(queue.table.relation())),
+          skipped_(queue, reports.error),
+          outcomes_(settler, queue) {}
 
     // Two claims at once would only meet each other's holds.
     std::size_t side_by_side(std::size_t) const noexcept override { return 1; }
@@ -96,9 +102,10 @@ private:
         db::Result& page, std::size_t& row, Wanted wanted, Claimed& claimed, HeldCandidates& held);
     [[nodiscard]] Holding hold(const ClaimedRow& candidate, bool& blocked);
     void keep(HeldCandidates& held, db::Few<std::unique_ptr<Held>, 1>& rows) const;
-    void take(HeldCandidates& held);
-    void look_again(HeldCandidates& held, const Ask& ask) const;
-    void count_attempts(HeldCandidates& held, const Ask& ask) const;
+    void take(std::span<HeldCandidate> held);
+    void take_together(std::span<HeldCandidate> held);
+    void look_again(std::span<HeldCandidate> held, const Ask& ask) const;
+    void count_attempts(std::span<HeldCandidate> held, const Ask& ask) const;
     [[nodiscard]] bool is_counted(const ClaimedRow& row, Inputs inputs, const Ask& ask) const;
 
     const Queue& queue_;
@@ -106,6 +113,7 @@ private:
     ClaimStarts starts_{queue_};
     GroupRound round_{queue_};
     InWork in_work_{starts_};
+    SkippedRows skipped_;
     Settler::Line outcomes_; // last: outcomes on their way have holds
 };
 
@@ -115,7 +123,8 @@ Claimed HoldingClaims::claim(std::size_t n, std::stop_token stop) {
         claim_heads(n, stop, claimed);
         return claimed;
     }
-    Ids kept; // those behind them in their key have their turn
+    const auto skipped = skipped_.ids();
+    Ids kept(skipped.begin(), skipped.end()); // those behind them in their key have their turn
     for (;;) {
         Claimed claimed;
         auto begun = starts_.begin();
@@ -251,7 +260,23 @@ Holding HoldingClaims::hold(const ClaimedRow& candidate, bool& blocked) {
     return holding;
 }
 
-void HoldingClaims::take(HeldCandidates& held) {
+// If the database rejects the update, bisects the rows to find and skip those at fault.
+void HoldingClaims::take(std::span<HeldCandidate> held) {
+    try {
+        return take_together(held);
+    } catch (const Error& error) {
+        if (queue_.statements.take.empty() || !is_rejected_update(queue_, error)) throw;
+        if (held.size() == 1) {
+            held[0].due = false;
+            held[0].kept = true;
+            return skipped_.add(held[0].row.content.id, error);
+        }
+    }
+    take(held.first(held.size() / 2));
+    take(held.subspan(held.size() / 2));
+}
+
+void HoldingClaims::take_together(std::span<HeldCandidate> held) {
     if (held.empty()) return;
     if (queue_.statements.take.empty())
         return look_again(held, [&](const db::Call& call) { return read(call); });
@@ -268,7 +293,7 @@ void HoldingClaims::take(HeldCandidates& held) {
 }
 
 // Rows as they stand now that nobody else has them in work.
-void HoldingClaims::look_again(HeldCandidates& held, const Ask& ask) const {
+void HoldingClaims::look_again(std::span<HeldCandidate> held, const Ask& ask) const {
     std::vector<Id> ids;
     ids.reserve(held.size());
     for (auto& candidate : held) {
@@ -296,7 +321,7 @@ void HoldingClaims::look_again(HeldCandidates& held, const Ask& ask) const {
     }
 }
 
-void HoldingClaims::count_attempts(HeldCandidates& held, const Ask& ask) const {
+void HoldingClaims::count_attempts(std::span<HeldCandidate> held, const Ask& ask) const {
     std::vector<Id> ids;
     ids.reserve(held.size());
     for (const auto& candidate : held) {
@@ -350,8 +375,9 @@ void HoldingClaims::give_back(Held& held, bool unstarted) {
 
 } // namespace
 
-std::unique_ptr<Claims> holding_claims(const Queue& queue, Settler& settler) {
-    return std::make_unique<HoldingClaims>(queue, settler);
+std::unique_ptr<Claims> holding_claims(
+    const Queue& queue, Settler& settler, const Reports& reports) {
+    return std::make_unique<HoldingClaims>(queue, settler, reports);
 }
 
 std::uint64_t hold_number(std::initializer_list<std::string_view> text) noexcept {

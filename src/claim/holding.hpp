@@ -9,7 +9,8 @@
 
 namespace rowq::detail::claim {
 
-[[nodiscard]] std::unique_ptr<Claims> holding_claims(const Queue& queue, Settler& settler);
+[[nodiscard]] std::unique_ptr<Claims> holding_claims(
+    const Queue& queue, Settler& settler, const Reports& reports);
 
 // The number that is held for a row or a key, of a text in parts: the same in every process and every release. FNV-1a, then the finaliser of MurmurHash3, so that short texts spread over all 63
 // bits. Two texts with one number are worked on one after the other: harmless.

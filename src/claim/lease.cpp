@@ -103,6 +103,7 @@ private:
 Inputs LeaseClaims::inputs_now() const {
     auto inputs = queue_.inputs();
     inputs.expiry = queue_.end_of_lease(inputs.now);
+    refused_.skipped().exclude_from(inputs);
     return inputs;
 }
 
@@ -151,6 +152,7 @@ void LeaseClaims::read_and_take(
     const Ask& ask, const Behind& behind, std::size_t n, std::vector<ClaimedRow>& rows) const {
     const auto inputs = inputs_now();
     Candidates due(queue_, ask, behind);
+    due.exclude(refused_.skipped());
     rows.clear(); // of a transaction that was undone
     while (rows.size() < n) {
         auto found = read(due, n - rows.size());

@@ -144,6 +144,7 @@ void check_obstacles(db::Database& database, const sql::Dialect& dialect, const 
 QueueStatements prepare_all(sql::Statements texts) {
     QueueStatements s;
     for (auto& text : texts.before_claim) s.before_claim.emplace_back(std::move(text));
+    for (auto& text : texts.lock_next) s.lock_next.emplace_back(std::move(text));
     s.claim = Prepared(std::move(texts.claim));
     s.claim_behind = Prepared(std::move(texts.claim_behind));
     s.claim_found = Prepared(std::move(texts.claim_found));
@@ -215,6 +216,7 @@ auto statements_by_name(const QueueStatements& s) {
         {"renew", &s.own_renew},
         {"fetch", &s.fetch}};
     for (const auto& statement : s.before_claim) named.emplace_back("claim", &statement);
+    for (const auto& statement : s.lock_next) named.emplace_back("claim", &statement);
     for (const auto& own : s.own) named.emplace_back("a settlement of your own", &own);
     for (const auto& statement : s.dead_letter) named.emplace_back("dead letter", &statement);
     return named;

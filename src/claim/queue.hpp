@@ -33,6 +33,7 @@ struct QueueStatements {
     Prepared claim;
     Prepared claim_behind;
     Prepared claim_found;
+    std::vector<Prepared> lock_next;
     Prepared candidates;
     Prepared candidates_behind;
     Prepared next_priority;

@@ -101,10 +101,30 @@ std::vector<ClaimedRow> RefusedRows::pass(const Behind& behind, std::size_t& n, 
         found_none_ = rows.empty();
         if (!none_again || !may_pass) return rows;
     } catch (const Error& error) {
-        if (!may_pass || !is_rejected_update(queue_, error)) throw;
+        if (queue_.table.fifo() || !is_rejected_update(queue_, error)) throw;
     }
     n = 1;
-    return take_next(behind, take);
+    return may_pass ? take_next(behind, take) : take_next_by_exclusion(take);
+}
+
+// For tables whose claims cannot start after a given row, such as those with nullable sort columns.
+std::vector<ClaimedRow> RefusedRows::take_next_by_exclusion(const Take& take) {
+    for (int refused = 1;; ++refused) {
+        try {
+            return take(std::nullopt, 1);
+        } catch (const Error& error) {
+            if (!is_rejected_update(queue_, error) || refused == most_refused) throw;
+            const auto ask = [&](const db::Call& call) {
+                return std::move(queue_.database.write(std::span(&call, 1), limits_).front());
+            };
+            Candidates due(queue_, ask, std::nullopt);
+            due.exclude(skipped_);
+            const auto head = due.next(1);
+            if (head.rows() == 0) return {};
+            skipped_.add(
+                query::position_of(queue_.statements.candidates.statement(), head, 0).id, error);
+        }
+    }
 }
 
 std::vector<ClaimedRow> RefusedRows::take_next(Behind behind, const Take& take) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "claim/queue.hpp"
+#include "claim/skipped_rows.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -41,6 +42,9 @@ public:
     [[nodiscard]] std::vector<ClaimedRow> pass(
         const Behind& behind, std::size_t& n, const Take& take);
 
+    // The rows that `take` must exclude.
+    [[nodiscard]] const SkippedRows& skipped() const noexcept { return skipped_; }
+
 private:
     using Time = std::chrono::steady_clock::time_point;
 
@@ -50,6 +54,7 @@ private:
     };
 
     [[nodiscard]] std::vector<ClaimedRow> take_next(Behind behind, const Take& take);
+    [[nodiscard]] std::vector<ClaimedRow> take_next_by_exclusion(const Take& take);
     [[nodiscard]] Time last_to_try() const;
     [[nodiscard]] std::vector<ClaimedRow> try_row(
         const Id& id, int& refused, const std::function<std::vector<ClaimedRow>()>& take);
@@ -58,6 +63,7 @@ private:
     const Queue& queue_;
     db::Limits limits_;
     Report report_;
+    SkippedRows skipped_{queue_, report_};
     std::map<Id, Known> known_;
     bool found_none_ = false; // the last claim, of those that were not refused
 };

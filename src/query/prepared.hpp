@@ -13,6 +13,7 @@
 #include <span>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace rowq::detail::query {
 
@@ -36,6 +37,7 @@ struct Position {
 struct ExcludedIds {
     std::string all;
     std::string skipped;
+    std::vector<Id> ids; // the elements of `all`
 };
 
 // What a statement may ask for; a call sets what its statement uses.

@@ -81,6 +81,10 @@ struct Statements {
     Statement claim;
     Statement claim_behind;
 
+    // Advisory lock on a server, with an attempt column: like before_claim and claim, but does not
+    // update the row. `take` then counts the attempt by id, so that a failure names its row.
+    std::vector<Statement> lock_next;
+
     // Row lock above READ COMMITTED: locks the row with this id if it is still due; returns what `claim` does, which only finds it then.
     Statement claim_found;
 

@@ -182,6 +182,7 @@ public:
     [[nodiscard]] IndexParts claim_index() const;
     [[nodiscard]] IndexParts in_work_index() const;
 
+    [[nodiscard]] Statement count_attempt() const;
     [[nodiscard]] Statement ack() const;
     [[nodiscard]] Statement retry() const;
     [[nodiscard]] Statement retry_after() const;

@@ -22,6 +22,8 @@ Statement Pieces::update(std::string_view first, std::optional<Parameter> value)
     return text.done();
 }
 
+Statement Pieces::count_attempt() const { return update(next_attempt(), std::nullopt); }
+
 Statement Pieces::ack() const {
     Writer text(dialect_);
     if (table_.has(Role::processed_at)) {

@@ -2,6 +2,7 @@
 #include "support/matrix.hpp"
 
 #include <set>
+#include <span>
 #include <string>
 
 namespace rowq::test { namespace {
@@ -29,7 +30,7 @@ protected:
     }
 };
 
-ROWQ_CASES(RefusedClaims, cases_of(Form::lease));
+ROWQ_CASES(RefusedClaims, cases_where([](const Case& c) { return c.form != Form::row_lock; }));
 
 TEST_P(RefusedClaims, keep_no_others_from_being_claimed_and_are_told_once) {
     insert_range(session(), 1, 50);
@@ -61,8 +62,51 @@ TEST_P(RefusedClaims, keep_no_others_from_being_claimed_however_many_they_are) {
     EXPECT_EQ(count(), 300);
 }
 
+TEST_P(RefusedClaims, do_not_block_batches) {
+    insert_range(session(), 1, 10);
+    refuse_updates_of("old.id IN (1, 5)");
+    Broker broker = this->broker();
+    broker.subscribe(jobs(), "q", [](std::span<const std::string>) {})
+        .batch(4)
+        .poll_interval(often);
+    broker.start();
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 8)) << recorder->troubles();
+    EXPECT_EQ(refused(), (std::set<std::string>{"1", "5"}));
+}
+
+TEST_P(RefusedClaims, do_not_block_other_partition_keys) {
+    insert_range(session(), 1, 10);
+    refuse_updates_of("old.id = 1");
+    Broker broker = this->broker();
+    broker.subscribe(jobs({.partition_key = true}), "q", [](const std::string&) {})
+        .workers(4)
+        .poll_interval(often);
+    broker.start();
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 9)) << recorder->troubles();
+    ASSERT_TRUE(eventually_told(Event::Kind::error));
+    EXPECT_EQ(refused(), std::set<std::string>{"1"});
+}
+
+TEST_P(RefusedClaims, do_not_block_a_table_with_nullable_sort_columns) {
+    if (!sqlite())
+        session().run(
+            of("ALTER TABLE jobs ALTER priority DROP NOT NULL", "",
+               "ALTER TABLE jobs MODIFY retry_after datetime(6)"));
+    insert_range(session(), 1, 10);
+    refuse_updates_of("old.id IN (1, 5)");
+    Broker broker = this->broker();
+    broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
+    broker.start();
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 8)) << recorder->troubles();
+    EXPECT_EQ(refused(), (std::set<std::string>{"1", "5"}));
+}
+
+class RefusedFifoClaims : public RefusedClaims {};
+
+ROWQ_CASES(RefusedFifoClaims, cases_of(Form::lease));
+
 // In order, the rows behind one of them wait for it; those of other groups do not.
-TEST_P(RefusedClaims, keep_no_other_groups_from_being_claimed) {
+TEST_P(RefusedFifoClaims, keep_no_other_groups_from_being_claimed) {
     insert_range(session(), 1, 60);
     session().run(
         "UPDATE jobs SET queue = " +
@@ -106,6 +150,29 @@ TEST_P(SilentlyKeptRows, keep_no_others_from_being_claimed) {
         broker.stop();
         session().run("DELETE FROM jobs");
     }
+}
+
+class SkippedAdvisoryUpdates : public QueueTest {};
+
+ROWQ_CASES(SkippedAdvisoryUpdates, cases_where([](const Case& c) {
+               return c.form == Form::advisory &&
+                      (c.server == Server::postgres || c.server == Server::sqlite);
+           }));
+
+TEST_P(SkippedAdvisoryUpdates, do_not_block_other_jobs) {
+    insert_range(session(), 1, 10);
+    session().run(
+        of("CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RETURN NULL; END$$;"
+           "CREATE TRIGGER skip BEFORE UPDATE ON jobs FOR EACH ROW WHEN (old.id = 1) "
+           "EXECUTE FUNCTION skip()",
+           "CREATE TRIGGER skip BEFORE UPDATE ON jobs WHEN old.id = 1 "
+           "BEGIN SELECT RAISE(IGNORE); END",
+           ""));
+    Broker broker = this->broker();
+    broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
+    broker.start();
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 9)) << recorder->troubles();
+    EXPECT_EQ(session().one("SELECT id FROM jobs"), "1");
 }
 
 }} // namespace rowq::test

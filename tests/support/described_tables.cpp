@@ -214,6 +214,8 @@ std::vector<std::pair<std::string, detail::sql::Statement>> named_statements(
     std::vector<std::pair<std::string, sql::Statement>> named;
     for (const auto& statement : statements.before_claim)
         named.emplace_back("before the claim", statement);
+    for (const auto& statement : statements.lock_next)
+        named.emplace_back("lock the next row", statement);
     const std::vector<std::pair<std::string, sql::Statement>> others{
         {"claim", statements.claim},
         {"claim behind a row", statements.claim_behind},

@@ -63,8 +63,8 @@ Statement count_attempt(const Dialect& dialect, const Pieces& pieces) {
 }
 
 // Always a row: one that the update took out of a view's sight leaves its lock to be released.
-Statement found_row(const Dialect& dialect, const Table& table, const Pieces& pieces) {
-    const auto columns = pieces.results(table.has(Role::attempt) ? 1 : 0);
+Statement found_row(const Dialect& dialect, const Pieces& pieces, bool counted) {
+    const auto columns = pieces.results(counted ? 1 : 0);
     Writer text(dialect);
     text << "SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, " << expressions(columns)
          << " FROM (SELECT 1) AS rowq_one LEFT JOIN " << pieces.table() << " ON "
@@ -99,7 +99,13 @@ void add_mysql_key_claims(
     statements.before_claim.push_back(forget_found(dialect));
     statements.before_claim.push_back(find_free(dialect, table, pieces));
     if (table.has(Role::attempt)) statements.before_claim.push_back(count_attempt(dialect, pieces));
-    statements.claim = found_row(dialect, table, pieces);
+    statements.claim = found_row(dialect, pieces, table.has(Role::attempt));
+    if (table.has(Role::attempt)) {
+        statements.lock_next = {
+            forget_found(dialect), find_free(dialect, table, pieces),
+            found_row(dialect, pieces, false)};
+        statements.take = pieces.count_attempt();
+    }
     statements.passed_over = passed_over(dialect, table, pieces);
     statements.unlock = table.key_lock().unlock.empty()
                             ? release(dialect)

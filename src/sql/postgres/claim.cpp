@@ -155,8 +155,8 @@ void awaited(Writer& text, const Table& table, const Catalog& catalog) {
 // Its commit does not wait for the disk: a server that crashes frees the key anyway, and may forget the attempt.
 Statement claim_key(
     const Dialect& dialect, const Table& table, const Catalog& catalog, const Pieces& pieces,
-    const Select& select_due) {
-    const bool counts = table.has(Role::attempt);
+    const Select& select_due, bool lock_only = false) {
+    const bool counts = table.has(Role::attempt) && !lock_only;
     auto columns = pieces.results(counts ? 1 : 0);
     add_place(columns, table, pieces);
     Writer text(dialect);
@@ -213,12 +213,18 @@ void add_postgres_claims(
     }
     statements.claim = claim([&](auto&&... what) { due.first(what...); });
     if (table.keeps_apart()) statements.claim_found = claim_found(dialect, table, pieces);
+    if (table.form() == Form::advisory && table.has(Role::attempt)) {
+        statements.lock_next.push_back(claim_key(
+            dialect, table, catalog, pieces, [&](auto&&... what) { due.first(what...); }, true));
+        statements.take = pieces.count_attempt();
+    }
+    if (table.form() == Form::lease)
+        statements.candidates =
+            due_places(dialect, table, pieces, [&](auto&&... what) { due.first(what...); });
     if (!due.has_places() || table.keyed()) return;
     const Select behind = [&](auto&&... what) { due.behind(what...); };
     statements.claim_behind = claim(behind);
     if (table.form() != Form::lease) return;
-    statements.candidates =
-        due_places(dialect, table, pieces, [&](auto&&... what) { due.first(what...); });
     statements.candidates_behind = due_places(dialect, table, pieces, behind);
 }
 

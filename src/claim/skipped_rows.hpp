@@ -1,0 +1,45 @@
+// Rows that claims skip for a while because the database rejects their update.
+#pragma once
+
+#include "claim/queue.hpp"
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <vector>
+
+namespace rowq::detail::claim {
+
+// Thread safe.
+class SkippedRows {
+public:
+    SkippedRows(const Queue& queue, std::function<void(const Error&)> report);
+
+    // Skips the row until its next retry. Reports the first error of each row; there is none if a
+    // trigger silently ignored the update.
+    void add(const Id& id, const std::optional<Error>& cause);
+
+    // The rows to skip now.
+    [[nodiscard]] std::vector<Id> ids() const;
+    [[nodiscard]] bool empty() const;
+
+    // Adds them to the rows that a statement excludes.
+    void exclude_from(Inputs& inputs) const;
+
+private:
+    using Time = std::chrono::steady_clock::time_point;
+    struct Entry {
+        Time retry_at;
+        bool reported = false;
+    };
+
+    const Queue& queue_;
+    const std::function<void(const Error&)> report_;
+    mutable std::mutex mutex_;
+    std::map<Id, Entry> entries_;
+    Time last_retry_at_;
+};
+
+} // namespace rowq::detail::claim

@@ -7,6 +7,8 @@
 #include "claim/settling.hpp"
 #include "claim/skipped_rows.hpp"
 #include "db/retrying.hpp"
+#include "db/values.hpp"
+#include "sql/own.hpp"
 
 #include <algorithm>
 #include <array>
@@ -43,6 +45,13 @@ std::uint64_t number_of(const Value& lock) {
     if (const auto* name = std::get_if<std::string>(&lock))
         return number_of(std::string_view(*name));
     return static_cast<std::uint64_t>(std::get<std::int64_t>(lock));
+}
+
+Error failed_unlock_error() {
+    return {
+        ErrorCode::database,
+        "the custom unlock did not return true, so the connection was closed to release the key; "
+        "check that `unlock` releases the lock that `lock` takes"};
 }
 
 class HeldByKey final : public HeldBySession {
@@ -85,13 +94,16 @@ private:
     [[nodiscard]] ClaimedRow lock_then_take(
         db::Connection& connection, std::int64_t limit, const std::stop_token& stop);
     [[nodiscard]] Claimed claim_first(const std::stop_token& stop);
+    [[nodiscard]] bool has_custom_unlock() const { return !queue_.table.key_lock().unlock.empty(); }
+    [[nodiscard]] bool is_unlocked(const db::Results& results) const;
+    void close_after_failed_unlock(WatchedSession& session, const Id& id) const;
     void release_key(db::Connection& connection, const Value& lock) const;
     [[nodiscard]] ClaimedRow read(db::Result& result);
     void count_passed_over(ClaimedRow& none, db::Connection& connection, std::int64_t limit) const;
     [[nodiscard]] db::Call unlock(const Value& lock) const;
     [[nodiscard]] db::Ran settle_on(
         db::Connection& session, const Held& held, std::span<const db::Call> settling);
-    [[nodiscard]] std::vector<db::Call> return_calls(const Held& held) const; // with its attempt
+    [[nodiscard]] std::vector<db::Call> return_calls(const Id& id) const; // with its attempt
     void finish(Held& held, std::span<const db::Call> settling, Outcome::Kind kind);
 
     const Queue& queue_;
@@ -144,7 +156,17 @@ db::Call AdvisoryClaims::unlock(const Value& lock) const {
 }
 
 void AdvisoryClaims::release_key(db::Connection& connection, const Value& lock) const {
-    static_cast<void>(connection.run(std::array{unlock(lock)}));
+    if (!is_unlocked(connection.run(std::array{unlock(lock)}))) throw failed_unlock_error();
+}
+
+// `results` starts with the result of the unlock statement.
+bool AdvisoryClaims::is_unlocked(const db::Results& results) const {
+    return !has_custom_unlock() || db::as_integer(results.front().at(0, 0)) == 1;
+}
+
+void AdvisoryClaims::close_after_failed_unlock(WatchedSession& session, const Id& id) const {
+    session.discard();
+    if (reports_.error) reports_.error(queue_.located(failed_unlock_error(), id));
 }
 
 // Returns true if one row may have caused the error. The next claim then identifies that row.
@@ -228,7 +250,10 @@ Claimed AdvisoryClaims::claim_first(const std::stop_token& stop) {
         try {
             return claim_on({queue_.database.pool()->acquire_spare(line_, stop), watcher_}, stop);
         } catch (const Error& error) {
-            if (!suspect_row(error) || tries == max_tries) throw;
+            if (suspect_row(error) && tries < max_tries) continue;
+            if (has_custom_unlock() && error.sqlstate() == sql::failed_unlock_sqlstate)
+                throw failed_unlock_error();
+            throw;
         }
     }
 }
@@ -318,6 +343,12 @@ std::optional<Claimed> AdvisoryClaims::settle_and_claim(Finished finished, std::
         if (suspect_row(claimed.error.value())) return claim_first(stop);
         throw Error(claimed.error.value());
     }
+    if (!is_unlocked(claimed.results)) {
+        if (const auto row = read(claimed.results.back()); row.has_id)
+            static_cast<void>(session->try_run({return_calls(row.content.id), {}}));
+        close_after_failed_unlock(session, id);
+        return claim_first(stop);
+    }
     try {
         auto next = claim_from(begun, session, read(claimed.results.back()), stop);
         if (!next.rows.empty() || !begun.behind()) return next;
@@ -341,14 +372,14 @@ db::Ran AdvisoryClaims::settle_on(
     if (!session.in_transaction()) return run(settling);
     auto settled = ack_with_writes(queue_, session, settling, held.content.id);
     if (settled.error && settled.error->refusal() == Refusal::conflict)
-        static_cast<void>(run(return_calls(held)));
+        static_cast<void>(run(return_calls(held.content.id)));
     return settled;
 }
 
-std::vector<db::Call> AdvisoryClaims::return_calls(const Held& held) const {
+std::vector<db::Call> AdvisoryClaims::return_calls(const Id& id) const {
     if (queue_.statements.give_back.empty()) return {};
     auto inputs = queue_.inputs();
-    inputs.id = held.content.id;
+    inputs.id = id;
     return {queue_.statements.give_back.call(inputs)};
 }
 
@@ -366,7 +397,12 @@ void AdvisoryClaims::finish(Held& held, std::span<const db::Call> settling, Outc
     }
     const auto refused =
         refusal_of([&] { check_settled(queue_, *session, settled, kind, held.content.id); });
-    if (freed.error) session.discard();
+    if (freed.error)
+        session.discard();
+    else if (!is_unlocked(freed.results))
+        close_after_failed_unlock(session, held.content.id);
+    if (freed.error && !refused && has_custom_unlock() && reports_.error)
+        reports_.error(queue_.located(*freed.error, held.content.id));
     holder.entry.leave();
     if (refused) std::rethrow_exception(refused);
 }
@@ -376,7 +412,9 @@ void AdvisoryClaims::settle_now(Held& held, const Settlement& settlement) {
 }
 
 void AdvisoryClaims::give_back(Held& held, bool unstarted) {
-    finish(held, unstarted ? return_calls(held) : std::vector<db::Call>(), Outcome::Kind::retry);
+    finish(
+        held, unstarted ? return_calls(held.content.id) : std::vector<db::Call>(),
+        Outcome::Kind::retry);
 }
 
 } // namespace

@@ -146,8 +146,18 @@ std::string own_lock(
     return text + ")";
 }
 
-Statement own_unlock(const Dialect& dialect, std::string_view own) {
-    return own_statement(dialect, "SELECT " + std::string(own), lock_only);
+Statement own_unlock(const Dialect& dialect, std::string_view own, std::string_view type) {
+    const auto lock = type.empty() ? "{lock}" : "CAST({lock} AS " + std::string(type) + ")";
+    return own_statement(
+        dialect, "SELECT CASE WHEN " + own_lock(dialect, own, lock, "") + " THEN 1 ELSE 0 END",
+        lock_only);
+}
+
+std::string unlock_in_claim(
+    const Dialect& dialect, std::string_view own, std::string_view builtin) {
+    if (own.empty()) return "NOT " + std::string(builtin);
+    return "CASE WHEN " + own_lock(dialect, own, "rowq_lock", "") +
+           " THEN false ELSE (SELECT rowq_lock IS NULL UNION ALL SELECT false) END";
 }
 
 Statement own_fetch(

@@ -33,7 +33,14 @@ struct NamedParameter {
 // The user's expression with `lock` for {lock}; the server's where there is none.
 [[nodiscard]] std::string own_lock(
     const Dialect& dialect, std::string_view own, std::string_view lock, std::string_view servers);
-[[nodiscard]] Statement own_unlock(const Dialect& dialect, std::string_view own);
+[[nodiscard]] Statement own_unlock(
+    const Dialect& dialect, std::string_view own, std::string_view type = {});
+
+// An expression that releases `rowq_lock` and is false. If a custom unlock does not return true,
+// the statement fails with this SQLSTATE: a subquery with two rows is a portable way to raise it.
+inline constexpr std::string_view failed_unlock_sqlstate = "21000";
+[[nodiscard]] std::string unlock_in_claim(
+    const Dialect& dialect, std::string_view own, std::string_view builtin);
 
 // The id of each row of a list, `{ids}`, and what the table's description binds, by the names that they have there.
 [[nodiscard]] Statement own_fetch(

@@ -49,8 +49,8 @@ Statement find_free(const Dialect& dialect, const Table& table, const Pieces& pi
          << pieces.column(Role::id) << " = rowq_id AND CAST(" << pieces.lock_key()
          << " AS binary) = rowq_key";
     pieces.due(text, " AND ");
-    text << mysql_skipping << "), NOT "
-         << own_lock(dialect, own.unlock, "rowq_lock", "RELEASE_LOCK(rowq_lock)")
+    text << mysql_skipping << "), "
+         << unlock_in_claim(dialect, own.unlock, "RELEASE_LOCK(rowq_lock)")
          << ") END LIMIT 1 INTO @rowq_id, @rowq_lock";
     return text.done();
 }

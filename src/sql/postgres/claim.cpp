@@ -117,8 +117,8 @@ void try_key(Writer& text, const Dialect& dialect, const Table& table, const Pie
          << " THEN COALESCE((SELECT true FROM " << pieces.table() << " WHERE "
          << pieces.column(Role::id) << " = rowq_id AND (" << key_hash(pieces) << " = rowq_lock";
     pieces.due(text, " AND ");
-    text << ") IS TRUE FOR UPDATE SKIP LOCKED), NOT "
-         << own_lock(dialect, unlock, "rowq_lock", "pg_advisory_unlock(rowq_lock)") << ") END";
+    text << ") IS TRUE FOR UPDATE SKIP LOCKED), "
+         << unlock_in_claim(dialect, unlock, "pg_advisory_unlock(rowq_lock)") << ") END";
 }
 
 // UPDATE and FOR UPDATE read the newest version; a plain read would not.

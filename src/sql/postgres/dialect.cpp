@@ -175,8 +175,9 @@ Statements Postgres::statements(
         s.renewable = postgres_renewable(*this, table, catalog);
     }
     if (table.form() == Form::advisory)
-        s.unlock =
-            table.key_lock().unlock.empty() ? unlock() : own_unlock(*this, table.key_lock().unlock);
+        s.unlock = table.key_lock().unlock.empty()
+                       ? unlock()
+                       : own_unlock(*this, table.key_lock().unlock, "bigint");
     return s;
 }
 

@@ -34,7 +34,7 @@ public:
     }
     /// The longest that one exchange with the database may take: one claim, one settlement, all rows of one push. On a server the connection is
     /// given up then. SQLite: the statement is stopped; without busy_timeout in the address, another process's lock is waited for as long,
-    /// too. Default: 30 s.
+    /// too. A settlement that is blocked by a lock keeps waiting beyond this limit. Default: 30 s.
     BrokerOptions& statement_timeout(std::chrono::milliseconds limit) {
         return statement_timeout_ = limit, *this;
     }

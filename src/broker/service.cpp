@@ -93,7 +93,11 @@ void Service::open(const sql::Dialect& dialect, std::chrono::milliseconds defaul
                       .text =
                           "its lease ended before it could be renewed: others may take the row"});
              },
-         .error = [this](const Error& error) { tell_error(error); }});
+         .error = [this](const Error& error) { tell_error(error); },
+         .warning =
+             [this](const Id& id, std::string_view text) {
+                 tell({.kind = Event::Kind::warning, .row = &id, .text = text});
+             }});
     // Of two claims side by side, the one with the later rows of a partition key may come back first.
     pacer_.emplace(
         options.poll_interval, queue_->table.keyed() ? 1 : claims_->side_by_side(most_in_work()));

@@ -102,9 +102,12 @@ private:
     void count_passed_over(ClaimedRow& none, db::Connection& connection, std::int64_t limit) const;
     [[nodiscard]] db::Call unlock(const Value& lock) const;
     [[nodiscard]] db::Ran settle_on(
-        db::Connection& session, const Held& held, std::span<const db::Call> settling);
+        db::Connection& session, const Held& held, std::span<const db::Call> settling,
+        db::LockWaitObserver* lock_wait);
     [[nodiscard]] std::vector<db::Call> return_calls(const Id& id) const; // with its attempt
-    void finish(Held& held, std::span<const db::Call> settling, Outcome::Kind kind);
+    void finish(
+        Held& held, std::span<const db::Call> settling, Outcome::Kind kind,
+        db::LockWaitObserver* lock_wait);
 
     const Queue& queue_;
     Watcher& watcher_;
@@ -332,8 +335,9 @@ std::optional<Claimed> AdvisoryClaims::settle_and_claim(Finished finished, std::
         Calls next{unlock(held.lock.value())};
         look(begun, first_limit(), next);
         db::Ran settled;
-        std::tie(settled, claimed) =
-            session->run_both({settling, {.begin = true, .commit = true}}, {next, {}});
+        LockWaitWarning warning(reports_, id, event_name(kind));
+        std::tie(settled, claimed) = session->run_both(
+            {settling, {.begin = true, .commit = true, .lock_wait = &warning}}, {next, {}});
         check_settled(queue_, *session, settled, kind, id);
     });
     finished.owner->settled(refused);
@@ -362,15 +366,17 @@ std::optional<Claimed> AdvisoryClaims::settle_and_claim(Finished finished, std::
 
 // Conflicts are met with the key in hand. What a handler wrote is gone then: its row returns unspent, to be run again.
 db::Ran AdvisoryClaims::settle_on(
-    db::Connection& session, const Held& held, std::span<const db::Call> settling) {
-    const db::Frame whole{.begin = true, .commit = true, .limits = queue_.limits()};
+    db::Connection& session, const Held& held, std::span<const db::Call> settling,
+    db::LockWaitObserver* lock_wait) {
+    const db::Frame whole{
+        .begin = true, .commit = true, .limits = queue_.limits(), .lock_wait = lock_wait};
     const auto run = [&](std::span<const db::Call> calls) {
         return db::ran([&] {
             return db::retrying(queue_.database, [&] { return session.run(calls, whole); });
         });
     };
     if (!session.in_transaction()) return run(settling);
-    auto settled = ack_with_writes(queue_, session, settling, held.content.id);
+    auto settled = ack_with_writes(queue_, session, settling, held.content.id, lock_wait);
     if (settled.error && settled.error->refusal() == Refusal::conflict)
         static_cast<void>(run(return_calls(held.content.id)));
     return settled;
@@ -383,17 +389,19 @@ std::vector<db::Call> AdvisoryClaims::return_calls(const Id& id) const {
     return {queue_.statements.give_back.call(inputs)};
 }
 
-void AdvisoryClaims::finish(Held& held, std::span<const db::Call> settling, Outcome::Kind kind) {
+void AdvisoryClaims::finish(
+    Held& held, std::span<const db::Call> settling, Outcome::Kind kind,
+    db::LockWaitObserver* lock_wait) {
     auto& holder = static_cast<HeldByKey&>(held);
     auto session = holder.take(queue_, kind);
     const std::array freeing{unlock(holder.lock.value())};
     db::Ran settled, freed;
     if (queue_.table.isolation() || session->in_transaction()) {
-        settled = settle_on(*session, held, settling);
+        settled = settle_on(*session, held, settling, lock_wait);
         freed = session->try_run({freeing, {}});
     } else {
-        std::tie(settled, freed) =
-            session->run_both({settling, {.begin = true, .commit = true}}, {freeing, {}});
+        std::tie(settled, freed) = session->run_both(
+            {settling, {.begin = true, .commit = true, .lock_wait = lock_wait}}, {freeing, {}});
     }
     const auto refused =
         refusal_of([&] { check_settled(queue_, *session, settled, kind, held.content.id); });
@@ -408,13 +416,14 @@ void AdvisoryClaims::finish(Held& held, std::span<const db::Call> settling, Outc
 }
 
 void AdvisoryClaims::settle_now(Held& held, const Settlement& settlement) {
-    finish(held, settlement_calls(queue_, held.content, settlement), settlement.kind);
+    LockWaitWarning warning(reports_, held.content.id, event_name(settlement.kind));
+    finish(held, settlement_calls(queue_, held.content, settlement), settlement.kind, &warning);
 }
 
 void AdvisoryClaims::give_back(Held& held, bool unstarted) {
     finish(
         held, unstarted ? return_calls(held.content.id) : std::vector<db::Call>(),
-        Outcome::Kind::retry);
+        Outcome::Kind::retry, nullptr);
 }
 
 } // namespace

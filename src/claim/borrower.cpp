@@ -16,13 +16,14 @@ namespace {
 // Throws unless the row was this delivery's until now.
 void ack(
     const Queue& queue, db::Connection& session, const Content& content,
-    const LeaseBook::Tokens& tokens) {
+    const LeaseBook::Tokens& tokens, LockWaitWarning& warning) {
+    const db::Frame frame{.lock_wait = &warning};
     const auto ask = [&](const db::Call& call) {
-        return std::move(session.run(std::span(&call, 1)).front());
+        return std::move(session.run(std::span(&call, 1), frame).front());
     };
     const auto acked = [&](std::optional<Timestamp> token) {
         if (confirms_token(queue, {})) return settle_by_own(queue, content, {}, *token, ask);
-        return !changed_nothing(session.run(settlement_calls(queue, content, {}, token)));
+        return !changed_nothing(session.run(settlement_calls(queue, content, {}, token), frame));
     };
     if (tokens.empty() ? acked(std::nullopt) : std::any_of(tokens.begin(), tokens.end(), acked))
         return;
@@ -41,7 +42,7 @@ void Borrower::open_transaction() {
 }
 
 bool settle_with_writes(
-    const Queue& queue, Finished& finished, const LeaseBook::Tokens& tokens,
+    const Queue& queue, const Reports& reports, Finished& finished, const LeaseBook::Tokens& tokens,
     const std::function<void(Held&, bool unstarted)>& give_back) {
     auto& held = static_cast<Borrower&>(*finished.held);
     if (!held.wrote()) return false;
@@ -53,7 +54,8 @@ bool settle_with_writes(
     const auto refused = refusal_of([&] {
         try {
             held.transaction->check_whole();
-            ack(queue, held.loan->session(), held.content, tokens);
+            LockWaitWarning warning(reports, held.content.id, event_name(Outcome::Kind::ack));
+            ack(queue, held.loan->session(), held.content, tokens, warning);
             held.loan->commit();
         } catch (const Error& error) {
             conflict =

@@ -28,7 +28,7 @@ private:
 // and what was written is undone.
 // tokens: none where the row has no lease. give_back: for the row of an ack that was refused.
 [[nodiscard]] bool settle_with_writes(
-    const Queue& queue, Finished& finished, const LeaseBook::Tokens& tokens,
+    const Queue& queue, const Reports& reports, Finished& finished, const LeaseBook::Tokens& tokens,
     const std::function<void(Held&, bool unstarted)>& give_back);
 
 } // namespace rowq::detail::claim

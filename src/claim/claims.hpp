@@ -119,6 +119,7 @@ struct Reports {
     std::function<void(const Id&)>
         ended; // a lease that could not be renewed in time: others may take the row
     std::function<void(const Error&)> error;
+    std::function<void(const Id&, std::string_view)> warning = {};
 };
 
 class Keeper;

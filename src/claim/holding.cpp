@@ -70,7 +70,8 @@ public:
         : queue_(queue),
           table_(lower(queue.table.relation())),
           skipped_(queue, reports.error),
-          outcomes_(settler, queue) {}
+          reports_(reports),
+          outcomes_(settler, queue, reports_) {}
 
     // Two claims at once would only meet each other's holds.
     std::size_t side_by_side(std::size_t) const noexcept override { return 1; }
@@ -114,6 +115,7 @@ private:
     GroupRound round_{queue_};
     InWork in_work_{starts_};
     SkippedRows skipped_;
+    const Reports reports_;
     Settler::Line outcomes_; // last: outcomes on their way have holds
 };
 
@@ -350,10 +352,11 @@ bool HoldingClaims::is_counted(const ClaimedRow& row, Inputs inputs, const Ask& 
 
 // While the database is away, it is tried for as long as a lease would last.
 void HoldingClaims::settle(Finished finished, bool hurries) {
-    if (settle_with_writes(
-            queue_, finished, {}, [&](Held& held, bool unstarted) { give_back(held, unstarted); }))
+    if (settle_with_writes(queue_, reports_, finished, {}, [&](Held& held, bool unstarted) {
+            give_back(held, unstarted);
+        }))
         return;
-    outcomes_.add(std::move(finished), {queue_.clock.now() + queue_.lease}, hurries);
+    outcomes_.add({std::move(finished), {queue_.clock.now() + queue_.lease}}, hurries);
 }
 
 void HoldingClaims::settle_batch(std::vector<Finished> batch, bool hurries) {

@@ -15,6 +15,7 @@
 #include <memory_resource>
 #include <mutex>
 #include <set>
+#include <span>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -44,6 +45,13 @@ public:
         // Waits for a renewal under way, then keeps renewals off the lease; returns its tokens.
         [[nodiscard]] LeaseBook::Tokens begin_settling(LeaseBook::Number number);
 
+        // Resumes renewal of a lease whose settlement will be retried.
+        void resume(LeaseBook::Number number);
+
+        // Renews settling leases on the calling thread, for `extra` longer than usual. Rows that
+        // are locked or lost keep their token. Throws Error.
+        void extend(std::span<const LeaseBook::Number> numbers, std::chrono::milliseconds extra);
+
         // No more renewals.
         void abandon() noexcept;
 
@@ -55,7 +63,8 @@ public:
         void expect_visits();
         void tell_ends();
         void renew();
-        [[nodiscard]] std::map<Id, Timestamp> send(const Round& round, Timestamp& expiry) const;
+        [[nodiscard]] std::map<Id, Timestamp> send(
+            const Round& round, Timestamp& expiry, std::chrono::milliseconds extra = {}) const;
         [[nodiscard]] db::Results renew_free(
             const Round& round, db::Transaction& transaction, Inputs inputs,
             std::map<Id, Timestamp>& tokens) const;

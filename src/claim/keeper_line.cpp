@@ -68,6 +68,37 @@ LeaseBook::Tokens Keeper::Line::begin_settling(LeaseBook::Number number) {
     return book_.tokens(number);
 }
 
+void Keeper::Line::resume(LeaseBook::Number number) {
+    const std::lock_guard lock(mutex_);
+    book_.resume(number);
+    expect_visits();
+}
+
+void Keeper::Line::extend(
+    std::span<const LeaseBook::Number> numbers, std::chrono::milliseconds extra) {
+    Lock lock(mutex_);
+    if (abandoned_) return;
+    Round round;
+    for (const auto number : numbers) book_.add_renewals(number, round);
+    lock.unlock();
+    Timestamp expiry;
+    std::map<Id, Timestamp> tokens;
+    try {
+        tokens = send(round, expiry, extra);
+    } catch (const Error& error) {
+        if (!error.outcome_unknown()) throw;
+        lock.lock();
+        for (const auto number : numbers) book_.extended(number, expiry, false);
+        return;
+    }
+    lock.lock();
+    for (const auto& renewal : round) {
+        if (const auto found = tokens.find(renewal.id); found != tokens.end())
+            book_.extended(renewal.number, found->second, true);
+    }
+    *queue_.oldest_lease = book_.oldest_end();
+}
+
 // Called under the mutex after each change that may bring a visit forward. One that is put off is found to be early, and costs less than telling the
 // keeper each time a lease comes and goes.
 void Keeper::Line::expect_visits() {
@@ -135,9 +166,10 @@ Inputs Keeper::Line::inputs_of(const Round& round) const {
 }
 
 // Bounded by a quarter of the lease: what is claimed meanwhile waits for its renewal.
-std::map<Id, Timestamp> Keeper::Line::send(const Round& round, Timestamp& expiry) const {
+std::map<Id, Timestamp> Keeper::Line::send(
+    const Round& round, Timestamp& expiry, std::chrono::milliseconds extra) const {
     if (!queue_.statements.own_renew.empty()) {
-        expiry = queue_.end_of_lease(queue_.clock.now());
+        expiry = queue_.end_of_lease(queue_.clock.now() + extra);
         return send_own(round, expiry);
     }
     auto inputs = inputs_of(round);
@@ -145,14 +177,15 @@ std::map<Id, Timestamp> Keeper::Line::send(const Round& round, Timestamp& expiry
     std::map<Id, Timestamp> tokens;
     queue_.database.transact(
         [&](db::Transaction& transaction) {
-            inputs.expiry = expiry = queue_.end_of_lease(queue_.clock.now());
+            inputs.expiry = expiry = queue_.end_of_lease(queue_.clock.now() + extra);
             if (!queue_.statements.tokens.empty())
                 return renew_free(round, transaction, inputs, tokens);
             auto results = transaction.finish(std::array{renew.call(inputs)});
             tokens = read_tokens(renew, results.back());
             return results;
         },
-        limits());
+        // An extension is part of a settlement and has its timeout.
+        extra.count() > 0 ? db::Limits{.lock = wait_for_table} : limits());
     return tokens;
 }
 

@@ -51,8 +51,9 @@ public:
         : queue_(queue),
           refused_heads_(queue, claim_limits, reports.error, round_),
           refused_(queue, claim_limits, reports.error),
-          leases_(keeper, queue, std::move(reports)),
-          outcomes_(settler, queue) {}
+          reports_(std::move(reports)),
+          leases_(keeper, queue, reports_),
+          outcomes_(settler, queue, reports_, &leases_) {}
 
     // One in the database, and one that makes leases of what it has brought. Not where too few workers would be left for handlers.
     std::size_t side_by_side(std::size_t workers) const noexcept override {
@@ -95,6 +96,7 @@ private:
     GroupRound round_{queue_};
     RefusedHeads refused_heads_;
     RefusedRows refused_; // under turn_
+    const Reports reports_;
     Keeper::Line leases_;
     Settler::Line outcomes_; // last: outcomes on their way have leases
 };
@@ -316,20 +318,22 @@ void LeaseClaims::refuse_late(const std::vector<ClaimedRow>& rows) {
 }
 
 void LeaseClaims::settle(Finished finished, bool hurries) {
-    auto tokens = leases_.begin_settling(static_cast<HeldByLease&>(*finished.held).number);
-    if (settle_with_writes(queue_, finished, tokens, [&](Held& held, bool unstarted) {
-            give_back(held, unstarted);
-        }))
-        return;
-    outcomes_.add(std::move(finished), std::move(tokens), hurries);
+    const auto number = static_cast<HeldByLease&>(*finished.held).number;
+    if (finished.held->wrote()) {
+        const auto release = [&](Held& held, bool unstarted) { give_back(held, unstarted); };
+        if (settle_with_writes(queue_, reports_, finished, leases_.begin_settling(number), release))
+            return;
+        leases_.resume(number);
+    }
+    outcomes_.add({std::move(finished), {}, number}, hurries);
 }
 
 void LeaseClaims::settle_batch(std::vector<Finished> batch, bool hurries) {
     std::vector<Settler::Line::Arrival> outcomes;
     outcomes.reserve(batch.size());
     for (auto& finished : batch) {
-        auto tokens = leases_.begin_settling(static_cast<HeldByLease&>(*finished.held).number);
-        outcomes.push_back({std::move(finished), std::move(tokens)});
+        const auto number = static_cast<HeldByLease&>(*finished.held).number;
+        outcomes.push_back({std::move(finished), {}, number});
     }
     outcomes_.add(std::move(outcomes), hurries);
 }

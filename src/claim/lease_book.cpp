@@ -29,6 +29,10 @@ void LeaseBook::leave(const Lease& lease) {
     if (together.empty()) by_end_.erase(found);
 }
 
+void LeaseBook::leave_settling(const Lease& lease) {
+    if (--settling_ends_[lease.token] == 0) settling_ends_.erase(lease.token);
+}
+
 std::optional<LeaseBook::Concerned> LeaseBook::supersede(const Id& id) {
     const auto found = newest_.find(id);
     if (found == newest_.end()) return std::nullopt;
@@ -44,8 +48,7 @@ void LeaseBook::remove(Number number) {
     if (found == leases_.end()) return;
     const auto& lease = found->second;
     if (lease.state == State::held || lease.state == State::renewing) leave(lease);
-    if (lease.state == State::settling && --settling_ends_[lease.token] == 0)
-        settling_ends_.erase(lease.token);
+    if (lease.state == State::settling) leave_settling(lease);
     const auto newest = newest_.find(lease.id);
     if (newest != newest_.end() && newest->second == number) newest_.erase(newest);
     leases_.erase(found);
@@ -62,10 +65,8 @@ std::vector<LeaseBook::Renewal> LeaseBook::begin_round(Timestamp now) {
     const auto fresh = by_end_.upper_bound(now + length_ * 3 / 4);
     for (auto together = by_end_.begin(); together != fresh; ++together) {
         for (const Number number : together->second) {
-            auto& lease = leases_.at(number);
-            lease.state = State::renewing;
-            round.push_back({number, lease.id, lease.token});
-            for (const Timestamp maybe : lease.maybe) round.push_back({number, lease.id, maybe});
+            leases_.at(number).state = State::renewing;
+            add_renewals(number, round);
         }
     }
     return round;
@@ -143,6 +144,39 @@ Timestamp LeaseBook::oldest_end() const noexcept {
         return ends.empty() ? Timestamp::max() : ends.begin()->first;
     };
     return std::min(first(by_end_), first(settling_ends_));
+}
+
+void LeaseBook::resume(Number number) {
+    auto& lease = leases_.at(number);
+    if (lease.state != State::settling) return;
+    const auto newest = newest_.find(lease.id);
+    if (newest == newest_.end() || newest->second != number) return;
+    leave_settling(lease);
+    lease.state = State::held;
+    enter(number, lease);
+}
+
+void LeaseBook::extended(Number number, Timestamp token, bool certain) {
+    auto& lease = leases_.at(number);
+    if (lease.state != State::settling) return;
+    if (certain) {
+        leave_settling(lease);
+        ++settling_ends_[token];
+        lease.token = token;
+        lease.maybe.clear();
+    } else if (std::ranges::find(lease.maybe, token) == lease.maybe.end()) {
+        lease.maybe.push_back(token);
+    }
+}
+
+void LeaseBook::add_renewals(Number number, std::vector<Renewal>& round) const {
+    const auto& lease = leases_.at(number);
+    // A renewal is answered by row id, so a superseded lease would adopt its successor's token.
+    const auto newest = newest_.find(lease.id);
+    if (lease.state != State::renewing && (newest == newest_.end() || newest->second != number))
+        return;
+    round.push_back({number, lease.id, lease.token});
+    for (const Timestamp maybe : lease.maybe) round.push_back({number, lease.id, maybe});
 }
 
 LeaseBook::Tokens LeaseBook::tokens(Number number) const {

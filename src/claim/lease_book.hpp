@@ -75,6 +75,16 @@ public:
     // held -> settling; false while renewing: wait for the round and ask again. True for lost leases too: the settlement finds out.
     [[nodiscard]] bool begin_settling(Number number);
 
+    // settling -> held: the settlement will be retried, and the lease is renewed until then.
+    void resume(Number number);
+
+    // Records the result of a renewal of a settling lease. If its outcome is not `certain`, the
+    // row may still hold an earlier token.
+    void extended(Number number, Timestamp token, bool certain);
+
+    // Appends what a renewal of this lease has to ask for.
+    void add_renewals(Number number, std::vector<Renewal>& round) const;
+
     // The tokens under which the lease may stand in its row, the likelier first.
     [[nodiscard]] Tokens tokens(Number number) const;
 
@@ -96,6 +106,7 @@ private:
 
     void enter(Number number, Lease& lease);
     void leave(const Lease& lease);
+    void leave_settling(const Lease& lease);
     [[nodiscard]] Lease* renewing(Number number);
 
     std::chrono::microseconds length_;

@@ -29,7 +29,8 @@ public:
 
 private:
     [[nodiscard]] db::Ran settle_again(
-        db::Connection& session, const HeldBySession& held, std::span<const db::Call> settling);
+        db::Connection& session, const HeldBySession& held, std::span<const db::Call> settling,
+        LockWaitWarning& warning);
     [[nodiscard]] Claimed keep(RowLocks::Taken taken, WatchedSession session);
 
     const Queue& queue_;
@@ -76,8 +77,10 @@ std::optional<Claimed> RowLockClaims::settle_and_claim(Finished finished, std::s
         session = static_cast<HeldBySession&>(*finished.held).take(queue_, kind);
         const auto claiming = locks_.calls(begun);
         db::Ran settled;
+        LockWaitWarning warning(reports_, id, event_name(kind));
         std::tie(settled, claimed) = session->run_both(
-            {settling, {.commit = true}}, {claiming, {.begin = true, .limits = queue_.limits()}});
+            {settling, {.commit = true, .lock_wait = &warning}},
+            {claiming, {.begin = true, .limits = queue_.limits()}});
         check_settled(queue_, *session, settled, kind, id);
     });
     finished.owner->settled(refused);
@@ -101,17 +104,20 @@ void RowLockClaims::settle_now(Held& held, const Settlement& settlement) {
     const auto calls = settlement_calls(queue_, held.content, settlement);
     if (calls.empty()) return session->rollback();
     const bool commits_writes = held.wrote() && settlement.kind == Outcome::Kind::ack;
-    auto settled = commits_writes ? ack_with_writes(queue_, *session, calls, held.content.id)
-                                  : session->try_run({calls, {.commit = true}});
+    LockWaitWarning warning(reports_, held.content.id, event_name(settlement.kind));
+    auto settled = commits_writes
+                       ? ack_with_writes(queue_, *session, calls, held.content.id, &warning)
+                       : session->try_run({calls, {.commit = true, .lock_wait = &warning}});
     if (settled.error && settled.error->refusal() == Refusal::conflict &&
         queue_.table.keeps_apart() && !commits_writes)
-        settled = settle_again(*session, static_cast<HeldBySession&>(held), calls);
+        settled = settle_again(*session, static_cast<HeldBySession&>(held), calls, warning);
     check_settled(queue_, *session, settled, settlement.kind, held.content.id);
 }
 
 // A conflict has ended the transaction that held the row. It is locked anew before others have found it, as a rule; else they run it.
 db::Ran RowLockClaims::settle_again(
-    db::Connection& session, const HeldBySession& held, std::span<const db::Call> settling) {
+    db::Connection& session, const HeldBySession& held, std::span<const db::Call> settling,
+    LockWaitWarning& warning) {
     constexpr int tries = 5;
     for (int attempt = 1;; ++attempt) {
         queue_.database.met_conflict();
@@ -124,7 +130,7 @@ db::Ran RowLockClaims::settle_again(
                     ErrorCode::lock_lost,
                     "a conflict ended the transaction that held the row, and another worker has taken it "
                     "since; nothing was changed, the row runs again");
-            return session.run(settling, {.commit = true});
+            return session.run(settling, {.commit = true, .lock_wait = &warning});
         });
         if (session.in_transaction()) session.rollback();
         if (!settled.error || settled.error->refusal() != Refusal::conflict || attempt == tries)

@@ -49,7 +49,9 @@ private:
     using Refusals = std::span<std::optional<Error>>;
 
     [[nodiscard]] std::optional<Error> commit(std::span<const Finished> batch, Refusals refusals);
-    void settle(db::Connection& session, std::span<const Finished> rows, Refusals refusals);
+    void settle(
+        db::Connection& session, std::span<const Finished> rows, Refusals refusals,
+        LockWaitWarning& warning);
     [[nodiscard]] std::optional<Error> check(
         db::Connection& session, const Finished& row, const db::Result& changed) const;
 
@@ -113,9 +115,10 @@ std::optional<Error> RowLockBatches::commit(std::span<const Finished> batch, Ref
             ErrorCode::lock_lost,
             "the connection that held the batch has ended; nothing was changed, its rows run again");
     }
+    LockWaitWarning warning(reports_, batch.front().held->content.id, "settling the batch");
     const auto ran = db::ran([&] {
-        settle(*session, batch, refusals);
-        return session->run({}, {.commit = true});
+        settle(*session, batch, refusals, warning);
+        return session->run({}, {.commit = true, .lock_wait = &warning});
     });
     if (!ran.error) return std::nullopt;
     if (batch.size() == 1 || ran.error->outcome_unknown())
@@ -130,7 +133,8 @@ std::optional<Error> RowLockBatches::commit(std::span<const Finished> batch, Ref
 
 // Together at first. Where that is refused, each half is tried, down to the row that it is refused for: it alone returns.
 void RowLockBatches::settle(
-    db::Connection& session, std::span<const Finished> rows, Refusals refusals) {
+    db::Connection& session, std::span<const Finished> rows, Refusals refusals,
+    LockWaitWarning& warning) {
     std::vector<db::Call> calls;
     std::vector<std::size_t> first; // call of each row
     for (const auto& row : rows) {
@@ -142,7 +146,7 @@ void RowLockBatches::settle(
     if (calls.empty()) return;
     if (!check_constraints_.empty()) calls.push_back(check_constraints_.call({}));
     session.savepoint();
-    const auto settled = session.try_run({calls, {}});
+    const auto settled = session.try_run({calls, {.lock_wait = &warning}});
     if (!settled.error) {
         for (std::size_t i = 0; i < rows.size(); ++i) {
             if (first[i] < first[i + 1])
@@ -158,8 +162,8 @@ void RowLockBatches::settle(
         return;
     }
     const std::size_t half = rows.size() / 2;
-    settle(session, rows.first(half), refusals.first(half));
-    settle(session, rows.subspan(half), refusals.subspan(half));
+    settle(session, rows.first(half), refusals.first(half), warning);
+    settle(session, rows.subspan(half), refusals.subspan(half), warning);
 }
 
 std::optional<Error> RowLockBatches::check(

@@ -115,17 +115,18 @@ Error lock_lost(const Queue& queue, const Id& id) {
 }
 
 db::Ran ack_with_writes(
-    const Queue& queue, db::Connection& session, std::span<const db::Call> ack, const Id& id) {
-    auto acked = session.try_run({ack, {}});
+    const Queue& queue, db::Connection& session, std::span<const db::Call> ack, const Id& id,
+    db::LockWaitObserver* lock_wait) {
+    auto acked = session.try_run({ack, {.lock_wait = lock_wait}});
     // The handler has changed its own row: PostgreSQL keeps that elsewhere then, which the look finds out.
     if (!acked.error && changed_nothing(acked.results) && queue.table.keeps_apart() &&
         !session.try_run({look_at(queue, id), {}}).error)
-        acked = session.try_run({ack, {}});
+        acked = session.try_run({ack, {.lock_wait = lock_wait}});
     if (acked.error || changed_nothing(acked.results)) {
         session.rollback();
         return acked;
     }
-    auto committed = session.try_run({{}, {.commit = true}});
+    auto committed = session.try_run({{}, {.commit = true, .lock_wait = lock_wait}});
     return committed.error ? std::move(committed) : std::move(acked);
 }
 

@@ -69,7 +69,8 @@ void check_settled(
 
 // The ack of a row whose handler has written in the session's open transaction: commits both, or neither.
 [[nodiscard]] db::Ran ack_with_writes(
-    const Queue& queue, db::Connection& session, std::span<const db::Call> ack, const Id& id);
+    const Queue& queue, db::Connection& session, std::span<const db::Call> ack, const Id& id,
+    db::LockWaitObserver* lock_wait);
 
 // What is tried, as the verdict that an owner hears.
 template <class Work>

@@ -8,6 +8,7 @@
 #include <exception>
 #include <functional>
 #include <optional>
+#include <system_error>
 #include <utility>
 
 namespace rowq::detail::claim {
@@ -43,49 +44,76 @@ Error database_error() {
 
 } // namespace
 
-Settler::Item Settler::Line::item(Finished finished, LeaseBook::Tokens tokens) {
-    const bool alone = confirms_token(queue_, finished.settlement);
-    return {std::move(finished), this, std::move(tokens), 0, false, alone};
+void Settler::Line::enqueue(Arrival outcome) {
+    Item item{std::move(outcome.finished), this, std::move(outcome.tokens), outcome.lease};
+    item.alone = confirms_token(queue_, item.settlement);
+    item.slow = item.settlement.kind == Outcome::Kind::dead_letter &&
+                (item.alone || !queue_.table.moves_dead_letters_to_group());
+    ++open_;
+    if (item.slow)
+        settler_.schedule(std::move(item));
+    else
+        settler_.fast_.waiting.push_back(std::move(item));
 }
 
-void Settler::Line::add(Finished finished, LeaseBook::Tokens tokens, bool hurries) {
+void Settler::Line::add(Arrival outcome, bool hurries) {
     Lock lock(settler_.mutex_);
-    settler_.waiting_.push_back(item(std::move(finished), std::move(tokens)));
-    ++open_;
+    enqueue(std::move(outcome));
     arrived(lock, hurries);
 }
 
 void Settler::Line::add(std::vector<Arrival> outcomes, bool hurries) {
     Lock lock(settler_.mutex_);
-    for (auto& [finished, tokens] : outcomes)
-        settler_.waiting_.push_back(item(std::move(finished), std::move(tokens)));
-    open_ += outcomes.size();
+    for (auto& outcome : outcomes) enqueue(std::move(outcome));
     arrived(lock, hurries);
 }
 
 void Settler::Line::arrived(Lock& lock, bool hurries) {
-    const bool known = std::exchange(settler_.next_, Time::min()) == Time::min();
-    if (hurries && !settler_.busy_) {
-        settler_.settle_waiting(lock);
-        if (settler_.next_ != Time::max() || settler_.stopping_) settler_.arrived_.notify_one();
+    Lane& lane = settler_.fast_;
+    const bool known = std::exchange(lane.next, Time::min()) == Time::min();
+    if (hurries && !lane.busy) {
+        settler_.settle_waiting(lane, lock);
+        if (lane.next != Time::max() || settler_.stopping_) lane.arrived.notify_one();
     } else if (!known) {
-        settler_.arrived_.notify_one();
+        lane.arrived.notify_one();
     }
 }
 
 void Settler::Line::abandon() noexcept {
     abandoned_ = true;
     const std::lock_guard lock(settler_.mutex_);
-    settler_.next_ = Time::min();
-    settler_.arrived_.notify_one();
+    for (Lane* lane : {&settler_.fast_, &settler_.slow_}) {
+        lane->next = Time::min();
+        lane->arrived.notify_one();
+    }
 }
 
-Settler::Settler(db::Database& database) : database_(database), thread_([this] { run(); }) {}
+Settler::Settler(db::Database& database) : database_(database) {
+    fast_.thread = std::jthread([this] { run(fast_); });
+}
 
 Settler::~Settler() {
     const std::lock_guard lock(mutex_);
     stopping_ = true;
-    arrived_.notify_one();
+    fast_.arrived.notify_one();
+    slow_.arrived.notify_one();
+}
+
+// Returns false if there is no slow lane: SQLite has a single writer, or no thread is available.
+bool Settler::start_slow_lane() noexcept try {
+    if (database_.pool() == nullptr) return false;
+    if (!slow_.thread.joinable()) slow_.thread = std::jthread([this] { run(slow_); });
+    return true;
+} catch (const std::system_error&) {
+    return false;
+}
+
+// Requires the mutex.
+void Settler::schedule(Item item) {
+    Lane& lane = item.slow && start_slow_lane() ? slow_ : fast_;
+    lane.next = std::min(lane.next, item.again_at);
+    lane.waiting.push_back(std::move(item));
+    lane.arrived.notify_one();
 }
 
 void Settler::finish(Line& line) noexcept {
@@ -94,60 +122,59 @@ void Settler::finish(Line& line) noexcept {
     answered_.wait(lock, [&] { return line.open_ == 0; });
 }
 
-void Settler::run() {
+void Settler::run(Lane& lane) {
     Lock lock(mutex_);
-    while (!stopping_ || busy_ || !waiting_.empty()) {
-        if (busy_ || (next_ == Time::max() && !stopping_)) {
-            arrived_.wait(lock);
+    while (!stopping_ || lane.busy || !lane.waiting.empty()) {
+        if (lane.busy || (lane.next == Time::max() && !stopping_)) {
+            lane.arrived.wait(lock);
             continue;
         }
-        if (next_ > std::chrono::steady_clock::now()) {
-            arrived_.wait_until(lock, next_);
-            if (busy_ || next_ > std::chrono::steady_clock::now()) continue;
+        if (lane.next > std::chrono::steady_clock::now()) {
+            lane.arrived.wait_until(lock, lane.next);
+            if (lane.busy || lane.next > std::chrono::steady_clock::now()) continue;
         }
-        settle_waiting(lock);
+        settle_waiting(lane, lock);
     }
 }
 
-void Settler::settle_waiting(Lock& lock) {
-    busy_ = true;
-    auto due = take_due(lock);
+void Settler::settle_waiting(Lane& lane, Lock& lock) {
+    lane.busy = true;
+    auto due = take_due(lane, lock);
     std::vector<Line*> lines;
     for (const auto& item : due) lines.push_back(item.line);
     lock.unlock();
-    Round round;
+    Round round{lane};
     settle_due(due, round);
     due.clear(); // the leases and jobs of what is settled end here
     lock.lock();
     for (auto* line : lines) --line->open_;
     for (auto& item : round.again) {
         ++item.line->open_;
-        next_ = std::min(next_, item.again_at);
-        waiting_.push_back(std::move(item));
+        schedule(std::move(item));
     }
-    busy_ = false;
+    lane.busy = false;
     answered_.notify_all();
 }
 
 // What is left keeps its order. Beyond what one commit takes, nothing is looked at: thousands may wait.
-Settler::Items Settler::take_due(Lock&) {
+Settler::Items Settler::take_due(Lane& lane, Lock&) {
     const auto now = std::chrono::steady_clock::now();
     Items due;
-    due.reserve(std::min(waiting_.size(), most_together));
-    next_ = Time::max();
-    auto kept = waiting_.begin();
-    auto item = waiting_.begin();
-    for (; item != waiting_.end() && due.size() < most_together; ++item) {
+    due.reserve(std::min(lane.waiting.size(), most_together));
+    lane.next = Time::max();
+    auto kept = lane.waiting.begin();
+    auto item = lane.waiting.begin();
+    for (; item != lane.waiting.end() && due.size() < most_together; ++item) {
         if (item->again_at <= now || item->line->abandoned_) {
             due.push_back(std::move(*item));
             continue;
         }
-        next_ = std::min(next_, item->again_at);
+        lane.next = std::min(lane.next, item->again_at);
         if (kept != item) *kept = std::move(*item);
         ++kept;
     }
-    if (item != waiting_.end()) next_ = Time::min();
-    waiting_.erase(kept, item);
+    if (item != lane.waiting.end()) lane.next = Time::min();
+    lane.waiting.erase(kept, item);
     return due;
 }
 
@@ -166,7 +193,10 @@ void Settler::settle_due(std::span<Item> due, Round& round) {
     const auto fresh = static_cast<std::size_t>(
         std::count_if(due.begin(), due.end(), [](const Item& item) { return !item.alone; }));
     const bool several = fresh > 0 && due[0].line != due[fresh - 1].line;
-    if (several && !commit(due.first(fresh), round)) due = due.subspan(fresh);
+    const bool same_isolation = std::ranges::all_of(due.first(fresh), [&](const Item& item) {
+        return item.line->queue_.table.isolation() == due[0].line->queue_.table.isolation();
+    });
+    if (several && same_isolation && !commit(due.first(fresh), round)) due = due.subspan(fresh);
     while (!due.empty()) {
         const auto end = std::find_if(
             due.begin(), due.end(), [&](const Item& item) { return kind(item) != kind(due[0]); });
@@ -187,34 +217,50 @@ void Settler::settle(std::span<Item> items, Round& round) {
     if (!refused) return;
     if (refused->refusal() == Refusal::locked) {
         const auto free = pass_locked(items, std::make_shared<const Error>(*refused), round);
-        if (free.size() == items.size()) return settle_each(items, round); // something else is
-        return free.empty() ? void() : settle(free, round);
+        if (free.size() < items.size()) return free.empty() ? void() : settle(free, round);
+        // Something other than the jobs' rows is locked. Single attempts show which jobs need it.
+        if (items[0].line->abandoned_) return settle_each(items, round);
+        for (auto& item : items) {
+            item.alone = item.slow = true;
+            retry_blocked(item, 0ms, round);
+        }
+        return;
     }
     settle(items.first(items.size() / 2), round);
     settle(items.subspan(items.size() / 2), round);
 }
 
-// Those whose rows were locked come last, and only if they no longer are.
+// Skips jobs whose rows are still locked, unless they are exposed. A round allows only a few lock
+// waits, so the least recently tried go first.
 void Settler::settle_each(std::span<Item> items, Round& round) {
-    const auto known = std::stable_partition(
-        items.begin(), items.end(), [](const Item& item) { return !item.locked; });
-    const auto fresh = items.first(static_cast<std::size_t>(known - items.begin()));
-    for (auto& item : fresh) settle_alone(item, round);
-    const auto rest = items.subspan(fresh.size());
-    if (rest.empty()) return;
-    for (auto& item : pass_locked(rest, nullptr, round)) settle_alone(item, round);
+    const auto known = std::stable_partition(items.begin(), items.end(), [](const Item& item) {
+        return !item.locked || is_exposed(item);
+    });
+    auto count = static_cast<std::size_t>(known - items.begin());
+    if (count < items.size()) count += pass_locked(items.subspan(count), nullptr, round).size();
+    items = items.first(count);
+    std::stable_sort(items.begin(), items.end(), [](const Item& a, const Item& b) {
+        return a.tried_at < b.tried_at;
+    });
+    for (auto& item : items) settle_alone(item, round);
 }
 
 // Empty: all have ended. Else what the database refuses the whole for; it is not known for whose sake.
 std::optional<Error> Settler::commit(std::span<Item> items, Round& round) {
     std::vector<bool> committed;
     try {
-        committed = commit_together(items);
+        secure_leases(items);
+        committed = commit_together(items, round.lane.gathered);
     } catch (...) {
         auto error = database_error();
         const bool locked = error.refusal() == Refusal::locked;
         if (locked) ++round.waits[items[0].line->queue_.table.name()].rows;
-        if (!is_away(error) || locked) return error;
+        if (!is_away(error) || locked) {
+            for (auto& item : items) {
+                if (item.line->leases_ != nullptr) item.line->leases_->resume(item.lease);
+            }
+            return error;
+        }
         for (auto& item : items) failed(item, error, round);
         return std::nullopt;
     }
@@ -227,23 +273,23 @@ std::optional<Error> Settler::commit(std::span<Item> items, Round& round) {
     return std::nullopt;
 }
 
-std::vector<bool> Settler::commit_together(std::span<const Item> items) {
-    gathered_.clear();
+std::vector<bool> Settler::commit_together(std::span<const Item> items, Gathered& gathered) {
+    gathered.clear();
     for (std::size_t i = 0; i < items.size(); ++i)
-        gathered_.add(
+        gathered.add(
             i, items[i].line->queue_, items[i].held->content, items[i].settlement,
             items[i].tokens.front());
-    const auto calls = gathered_.calls();
+    const auto calls = gathered.calls();
     auto limits = items.front().line->queue_.limits();
     limits.lock = wait_for_lock;
-    return gathered_.changed(
+    return gathered.changed(
         db::retrying(database_, [&] { return database_.write(calls, limits); }));
 }
 
 // True if one of the tokens was in the row.
 bool Settler::commit_alone(const Item& item) {
     auto limits = item.line->queue_.limits();
-    limits.lock = wait_for_lock;
+    limits.lock = is_exposed(item) ? longest_until_unlocked : wait_for_lock;
     return std::any_of(item.tokens.begin(), item.tokens.end(), [&](Timestamp token) {
         if (confirms_token(item.line->queue_, item.settlement))
             return commit_own(item, token, limits);
@@ -271,7 +317,9 @@ void Settler::settle_alone(Item& item, Round& round) {
     if (waits_too_long(*item.line, round)) return postpone({&item, 1}, round);
     const auto& queue = item.line->queue_;
     const Id& id = item.held->content.id;
+    item.tried_at = std::chrono::steady_clock::now();
     try {
+        secure_leases({&item, 1});
         if (commit_alone(item)) return tell(item, nullptr);
     } catch (const Error& error) {
         if (error.refusal() == Refusal::locked) ++round.waits[queue.table.name()].rows;
@@ -334,6 +382,10 @@ void Settler::failed(Item& item, const Error& error, Round& round) {
         locked ? std::min<std::chrono::milliseconds>(
                      longest_until_unlocked, until_unlocked * item.tries)
                : std::min<std::chrono::milliseconds>(2s, 100ms * (1 << std::min(item.tries, 5)));
+    if (locked) {
+        item.slow = true;
+        return retry_blocked(item, is_exposed(item) ? 1ms : pause, round);
+    }
     item.again_at = std::chrono::steady_clock::now() + pause;
     round.again.push_back(std::move(item));
 }

@@ -3,6 +3,7 @@
 
 #include "claim/claims.hpp"
 #include "claim/gathered.hpp"
+#include "claim/keeper.hpp"
 #include "claim/lease_book.hpp"
 
 #include <atomic>
@@ -25,28 +26,37 @@ namespace rowq::detail::claim {
 // One commit at a time, by a thread of its own or by a caller who hurries. What arrives while it commits goes with the next commit, so nothing waits when little is to do, and statements grow when much is.
 // Each outcome ends for itself: one that the database refuses, or whose row somebody has locked, takes no other with it. For forms that need no
 // session to settle.
+// Outcomes that met a lock, and moves to another table, use a second lane with its own thread, so
+// that their lock waits (at least a second each on MySQL) do not delay the rest. Leases are renewed
+// while their outcomes wait.
 // Safe to use from any thread.
 class Settler {
     struct Item;
+    struct Lane;
 
 public:
     // The outcomes of one subscription.
     class Line {
     public:
-        Line(Settler& settler, const Queue& queue) : settler_(settler), queue_(queue) {}
+        // `leases` is null for strategies without leases. All arguments must outlive the line.
+        Line(
+            Settler& settler, const Queue& queue, const Reports& reports,
+            Keeper::Line* leases = nullptr)
+            : settler_(settler), queue_(queue), reports_(reports), leases_(leases) {}
         ~Line() { settler_.finish(*this); }
         Line(const Line&) = delete;
         Line& operator=(const Line&) = delete;
 
-        // tokens: those under which the lease may stand in its row, the likelier first; else the instant up to which it is tried.
-        // hurries: the caller commits it, and what else waits, unless a commit is under way.
-        void add(Finished finished, LeaseBook::Tokens tokens, bool hurries);
-
-        // The same for several, which go together.
         struct Arrival {
             Finished finished;
-            LeaseBook::Tokens tokens;
+            LeaseBook::Tokens tokens; // without a lease: the instant up to which it is retried
+            LeaseBook::Number lease = 0;
         };
+
+        // hurries: the caller commits it, and what else waits, unless a commit is under way.
+        void add(Arrival outcome, bool hurries);
+
+        // The same for several, which go together.
         void add(std::vector<Arrival> outcomes, bool hurries);
 
         // What has failed once is not tried again.
@@ -54,11 +64,13 @@ public:
 
     private:
         friend class Settler;
-        [[nodiscard]] Item item(Finished finished, LeaseBook::Tokens tokens);
+        void enqueue(Arrival outcome);
         void arrived(std::unique_lock<std::mutex>& lock, bool hurries);
 
         Settler& settler_;
         const Queue& queue_;
+        const Reports& reports_;
+        Keeper::Line* leases_;
         std::size_t open_ = 0; // outcomes without an answer; under the settler's mutex
         std::atomic<bool> abandoned_{false};
     };
@@ -75,18 +87,36 @@ private:
     struct Item : Finished {
         Line* line;
         LeaseBook::Tokens tokens;
+        LeaseBook::Number lease = 0;
         int tries = 0;
         bool unknown = false; // a commit without an answer may have settled it
         bool alone = false;   // to be tried in a transaction of its own
         Time again_at{};
+        bool slow = false; // belongs in the slow lane
+        Time tried_at{};
+        std::optional<Time> warn_at = {}; // set when first blocked; max() after the warning
         std::shared_ptr<const Error> locked =
             {}; // what its last try was refused with, if by a lock
     };
     using Items = std::vector<Item>;
 
-    void run();
-    void settle_waiting(Lock& lock);
-    [[nodiscard]] Items take_due(Lock& lock);
+    // A queue of outcomes, with one commit at a time. Guarded by the mutex, except `gathered`,
+    // which belongs to the thread that set `busy`.
+    struct Lane {
+        std::condition_variable arrived;
+        std::pmr::unsynchronized_pool_resource entries; // they come and go with each message
+        std::pmr::deque<Item> waiting{&entries};
+        Time next = Time::max(); // the earliest instant of those that wait
+        bool busy = false;       // a commit is under way
+        Gathered gathered;       // its calls
+        std::jthread thread;
+    };
+
+    void run(Lane& lane);
+    [[nodiscard]] bool start_slow_lane() noexcept;
+    void schedule(Item item);
+    void settle_waiting(Lane& lane, Lock& lock);
+    [[nodiscard]] static Items take_due(Lane& lane, Lock& lock);
     void finish(Line& line) noexcept;
 
     // What one round leaves to be tried again, and which tables have kept it waiting for somebody else's locks: the outcomes of the others wait behind
@@ -97,8 +127,9 @@ private:
         bool table = false; // as a whole
     };
     struct Round {
-        Items again;
-        std::map<std::string_view, Waits> waits;
+        Lane& lane;
+        Items again = {};
+        std::map<std::string_view, Waits> waits = {};
     };
     void settle_due(std::span<Item> due, Round& round);
     void settle(std::span<Item> items, Round& round);
@@ -111,23 +142,22 @@ private:
     [[nodiscard]] std::vector<bool> are_locked(std::span<const Item> items) const;
     [[nodiscard]] static bool waits_too_long(const Line& line, const Round& round);
     static void postpone(std::span<Item> items, Round& round);
+    static void retry_blocked(Item& item, std::chrono::milliseconds delay, Round& round);
+    [[nodiscard]] static bool is_exposed(const Item& item);
+    void secure_leases(std::span<Item> items) const;
     void failed(Item& item, const Error& error, Round& round);
 
-    [[nodiscard]] std::vector<bool> commit_together(std::span<const Item> items);
+    [[nodiscard]] std::vector<bool> commit_together(
+        std::span<const Item> items, Gathered& gathered);
     [[nodiscard]] bool commit_alone(const Item& item);
     [[nodiscard]] bool commit_own(const Item& item, Timestamp token, const db::Limits& limits);
 
     db::Database& database_;
     std::mutex mutex_;
-    std::condition_variable arrived_;
     std::condition_variable answered_;
-    std::pmr::unsynchronized_pool_resource entries_; // they come and go with each message
-    std::pmr::deque<Item> waiting_{&entries_};
-    Time next_ = Time::max(); // the earliest instant of those that wait
-    bool busy_ = false;       // a commit is under way
-    Gathered gathered_;       // its calls
     bool stopping_ = false;
-    std::jthread thread_; // last: it uses the rest
+    Lane slow_; // its thread starts on first use
+    Lane fast_;
 };
 
 } // namespace rowq::detail::claim

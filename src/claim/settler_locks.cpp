@@ -75,9 +75,55 @@ bool Settler::waits_too_long(const Line& line, const Round& round) {
 }
 
 void Settler::postpone(std::span<Item> items, Round& round) {
+    for (auto& item : items) retry_blocked(item, until_unlocked, round);
+}
+
+void Settler::retry_blocked(Item& item, std::chrono::milliseconds delay, Round& round) {
+    if (item.line->leases_ != nullptr) item.line->leases_->resume(item.lease);
+    const auto now = std::chrono::steady_clock::now();
+    if (!item.warn_at) item.warn_at = now + std::chrono::seconds(1);
+    if (now >= *item.warn_at && (item.locked || !item.alone || item.line->queue_.gate->locked())) {
+        item.warn_at = Time::max();
+        LockWaitWarning(
+            item.line->reports_, item.held->content.id, event_name(item.settlement.kind))
+            .blocked();
+    }
+    item.again_at = now + delay;
+    round.again.push_back(std::move(item));
+}
+
+// True if a lock has also prevented renewal and the lease has expired. Other brokers can claim the
+// job once the lock ends, so its settlement waits in the server's lock queue instead of polling.
+bool Settler::is_exposed(const Item& item) {
+    const Line& line = *item.line;
+    return item.locked && !line.abandoned_ && line.leases_ != nullptr &&
+           line.queue_.database.pool() != nullptr &&
+           line.leases_->ended(item.lease, line.queue_.clock.now());
+}
+
+// Suspends renewal for one attempt and fetches the current tokens. Leases that could expire during
+// the attempt's lock wait are extended first.
+void Settler::secure_leases(std::span<Item> items) const {
+    const auto margin = database_.max_lock_wait(wait_for_lock);
+    const auto needed_until = items.front().line->queue_.clock.now() + margin;
+    std::map<Keeper::Line*, std::vector<LeaseBook::Number>> expiring;
     for (auto& item : items) {
-        item.again_at = std::chrono::steady_clock::now() + until_unlocked;
-        round.again.push_back(std::move(item));
+        auto* const leases = item.line->leases_;
+        if (leases == nullptr) continue;
+        item.tokens = leases->begin_settling(item.lease);
+        if (item.tokens.front() < needed_until) expiring[leases].push_back(item.lease);
+    }
+    if (expiring.empty() || database_.pool() == nullptr) return;
+    for (const auto& [leases, numbers] : expiring) {
+        try {
+            leases->extend(numbers, margin);
+        } catch (const Error& error) {
+            if (error.retryable()) throw; // otherwise the settlement itself may still succeed
+        }
+    }
+    for (auto& item : items) {
+        if (item.line->leases_ != nullptr)
+            item.tokens = item.line->leases_->begin_settling(item.lease);
     }
 }
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 namespace rowq::detail::claim {
 
@@ -64,6 +65,14 @@ std::string_view event_name(Outcome::Kind kind) noexcept {
     case Outcome::Kind::dead_letter: return "dead letter";
     }
     return "";
+}
+
+void LockWaitWarning::blocked() {
+    if (std::exchange(warned_, true) || !reports_.warning) return;
+    reports_.warning(
+        id_, std::string(action_) +
+                 " is waiting for a lock held by another session and will commit "
+                 "when the lock is released; look for long-running transactions");
 }
 
 SettlementCalls settlement_calls(

@@ -24,6 +24,21 @@ private:
 
 [[nodiscard]] std::string_view event_name(Outcome::Kind kind) noexcept;
 
+// Warns once that a settlement is blocked. The arguments must outlive it.
+class LockWaitWarning final : public db::LockWaitObserver {
+public:
+    // `action` names what is blocked, such as "ack".
+    LockWaitWarning(const Reports& reports, const Id& id, std::string_view action) noexcept
+        : reports_(reports), id_(id), action_(action) {}
+    void blocked() override;
+
+private:
+    const Reports& reports_;
+    const Id& id_;
+    std::string_view action_;
+    bool warned_ = false;
+};
+
 // The calls of one settlement, in their order; none for a retry by letting go. token: lease form only.
 using SettlementCalls = db::Few<db::Call, 2>;
 [[nodiscard]] SettlementCalls settlement_calls(

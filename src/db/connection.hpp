@@ -29,11 +29,21 @@ struct Limits {
     std::optional<Isolation> isolation = {};
 };
 
+// Notified repeatedly, on the waiting thread, while a run is blocked by another session's lock.
+class LockWaitObserver {
+public:
+    virtual ~LockWaitObserver() = default;
+    virtual void blocked() = 0;
+};
+
 // What surrounds the calls of one run.
 struct Frame {
     bool begin = false;  // open a transaction first
     bool commit = false; // commit at the end; both: the calls are one transaction of their own
     Limits limits = {};  // the lock's and the isolation: with begin only
+    // If set, the run waits for locks without a time limit and keeps its session and transaction.
+    // The statement timeout still applies to other delays, and Database::end_waits_at() to all.
+    LockWaitObserver* lock_wait = nullptr;
 };
 
 // One of two runs that travel together, and what became of it.

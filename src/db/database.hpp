@@ -114,6 +114,15 @@ public:
     // Ends waits of acquire(), read() and write() with `closed` and refuses new ones. Connections in use stay usable.
     virtual void close() noexcept = 0;
 
+    // How long a statement with this Limits::lock may really block, with some slack. MySQL counts
+    // whole seconds and checks for timeouts once a second.
+    [[nodiscard]] std::chrono::milliseconds max_lock_wait(
+        std::chrono::milliseconds limit) const noexcept {
+        if (kind() == Kind::mysql || kind() == Kind::mariadb)
+            limit = std::chrono::ceil<std::chrono::seconds>(limit) + std::chrono::seconds(1);
+        return limit + std::chrono::milliseconds(250);
+    }
+
     // Deadlocks and serialization failures after which work was done again.
     void met_conflict() noexcept { ++conflicts_; }
     [[nodiscard]] std::uint64_t conflicts() const noexcept { return conflicts_; }

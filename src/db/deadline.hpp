@@ -17,6 +17,13 @@ struct Deadline {
     std::chrono::steady_clock::time_point at;
     int cutoff = -1; // see Cutoff
     std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
+
+    // Grants the full duration again, starting now.
+    void restart() noexcept {
+        const auto now = std::chrono::steady_clock::now();
+        at += now - since;
+        since = now;
+    }
 };
 
 [[nodiscard]] inline Deadline deadline_after(

@@ -53,7 +53,9 @@ TEST_P(CustomUnlock, that_returns_false_during_a_claim_does_not_claim_a_locked_r
 TEST_P(CustomUnlock, receives_the_same_type_as_lock) {
     add({.id = 1, .account = "a"});
     Broker broker = this->broker();
-    start(broker, of("pg_advisory_unlock({lock} + 0)", "", "RELEASE_LOCK({lock})"));
+    start(
+        broker, of("pg_typeof({lock}) = 'bigint'::regtype AND pg_advisory_unlock({lock})", "",
+                   "RELEASE_LOCK({lock})"));
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(recorder->troubles(), "");

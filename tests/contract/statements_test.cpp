@@ -172,7 +172,8 @@ TEST_P(StatementsTest, of_a_claim_count_attempts_and_report_them_as_they_stood) 
             for (const auto& statement : s.before_claim)
                 static_cast<void>(run(statement, arguments));
             const auto take = [&] {
-                if (!s.take.empty()) static_cast<void>(run(s.take, arguments));
+                if (!s.take.empty() && s.lock_next.empty())
+                    static_cast<void>(run(s.take, arguments));
             };
             if (read_when_taken) take();
             told.push_back(run(claim, arguments).at(0).at(at));

@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <array>
+#include <thread>
 
 namespace rowq::detail::db {
 
@@ -34,12 +35,27 @@ bool moves(const Run& run) {
     return std::ranges::any_of(run.calls, [](const Call& call) { return call.completes_move; });
 }
 
+// A timeout of one second can take two to fire.
+constexpr std::chrono::seconds lock_timeout_slack{3};
+
+// Whether a short statement timeout has to leave time for the server's lock timeout to fire.
+bool expects_lock_timeout(const Frame& frame) {
+    return frame.lock_wait != nullptr ||
+           (frame.limits.lock.count() > 0 && frame.limits.answer == Limits().answer);
+}
+
+bool waits_out(const Frame& frame, const Error& error) {
+    return frame.lock_wait != nullptr && error.refusal() == Refusal::locked;
+}
+
 } // namespace
 
 // An alarm ends what the work waits for.
 template <class Work>
-auto MysqlConnection::within(std::chrono::milliseconds limit, const Work& work) {
-    limit_ = std::min(limit, shared_.statement_timeout);
+auto MysqlConnection::within(
+    std::chrono::milliseconds limit, const Work& work, bool waits_for_locks) {
+    limit_ =
+        waits_for_locks ? lock_wait_answer_limit() : std::min(limit, shared_.statement_timeout);
     const auto longest = std::chrono::hours(24 * 365);
     alarm_.emplace(
         shared_.alarms, socket(),
@@ -52,6 +68,52 @@ auto MysqlConnection::within(std::chrono::milliseconds limit, const Work& work) 
 }
 
 Results MysqlConnection::run(std::span<const Call> calls, Frame frame) {
+    const bool resumes = is_open();
+    try {
+        return run_once(calls, frame);
+    } catch (const Error& error) {
+        if (!waits_out(frame, error) || std::ranges::any_of(calls, needs_binding)) throw;
+        return retry_while_locked({calls, frame}, resumes, error);
+    }
+}
+
+// A lock timeout undoes only the blocked statement. A run in an already open transaction `resumes`
+// at that statement, with all row locks still held. Any other run starts over.
+Results MysqlConnection::retry_while_locked(const Run& blocked, bool resumes, Error error) try {
+    Frame frame = blocked.frame;
+    if (resumes) frame.commit = false; // check_moves() needs the results of all calls first
+    Results results;
+    for (;;) {
+        if (resumes) {
+            for (auto& result : completed_) results.push_back(std::move(result));
+            // An error packet has no transaction status, and innodb_rollback_on_timeout ends it.
+            within(shared_.statement_timeout, [&] { command("DO 0"); });
+            if (!is_open()) throw Error(error);
+        } else {
+            rollback();
+        }
+        frame.lock_wait->blocked();
+        std::this_thread::sleep_for(std::chrono::milliseconds(20)); // custom SQL may use NOWAIT
+        auto rest = ran([&] { return run_once(blocked.calls.subspan(results.size()), frame); });
+        for (auto& result : rest.results) results.push_back(std::move(result));
+        if (!rest.error) break;
+        error = std::move(*rest.error);
+        if (!waits_out(frame, error)) throw Error(error);
+    }
+    check_moves(blocked.calls, results);
+    if (resumes && blocked.frame.commit) static_cast<void>(run_once({}, {.commit = true}));
+    return results;
+} catch (const Error&) {
+    if (blocked.frame.commit) rollback();
+    throw;
+}
+
+std::chrono::milliseconds MysqlConnection::lock_wait_answer_limit() const noexcept {
+    return std::max<std::chrono::milliseconds>(
+        shared_.statement_timeout, lock_timeout_slack + std::chrono::seconds(1));
+}
+
+Results MysqlConnection::run_once(std::span<const Call> calls, Frame frame) {
     if (!handle_) throw ended("was closed before");
     if (calls.empty() && !frame.begin && !frame.commit) return {};
     if (session_state_.active()) suspend_session_state({calls, frame});
@@ -60,21 +122,25 @@ Results MysqlConnection::run(std::span<const Call> calls, Frame frame) {
     // What a move has changed is known before its commit is sent.
     const bool late_commit = frame.commit && moves({calls, frame});
     try {
-        return within(frame.limits.answer, [&] {
-            text_.clear();
-            bool open = was_in_transaction;
-            Frame sent = frame;
-            if (late_commit) sent.commit = false;
-            const Part part = write({calls, sent}, open);
-            send();
-            auto results = receive(part);
-            if (busy_) refuse_several();
-            check_moves(calls, results);
-            if (late_commit) command("COMMIT"), unlock_names();
-            return results;
-        });
-    } catch (const Error&) {
+        return within(
+            frame.limits.answer,
+            [&] {
+                text_.clear();
+                bool open = was_in_transaction;
+                Frame sent = frame;
+                if (late_commit) sent.commit = false;
+                const Part part = write({calls, sent}, open);
+                send();
+                auto results = receive(part);
+                if (busy_) refuse_several();
+                check_moves(calls, results);
+                if (late_commit) command("COMMIT"), unlock_names();
+                return results;
+            },
+            expects_lock_timeout(frame));
+    } catch (const Error& error) {
         lock_limit_ = unknown;
+        if (waits_out(frame, error)) throw;
         if (frame.commit || !(frame.begin || was_in_transaction)) rollback();
         throw;
     }
@@ -84,18 +150,27 @@ std::pair<Ran, Ran> MysqlConnection::run_both(const Run& first, const Run& secon
     if (!handle_ || moves(first) || moves(second)) return Connection::run_both(first, second);
     if (session_state_.active()) return Connection::run_both(first, second);
     std::pair<Ran, Ran> both;
+    const bool resumes = is_open();
     try {
-        within(first.frame.limits.answer, [&] {
-            text_.clear();
-            bool open = is_open();
-            const Part before = write(first, open);
-            const Part behind = write(second, open);
-            send();
-            both.first = ran([&] { return receive(before); });
-            if (!both.first.error) both.second = ran([&] { return receive(behind); });
-        });
+        within(
+            first.frame.limits.answer,
+            [&] {
+                text_.clear();
+                bool open = is_open();
+                const Part before = write(first, open);
+                const Part behind = write(second, open, true);
+                send();
+                both.first = ran([&] { return receive(before); });
+                if (!both.first.error) both.second = ran([&] { return receive(behind); });
+            },
+            first.frame.lock_wait != nullptr);
     } catch (const Error& error) { // while writing
         both.first.error = error;
+    }
+    if (both.first.error && waits_out(first.frame, *both.first.error)) {
+        lock_limit_ = unknown;
+        both.first = ran([&] { return retry_while_locked(first, resumes, *both.first.error); });
+        if (!both.first.error) both.second = try_run(second);
     }
     if (both.first.error)
         both.second.error = Error(
@@ -109,14 +184,14 @@ std::pair<Ran, Ran> MysqlConnection::run_both(const Run& first, const Run& secon
 }
 
 // Appends the run to the message. in_transaction: before the run, then behind it.
-MysqlConnection::Part MysqlConnection::write(const Run& run, bool& in_transaction) {
+MysqlConnection::Part MysqlConnection::write(const Run& run, bool& in_transaction, bool follows) {
     Part part;
     part.calls = run.calls;
     bool begin = run.frame.begin;
     bool commit = run.frame.commit;
     if (run.calls.size() == 1 && begin && commit) begin = commit = false; // it is one by itself
     if (run.calls.size() > 1 && !begin && !commit && !in_transaction) begin = commit = true;
-    if (run.frame.begin && limit_locks(run.frame.limits.lock)) ++part.before;
+    if (set_lock_timeouts(run.frame, follows)) ++part.before;
     if (run.frame.begin && run.frame.limits.isolation)
         add(next_level(*run.frame.limits.isolation)), ++part.before;
     if (begin) add("START TRANSACTION"), ++part.before;
@@ -136,13 +211,32 @@ void MysqlConnection::add(std::string_view statement, const Parameters& paramete
     append_statement(text_, statement, parameters);
 }
 
+// Returns true if it added a statement. A run that `follows` a settlement in the same message
+// inherits its timeouts, so a worker that alternates between settling and claiming never sets them.
+// The metadata lock timeout stays long: it also applies to COMMIT, which cannot be retried.
+bool MysqlConnection::set_lock_timeouts(const Frame& frame, bool follows) {
+    if (frame.lock_wait == nullptr)
+        return (lock_limit_ == retried ? !follows : frame.begin) && limit_locks(frame.limits.lock);
+    if (std::exchange(lock_limit_, retried) == retried) return false;
+    const auto metadata = std::min<std::chrono::seconds>(
+        std::chrono::seconds(30),
+        std::chrono::floor<std::chrono::seconds>(lock_wait_answer_limit()) - lock_timeout_slack);
+    add(fmt::format(
+        "SET SESSION innodb_lock_wait_timeout = 1, lock_wait_timeout = {} /*M! , max_statement_time = 0 */",
+        metadata.count()));
+    return true;
+}
+
 // True if that took a statement. Both servers know whole seconds only.
 bool MysqlConnection::limit_locks(std::chrono::milliseconds limit) {
     const auto seconds = std::chrono::ceil<std::chrono::seconds>(limit).count();
     if (seconds == lock_limit_) return false;
     lock_limit_ = seconds;
     const std::string value = seconds == 0 ? "DEFAULT" : std::to_string(seconds);
-    add(fmt::format("SET SESSION innodb_lock_wait_timeout = {0}, lock_wait_timeout = {0}", value));
+    add(fmt::format(
+        "SET SESSION innodb_lock_wait_timeout = {0}, lock_wait_timeout = {0}"
+        " /*M! , max_statement_time = DEFAULT */",
+        value));
     return true;
 }
 
@@ -153,16 +247,16 @@ void MysqlConnection::send() {
 }
 
 Results MysqlConnection::receive(const Part& part) {
-    Results results;
+    completed_ = {};
     writes_ = part.writes;
     names_locked_ |= part.locks;
     for (std::size_t i = 0; i < part.before; ++i) static_cast<void>(next_result(false));
     const bool each_commits = part.writes && !part.commits;
-    for (const Call& call : part.calls) results.push_back(call_result(call, each_commits));
+    for (const Call& call : part.calls) completed_.push_back(call_result(call, each_commits));
     if (part.commits) static_cast<void>(next_result(true));
     if (part.unlocks) static_cast<void>(next_result(true)), names_locked_ = false;
     busy_ = mysql_more_results(handle_.get()) != 0;
-    return results;
+    return std::exchange(completed_, {});
 }
 
 Result MysqlConnection::next_result(bool may_be_committed) {
@@ -327,8 +421,9 @@ void MysqlConnection::rollback() noexcept {
 }
 
 void MysqlConnection::savepoint() {
-    if (!handle_) throw ended("was closed before");
-    within(shared_.statement_timeout, [&] { command("SAVEPOINT rowq_work"); });
+    // Sent as a run, which restores the server's lock timeouts for the handler's statements.
+    static const Query query("SAVEPOINT rowq_work");
+    static_cast<void>(run(std::array{Call{&query, {}}}, {}));
 }
 
 void MysqlConnection::rollback_to_savepoint() {

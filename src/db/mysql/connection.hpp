@@ -73,8 +73,12 @@ private:
     };
 
     template <class Work>
-    auto within(std::chrono::milliseconds limit, const Work& work);
-    [[nodiscard]] Part write(const Run& run, bool& in_transaction);
+    auto within(std::chrono::milliseconds limit, const Work& work, bool waits_for_locks = false);
+    [[nodiscard]] Part write(const Run& run, bool& in_transaction, bool follows = false);
+    [[nodiscard]] Results run_once(std::span<const Call> calls, Frame frame);
+    [[nodiscard]] Results retry_while_locked(const Run& blocked, bool resumes, Error error);
+    [[nodiscard]] std::chrono::milliseconds lock_wait_answer_limit() const noexcept;
+    [[nodiscard]] bool set_lock_timeouts(const Frame& frame, bool follows);
     void add(std::string_view statement, const Parameters& parameters = {});
     [[nodiscard]] bool limit_locks(std::chrono::milliseconds limit);
     [[nodiscard]] bool is_open() const noexcept; // the transaction
@@ -106,8 +110,10 @@ private:
     bool refused_ = false; // and it is a failure
     bool writes_ = false;  // the part that is read
     bool names_locked_ = false;
+    Results completed_; // of the calls before the one that failed
     static constexpr std::int64_t unknown = -1;
-    std::int64_t lock_limit_ = 0; // seconds; 0: as the server has it
+    static constexpr std::int64_t retried = -2; // the timeouts for Frame::lock_wait
+    std::int64_t lock_limit_ = 0;               // seconds; 0: as the server has it
 };
 
 } // namespace rowq::detail::db

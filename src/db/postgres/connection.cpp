@@ -2,6 +2,7 @@
 #include "db/postgres/connection.hpp"
 
 #include "db/postgres/error.hpp"
+#include "db/postgres/lock_monitor.hpp"
 #include "db/postgres/settings.hpp"
 #include "db/postgres/types.hpp"
 
@@ -86,14 +87,16 @@ void PostgresConnection::add_unknown(std::vector<const Query*>& unknown, const R
 // One round trip more for the first use of statements in a session: types must be known before parameters are laid out and the form of
 // the results is chosen.
 void PostgresConnection::learn(
-    std::span<const Query* const> queries, Deadline deadline, bool preparing,
-    std::chrono::milliseconds lock_limit) {
+    std::span<const Query* const> queries, Deadline deadline, bool preparing, const Frame& frame) {
     if (queries.empty()) return;
     Trip trip;
     trip.deadline = deadline;
+    trip.lock_wait = frame.lock_wait;
+    const auto lock_limit = frame.limits.lock;
+    const std::size_t suspended = suspend_server_timeouts(frame);
     const bool limits_locks = lock_limit.count() > 0; // the server looks at the tables, too
-    const std::size_t first =
-        send_forgetting(queries.size()) + (limits_locks ? begin({.lock = lock_limit}) : 0);
+    const std::size_t first = suspended + send_forgetting(queries.size()) +
+                              (limits_locks ? begin({.lock = lock_limit}) : 0);
     trip.steps = first + queries.size() * 2 + (limits_locks ? 1 : 0);
     std::vector<std::string> names;
     for (const Query* query : queries) {
@@ -110,6 +113,8 @@ void PostgresConnection::learn(
         trip, [&](std::size_t step, PgAnswer answer) { answers.at(step) = std::move(answer); },
         preparing);
     forgotten_ = false;
+    if (suspended > 0 && !has_server_timeouts_.value_or(false))
+        has_server_timeouts_ = *PQgetvalue(answers.front().get(), 0, 0) == 't';
     for (std::size_t i = 0; i < queries.size(); ++i)
         statements_.add(*queries[i], described(*answers[first + 2 * i + 1], std::move(names[i])));
 }
@@ -176,8 +181,16 @@ void PostgresConnection::sync(const Trip& trip) {
 
 void PostgresConnection::read_answers(const Trip& trip, const OnAnswer& on_answer, bool preparing) {
     amid_answers_ = true;
-    const auto collected =
-        collect_answers(handle_.get(), {trip.steps, trip.syncs}, trip.deadline, on_answer);
+    Awaited awaited{trip.steps, trip.syncs};
+    if (trip.lock_wait != nullptr && shared_.lock_monitor != nullptr)
+        awaited.is_blocked = [this, &trip] {
+            if (!shared_.lock_monitor->waits_for_lock(PQbackendPID(handle_.get()))) return false;
+            trip.lock_wait->blocked();
+            return true;
+        };
+    const auto collected = collect_answers(handle_.get(), awaited, trip.deadline, on_answer);
+    // A configuration reload may have introduced a timeout.
+    if (collected.failure && trip.lock_wait != nullptr) has_server_timeouts_ = true;
     amid_answers_ = false;
     if (collected.arrival != Arrival::complete) lose(collected, trip);
     if (collected.failure) refuse(collected, preparing);

@@ -26,11 +26,14 @@
 
 namespace rowq::detail::db {
 
+class PgLockMonitor;
+
 // What the sessions of a database have in common; outlives them.
 struct PgShared {
     std::string name; // the address without its password
     std::chrono::milliseconds statement_timeout{};
     Cutoff cutoff;
+    PgLockMonitor* lock_monitor = nullptr;
     std::shared_ptr<const PostgresDialect> dialect;
     // A statement as the server is to get it; `changed` holds what a dialect makes of it.
     [[nodiscard]] const std::string& written(const Query& query, std::string& changed) const {
@@ -86,6 +89,7 @@ private:
     // What was sent up to a sync, for reading its answers and judging its failure.
     struct Trip {
         Deadline deadline;
+        LockWaitObserver* lock_wait = nullptr;
         std::size_t steps = 0;        // messages
         std::size_t before_calls = 0; // of them
         std::size_t before_commit =
@@ -105,7 +109,8 @@ private:
     [[nodiscard]] Ran received(const Trip& trip);
     void learn(
         std::span<const Query* const> queries, Deadline deadline, bool preparing,
-        std::chrono::milliseconds lock_limit = {});
+        const Frame& frame = {});
+    [[nodiscard]] std::size_t suspend_server_timeouts(const Frame& frame);
     [[nodiscard]] std::size_t begin(const Limits& limits);
     [[nodiscard]] bool is_made_by_sync(const Run& run) const;
     [[nodiscard]] std::size_t limit_locks(std::chrono::milliseconds limit);
@@ -137,6 +142,8 @@ private:
     PgParameters parameters_; // of the run; kept for its memory
     std::string prefix_;      // of statement names: no other session's name is equal
     std::uint64_t named_ = 0;
+    // Whether the server sets lock_timeout or statement_timeout for this session; empty: unknown.
+    std::optional<bool> has_server_timeouts_;
     bool amid_answers_ = false;  // something was thrown that left answers unread
     bool stale_ = false;         // the last failure was about what had been prepared
     bool forgotten_ = false;     // the server still keeps statements that we do not know any more

@@ -4,6 +4,7 @@
 #include "db/postgres/address.hpp"
 #include "db/postgres/connect.hpp"
 #include "db/postgres/connection.hpp"
+#include "db/postgres/lock_monitor.hpp"
 #include "db/postgres/user_session.hpp"
 #include "db/session_database.hpp"
 
@@ -20,6 +21,7 @@ public:
         shared_.name = address_.name();
         shared_.statement_timeout = options.statement_timeout;
         shared_.dialect = options.dialect;
+        shared_.lock_monitor = &lock_monitor_;
     }
 
     Kind kind() const noexcept override { return Kind::postgres; }
@@ -36,6 +38,7 @@ private:
     PostgresAddress address_;
     std::chrono::milliseconds connect_timeout_;
     PgShared shared_;
+    PgLockMonitor lock_monitor_{address_, shared_};
 };
 
 ConnectedSession PostgresDriver::connect() {

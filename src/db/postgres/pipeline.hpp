@@ -30,8 +30,10 @@ using OnAnswer = std::function<void(std::size_t step, PgAnswer answer)>;
 struct Awaited {
     std::size_t steps = 0;
     bool sync = true;
+    // If set, called periodically while no answer arrives. Returning true restarts the timeout.
+    std::function<bool()> is_blocked = {};
 };
 [[nodiscard]] Collected collect_answers(
-    PGconn* connection, Awaited awaited, Deadline deadline, const OnAnswer& on_answer);
+    PGconn* connection, const Awaited& awaited, Deadline deadline, const OnAnswer& on_answer);
 
 } // namespace rowq::detail::db

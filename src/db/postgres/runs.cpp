@@ -40,11 +40,12 @@ Results PostgresConnection::run_directly(std::span<const Call> calls, Frame fram
 Results PostgresConnection::run_once(std::span<const Call> calls, Frame frame) {
     take_back();
     if (calls.empty() && !frame.begin && !frame.commit) return {};
-    const Deadline deadline = deadline_of(frame);
+    Deadline deadline = deadline_of(frame);
     statements_.begin_run();
     std::vector<const Query*> unknown;
     add_unknown(unknown, {calls, frame});
-    learn(unknown, deadline, false, frame.limits.lock);
+    learn(unknown, deadline, false, frame);
+    if (frame.lock_wait != nullptr) deadline.restart();
     return receive(send_run({calls, frame}, deadline, in_transaction(), false));
 }
 
@@ -57,16 +58,18 @@ std::pair<Ran, Ran> PostgresConnection::run_both(const Run& first, const Run& se
     std::optional<Trip> sent;
     try {
         take_back();
-        const Deadline deadline = deadline_of(one.frame);
+        Deadline deadline = deadline_of(one.frame);
         statements_.begin_run();
         std::vector<const Query*> unknown;
         add_unknown(unknown, one);
         add_unknown(unknown, other);
-        learn(unknown, deadline, false);
+        learn(unknown, deadline, false, {.lock_wait = one.frame.lock_wait});
+        if (one.frame.lock_wait != nullptr) deadline.restart();
         sent = send_run(one, deadline, in_transaction(), true);
-        const Trip next = send_run(other, deadline, stays_open, false);
+        Trip next = send_run(other, deadline, stays_open, false);
         both.first = received(*sent);
         if (amid_answers_) close(); // or they would be read as the second's
+        if (one.frame.lock_wait != nullptr) next.deadline.restart();
         both.second = received(next);
     } catch (const Error& error) { // while sending
         both.second.error = error;
@@ -94,7 +97,7 @@ Deadline PostgresConnection::deadline_of(const Frame& frame) const {
 // The sync already makes a transaction of what stands before it; several calls may still expect to be in an explicit one. A server that is not PostgreSQL may
 // not know set_config().
 bool PostgresConnection::is_made_by_sync(const Run& run) const {
-    const auto& [begin, commit, limits] = run.frame;
+    const auto& [begin, commit, limits, lock_wait] = run.frame;
     return begin && commit && run.calls.size() <= 1 && !limits.isolation &&
            (limits.lock.count() == 0 || !shared_.dialect);
 }
@@ -103,6 +106,17 @@ bool PostgresConnection::is_made_by_sync(const Run& run) const {
 std::size_t PostgresConnection::limit_locks(std::chrono::milliseconds limit) {
     if (limit.count() == 0) return 0;
     send(fmt::format("VALUES (set_config('lock_timeout', '{}', true))", limit.count()).c_str());
+    return 1;
+}
+
+// A server-side timeout would abort the transaction and release its row locks. Disables both until
+// the transaction ends; the first result column says whether one was set. Returns the number of
+// statements sent.
+std::size_t PostgresConnection::suspend_server_timeouts(const Frame& frame) {
+    if (frame.lock_wait == nullptr || shared_.dialect) return 0;
+    send("VALUES (current_setting('lock_timeout') <> '0' OR "
+         "current_setting('statement_timeout') <> '0', "
+         "set_config('lock_timeout', '0', true), set_config('statement_timeout', '0', true))");
     return 1;
 }
 
@@ -121,6 +135,10 @@ PostgresConnection::Trip PostgresConnection::send_run(
     trip.deadline = deadline;
     if (frame.begin) trip.before_calls = begin(frame.limits);
     if (by_sync) trip.before_calls = limit_locks(frame.limits.lock);
+    trip.lock_wait = frame.lock_wait;
+    // In a transaction that stays open, a handler may have set timeouts of its own.
+    if (has_server_timeouts_.value_or(true) || !run.frame.commit)
+        trip.before_calls += suspend_server_timeouts(frame);
     std::size_t sent_parameters = 0;
     for (const Call& call : run.calls) {
         send(*statements_.find(*call.query), call, parameters_.from(sent_parameters));

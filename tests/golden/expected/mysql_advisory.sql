@@ -98,9 +98,36 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE(`attempt`, 1) + 1 END WHERE `id` = @rowq_id;
 
+-- lock the next row
+SET @rowq_id = NULL;
+
+-- lock the next row: ?1 group, ?2 now, ?3 excluded ids, ?4 limit
+SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
+    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
+    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) HAVING IS_USED_LOCK(rowq_lock)
+    IS NULL ORDER BY `retry_after`, `id` LIMIT ?4) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock,
+    0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
+    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?1 AND `retry_after`
+    <= ?2 AND COALESCE(`id` NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT
+    RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
+
+-- lock the next row -> lock, id, attempt, payload
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1), `payload`
+    FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+
 -- claim -> lock, id, attempt, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `payload` FROM
     (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+
+-- take: ?1 id
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -257,9 +284,37 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE(`attempt`, 1) + 1 END WHERE `id` = @rowq_id;
 
+-- lock the next row
+SET @rowq_id = NULL;
+
+-- lock the next row: ?1 group, ?2 now, ?3 excluded ids, ?4 limit
+SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
+    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
+    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true)
+    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) AS
+    rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE
+    `id` = rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) =
+    rowq_key AND `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id`
+    NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
+    @rowq_id, @rowq_lock;
+
+-- lock the next row -> lock, id, attempt, headers, payload
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1), `headers`,
+    `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+
 -- claim -> lock, id, attempt, headers, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `headers`, `payload`
     FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+
+-- take: ?1 id
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
 
 -- ack: ?1 now, ?2 id
 UPDATE `jobs` SET `processed_at` = ?1 WHERE `id` = ?2;
@@ -382,9 +437,39 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE(`attempt`, 1) + 1 END WHERE `id` = @rowq_id;
 
+-- lock the next row
+SET @rowq_id = NULL;
+
+-- lock the next row: ?1 group, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit
+SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
+    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
+    AND COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND
+    COALESCE(`id` NOT IN (?4...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`,
+    `retry_after`, `id` LIMIT ?5) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN
+    COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
+    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?1 AND
+    COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND COALESCE(`id`
+    NOT IN (?4...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
+    @rowq_id, @rowq_lock;
+
+-- lock the next row -> lock, id, attempt, partition key, payload
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
+    CAST(`account` AS char), `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` =
+    @rowq_id;
+
 -- claim -> lock, id, attempt, partition key, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, CAST(`account` AS
     char), `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+
+-- take: ?1 id
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -467,9 +552,36 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE(`attempt`, 1) + 1 END WHERE `id` = @rowq_id;
 
+-- lock the next row
+SET @rowq_id = NULL;
+
+-- lock the next row: ?1 now, ?2 excluded ids, ?3 limit
+SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
+    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after`
+    <= ?1 AND COALESCE(`id` NOT IN (?2...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY
+    `priority`, `retry_after`, `id` LIMIT ?3) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1
+    THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
+    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `retry_after` <= ?1 AND
+    COALESCE(`id` NOT IN (?2...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END
+    LIMIT 1 INTO @rowq_id, @rowq_lock;
+
+-- lock the next row -> lock, id, attempt, headers, payload
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1), `headers`,
+    `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+
 -- claim -> lock, id, attempt, headers, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `headers`, `payload`
     FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+
+-- take: ?1 id
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -582,9 +694,38 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE(`attempt`, 1) + 1 END WHERE `id` = @rowq_id;
 
+-- lock the next row
+SET @rowq_id = NULL;
+
+-- lock the next row: ?1 excluded ids, ?2 limit
+SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
+    char), '') || '/' || COALESCE(CAST(`cents` AS char), '') AS rowq_key, CASE WHEN
+    CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '') || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) USING ascii)), 64)
+    THEN CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs`
+    FORCE INDEX (`claim`) WHERE COALESCE(`id` NOT IN (?1...), true) HAVING IS_USED_LOCK(rowq_lock)
+    IS NULL ORDER BY `id` LIMIT ?2) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN
+    COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
+    COALESCE(CAST(`account` AS char), '') || '/' || COALESCE(CAST(`cents` AS char), '') AS binary) =
+    rowq_key AND COALESCE(`id` NOT IN (?1...), true) FOR UPDATE SKIP LOCKED), NOT
+    RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
+
+-- lock the next row -> lock, id, attempt, data, data, data
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1), `id`,
+    `account`, `cents` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+
 -- claim -> lock, id, attempt, data, data, data
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `id`, `account`,
     `cents` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+
+-- take: ?1 id
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;

@@ -91,6 +91,24 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- advisory_usual
 
+-- lock the next row: $1 group, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, payload, retry_after
+WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
+    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
+    FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER
+    BY "retry_after", "id" LIMIT $4) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM
+    rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs"
+    WHERE "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
+    0) = rowq_lock AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true)) IS
+    TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS
+    (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "payload" AS c2, "retry_after" AS c3 FROM
+    "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT
+    rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
+    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
+    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS rowq_passed WHERE rowq_lock =
+    ANY(CAST($5 AS bigint[])) AND rowq_id <> ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3 FROM (SELECT
+    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
+    JOIN rowq_taken ON true;
+
 -- claim: $1 group, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
@@ -127,6 +145,10 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     WHERE rowq_lock = ANY(CAST($7 AS bigint[])) AND rowq_id <> ALL(CAST($8 AS bigint[]))), c0, c1,
     c2, c3 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
     rowq_tried ON true LEFT JOIN rowq_taken ON true;
+
+-- take: $1 id
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE("attempt", 1) + 1 END WHERE "id" = $1;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -289,6 +311,35 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- advisory_full
 
+-- lock the next row: $1 group, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
+WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
+    rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
+    = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority"
+    FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND "processed_at" IS NULL ORDER
+    BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND
+    rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL
+    (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
+    0) AS rowq_lock FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after"
+    <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $4) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS
+    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
+    FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number =
+    100) AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <>
+    ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4) AS rowq_rest LIMIT $4) AS
+    rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
+    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
+    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
+    "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3),
+    true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
+    rowq_taken AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "headers" AS c2, "payload" AS
+    c3, "priority" AS c4, "retry_after" AS c5 FROM "jobs" AS rowq_row JOIN rowq_tried ON
+    rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL
+    THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text),
+    ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
+    rowq_tried), $4)) AS rowq_passed WHERE rowq_lock = ANY(CAST($5 AS bigint[])) AND rowq_id <>
+    ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit',
+    'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
+
 -- claim: $1 group, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
@@ -338,6 +389,10 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     rowq_tried), $7)) AS rowq_passed WHERE rowq_lock = ANY(CAST($8 AS bigint[])) AND rowq_id <>
     ALL(CAST($9 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit',
     'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
+
+-- take: $1 id
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE("attempt", 1) + 1 END WHERE "id" = $1;
 
 -- ack: $1 now, $2 id
 UPDATE "jobs" SET "processed_at" = $1 WHERE "id" = $2;
@@ -436,6 +491,37 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- advisory_keyed
 
+-- lock the next row: $1 group, $2 partition keys, $3 now, $4 excluded ids, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, partition key, payload, priority, retry_after
+WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
+    rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
+    = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE
+    "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM
+    rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT
+    rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id,
+    hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM
+    "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND COALESCE(CAST("account" AS text) <>
+    ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER
+    BY "priority", "retry_after", "id" LIMIT $5) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM
+    (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
+    0) AS rowq_lock FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
+    rowq_number = 100) AND "queue" = $1 AND COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS
+    text[])), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $5) AS rowq_rest LIMIT $5) AS rowq_row), rowq_tried AS MATERIALIZED
+    (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT
+    true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
+    COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND "queue" = $1 AND
+    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
+    COALESCE("id" <> ALL($4), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT
+    pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (SELECT "id" AS c0,
+    COALESCE("attempt", 1) AS c1, CAST("account" AS text) AS c2, "payload" AS c3, "priority" AS c4,
+    "retry_after" AS c5 FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR
+    UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM
+    rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,
+    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $5)) AS rowq_passed
+    WHERE rowq_lock = ANY(CAST($6 AS bigint[])) AND rowq_id <> ALL(CAST($7 AS bigint[]))), c0, c1,
+    c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
+    rowq_tried ON true LEFT JOIN rowq_taken ON true;
+
 -- claim: $1 group, $2 partition keys, $3 now, $4 excluded ids, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, partition key, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
@@ -467,6 +553,10 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     AS bigint[])) AND rowq_id <> ALL(CAST($7 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT
     set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
     JOIN rowq_taken ON true;
+
+-- take: $1 id
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE("attempt", 1) + 1 END WHERE "id" = $1;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -528,6 +618,33 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- advisory_one_queue
 
+-- lock the next row: $1 now, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
+WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
+    rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" ORDER BY
+    "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
+    rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
+    rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
+    rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id, hashtextextended('accounts-' ||
+    COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE "priority" =
+    rowq_priority AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $3) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS
+    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
+    FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number =
+    100) AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $3) AS rowq_rest LIMIT $3) AS rowq_row), rowq_tried AS MATERIALIZED
+    (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT
+    true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
+    COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND "retry_after" <= $1 AND COALESCE("id"
+    <> ALL($2), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT
+    1), rowq_taken AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "headers" AS c2, "payload"
+    AS c3, "priority" AS c4, "retry_after" AS c5 FROM "jobs" AS rowq_row JOIN rowq_tried ON
+    rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL
+    THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text),
+    ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
+    rowq_tried), $3)) AS rowq_passed WHERE rowq_lock = ANY(CAST($4 AS bigint[])) AND rowq_id <>
+    ALL(CAST($5 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit',
+    'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
+
 -- claim: $1 now, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" ORDER BY
@@ -574,6 +691,10 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     rowq_tried), $6)) AS rowq_passed WHERE rowq_lock = ANY(CAST($7 AS bigint[])) AND rowq_id <>
     ALL(CAST($8 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit',
     'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
+
+-- take: $1 id
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE("attempt", 1) + 1 END WHERE "id" = $1;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -668,6 +789,24 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 ---- advisory_rows
 
+-- lock the next row: $1 excluded ids, $2 limit, $3 locks, $4 ids -> lock, seen, awaited, id, attempt, data, data, data
+WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
+    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
+    COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE COALESCE("id" <> ALL($1),
+    true) ORDER BY "id" LIMIT $2) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due
+    WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE
+    "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/'
+    || COALESCE(CAST("cents" AS text), ''), 0) = rowq_lock AND COALESCE("id" <> ALL($1), true)) IS
+    TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS
+    (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "id" AS c2, "account" AS c3, "cents" AS c4
+    FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row)
+    SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
+    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
+    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $2)) AS rowq_passed WHERE rowq_lock =
+    ANY(CAST($3 AS bigint[])) AND rowq_id <> ALL(CAST($4 AS bigint[]))), c0, c1, c2, c3, c4 FROM
+    (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true
+    LEFT JOIN rowq_taken ON true;
+
 -- claim: $1 excluded ids, $2 limit, $3 locks, $4 ids -> lock, seen, awaited, id, attempt, data, data, data
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
@@ -705,6 +844,10 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     WHERE rowq_lock = ANY(CAST($4 AS bigint[])) AND rowq_id <> ALL(CAST($5 AS bigint[]))), c0, c1,
     c2, c3, c4 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
     rowq_tried ON true LEFT JOIN rowq_taken ON true;
+
+-- take: $1 id
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE("attempt", 1) + 1 END WHERE "id" = $1;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;

@@ -844,6 +844,22 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, "priority" AS o0, "retry_after"
     AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
 
+-- candidates: $1 group, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> id, priority, retry_after
+WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
+    WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
+    WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
+    FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM
+    (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority",
+    "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND
+    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
+    ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first
+    UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" >
+    (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND
+    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
+    ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $6;
+
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 

@@ -1,0 +1,37 @@
+// Distinguishes a statement that waits for a lock from a server that does not answer.
+#pragma once
+
+#include "db/postgres/address.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <mutex>
+#include <vector>
+
+namespace rowq::detail::db {
+
+struct PgShared;
+
+// Reads pg_locks on a short-lived connection outside the pool, since blocked statements may occupy
+// the whole pool. Concurrent callers share one query. Thread safe.
+class PgLockMonitor {
+public:
+    PgLockMonitor(const PostgresAddress& address, PgShared& shared)
+        : address_(address), shared_(shared) {}
+
+    // Returns false if the server cannot be asked. A proxy hides process ids, so behind one this
+    // is true if any session of the same user and database waits.
+    [[nodiscard]] bool waits_for_lock(int backend_pid);
+
+private:
+    void refresh();
+
+    const PostgresAddress& address_;
+    PgShared& shared_;
+    std::mutex mutex_;
+    std::chrono::steady_clock::time_point valid_until_;
+    std::vector<std::int64_t> waiting_;
+    bool behind_proxy_ = false;
+};
+
+} // namespace rowq::detail::db

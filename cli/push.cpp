@@ -1,5 +1,6 @@
 // rowq push: rows from an argument or standard input.
 #include "commands.hpp"
+#include "db/database.hpp"
 #include "db/values.hpp"
 #include "line_spool.hpp"
 
@@ -103,6 +104,7 @@ void run(const Globals& globals, const PushCommand& command) {
     const auto payload = command.lines ? std::string() : single_payload(command);
     Broker broker(existing(globals.db), BrokerOptions().clock(database_clock));
     detail::PublisherCore publisher(broker, queue.table.description(), queue.group, false);
+    if (command.lines) std::shared_ptr(detail::database_of(broker))->shrink_cache();
     LineSpool output; // printed only after the commit
     publisher.push_streamed(
         command.lines ? lines.size() : 1,

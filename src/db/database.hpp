@@ -105,6 +105,9 @@ public:
     // Holds on rows and keys for a database without locks; null where sessions lock.
     [[nodiscard]] virtual Holds* holds() noexcept = 0;
 
+    // Reduces the page cache of an embedded database, for a process that only appends rows.
+    virtual void shrink_cache() {}
+
     // Grows the pool to this many connections; called before the broker starts. Never shrinks.
     virtual void reserve(std::size_t connections) = 0;
 

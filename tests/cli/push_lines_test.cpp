@@ -46,10 +46,10 @@ TEST_P(PushLines, needs_a_temporary_directory_for_large_input_only) {
 TEST_P(PushLines, uses_less_memory_than_its_input) {
     // The ids overflow the pipe, so the process is still alive when the first one is read.
     const auto ended = run(
-        "yes $(printf %04999d 0) | head -n 14000 | sh -c 'echo $$ >pid; exec rowq push --lines "
+        "yes $(printf %02499d 0) | head -n 14000 | sh -c 'echo $$ >pid; exec rowq push --lines "
         "--json' | { read -r; awk '/VmHWM/ {print $2}' /proc/$(cat pid)/status; cat >/dev/null; }");
     ASSERT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 14'000) << ended.err;
-    EXPECT_LT(std::stol(ended.out), 62'500); // KiB
+    EXPECT_LT(std::stol(ended.out), 34'000); // KiB
 }
 #endif
 

@@ -139,6 +139,14 @@ bool SqliteDatabase::held_write_lock_within(std::chrono::milliseconds period) {
     return file_ != nullptr && file_->writer().lent_until() > SqliteWriter::clock::now() - period;
 }
 
+void SqliteDatabase::shrink_cache() {
+    if (address_.mode == SqliteMode::read_only) return;
+    const Query two_mebibytes("PRAGMA cache_size = -2048");
+    const Call call{&two_mebibytes, {}};
+    const auto work = [&](SqliteConnection& session) { return session.run({&call, 1}); };
+    file().writer().read(this, work, limits_);
+}
+
 void SqliteDatabase::check_writable() const {
     if (address_.mode == SqliteMode::read_only)
         throw Error(

@@ -35,6 +35,7 @@ public:
     [[nodiscard]] std::unique_ptr<Loan> lend(Limits limits) override;
     void check_writable() const override;
     void check_may_wait() const override;
+    void shrink_cache() override;
     [[nodiscard]] bool held_write_lock_within(std::chrono::milliseconds period) override;
     void prepare(std::span<const Query> queries) override;
     [[nodiscard]] Pool* pool() noexcept override { return nullptr; }

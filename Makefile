@@ -1,16 +1,18 @@
 # The commands a developer needs; `make help` lists them. CMake builds, this only says in which order.
 MAKEFLAGS += --no-print-directory
 .DEFAULT_GOAL := build
-.PHONY: build setup demo test matrix torture bench bench-counts check check-static check-asan check-tsan docs format clean help
+.NOTPARALLEL:
+.PHONY: build setup demo test test-all test-rest test-slow torture fuzz matrix bench bench-counts \
+	bench-build check check-static check-files check-asan check-tsan check-asan-slow \
+	check-tsan-slow docs format clean help
 
-# configure and build the preset $(1); CMake looks for new files by itself
-compile = cmake --preset $(1) >build/$(1).log || { cat build/$(1).log; exit 1; }; cmake --build --preset $(1)
-# .PHONY: build setup demo test bench check and run its tests against private servers
-suite = $(call compile,$(1)) && tools/servers run -- ctest --preset $(1) -j3 --output-on-failure
+# Runs the tier $(2) of the preset $(1) against private servers. ONLY=regex narrows it.
+export ONLY
+run = tools/servers run -- tools/run-tests --build build/$(1) --tier $(2) "$$ONLY"
 
-build: | build/bin  ## build the library and the program (build/bin/rowq)
-	@$(call compile,release)
-	@ln -sfn ../release/bin/rowq build/bin/rowq
+build:  ## build the library and the CLI (build/bin/rowq)
+	@tools/build release
+	@mkdir -p build/bin && ln -sfn ../release/bin/rowq build/bin/rowq
 
 setup:  ## install the packages that every target needs
 	@tools/setup check
@@ -20,51 +22,72 @@ demo:  ## build what is needed, then run the main job on SQLite and show the res
 	@$(MAKE) build
 	@tools/demo
 
-test: | build/bin  ## build everything, start the servers, run all tests
+test:  ## build, start the servers and run the fast tests on all databases
 	@tools/setup test
-	@$(call suite,dev)
+	@tools/build dev
+	@ROWQ_TORTURE=4 $(call run,dev,fast)
 
-matrix: | build/bin  ## run the contract's tests on every server version to be had, and write docs/tested.md
+check:  ## static checks, then the tests under ASan, UBSan and TSan
+	@tools/stages check-static check-asan check-tsan
+
+test-all:  ## everything: .ci/run, then test-rest
+	@.ci/run
+	@ROWQ_REQUIRE=all $(MAKE) test-rest
+
+test-rest:  ## the stages that .ci/run omits
+	@tools/stages test-slow torture check-asan-slow check-tsan-slow check-files bench-build
+
+test-slow:  ## the tests that `make test` omits, except torture
 	@tools/setup test
-	@$(call compile,dev)
+	@tools/build dev
+	@$(call run,dev,slow) --exclude Torture
+
+torture:  ## kill and pause workers in every cell; SECONDS=600 sets the length of each test
+	@tools/setup test
+	@tools/build dev
+	@ROWQ_TORTURE=$(SECONDS) tools/servers run -- \
+		tools/run-tests -j6 --timeout $$((300 + 2 * $(or $(SECONDS),0))) "Torture.*($$ONLY)"
+
+fuzz:  ## run each fuzzer for SECONDS=60; ONLY=regex selects fuzzers
+	@tools/setup check
+	@tools/build fuzz fuzzers
+	@tools/fuzz $(or $(SECONDS),60) "$$ONLY"
+
+matrix:  ## run the contract tests on every available server version, and write docs/tested.md
+	@tools/setup test
+	@tools/build dev
 	@tools/matrix
 
-SECONDS ?= 60
-torture: | build/bin  ## kill, stop and confuse workers for SECONDS=60 in each way to order rows, form and database
-	@tools/setup test
-	@$(call compile,dev)
-	@ROWQ_TORTURE=$(SECONDS) tools/servers run -- build/dev/tests/rowq_faults --gtest_filter='*Torture*'
-
-bench: | build/bin  ## measure rowq beside bare loops, and write bench/RESULTS.md with a plot
+bench: bench-build  ## measure rowq against baselines, and write bench/RESULTS.md with a plot
 	@tools/setup bench
-	@$(call compile,dev)
 	@bench/run
 
-bench-counts: | build/bin  ## count what a message costs: instructions, allocations, commits, round trips
+bench-counts:  ## check the number of instructions per job
 	@tools/setup bench-counts
-	@$(call compile,dev)
+	@tools/build dev rowq_instructions rowq_process_measured_worker
 	@ROWQ_SERVERS=postgres tools/servers run -- build/dev/bench/instructions
-	@tools/servers run -- build/dev/tests/rowq_contract --gtest_brief=1 --gtest_filter='*Counts*:*RoundTrips*:*Memory.a_message*'
 
-check: | build/bin  ## format, include directions, links, clang-tidy, and all tests under the sanitizers
+bench-build:
+	@tools/setup test
+	@tools/build dev benchmarks
+
+check-static:
 	@tools/setup check
-	@$(MAKE) check-static
-	@$(MAKE) check-asan
-	@$(MAKE) check-tsan
-
-check-static: | build/bin
 	@tools/check-format
 	@tools/check-includes
 	@tools/docs
+	@tools/build dev all rowq_headers
+	@tools/run-tests --check-tiers --list >/dev/null
+	@tools/check-tidy --unity
+
+check-files:
+	@tools/setup check
 	@tools/check-tidy
 
-check-asan: | build/bin
-	@$(call compile,asan)
-	@tools/servers run -- tools/check-sanitized asan
-
-check-tsan: | build/bin
-	@$(call compile,tsan)
-	@tools/servers run -- tools/check-sanitized tsan
+check-asan check-tsan check-asan-slow check-tsan-slow: check-%:
+	@tools/setup check
+	@tools/build $(*:-slow=)
+	@$(call run,$(*:-slow=),$*)
 
 docs:  ## check the links and examples in the documentation
 	@tools/setup docs
@@ -77,7 +100,4 @@ clean:  ## delete everything that was built
 	rm -rf build
 
 help:  ## list these targets
-	@sed -nE 's/^([a-z-]+):[^#]*## (.*)/  make \1|\2/p' Makefile | while IFS='|' read -r name text; do printf '%-17s %s\n' "$$name" "$$text"; done
-
-build/bin:
-	@mkdir -p $@
+	@sed -nE 's/^([a-z-]+):[^#]*## (.*)/  make \1|\2/p' Makefile | while IFS='|' read -r name text; do printf '%-19s %s\n' "$$name" "$$text"; done

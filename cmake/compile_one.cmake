@@ -1,10 +1,10 @@
-# cmake -DCOMPILER=.. -DSOURCE=.. -DINCLUDE=.. -P compile_one.cmake
+# cmake -DCOMPILER=.. -DSOURCE=.. -DINCLUDE=.. -DPRELUDE=.. -P compile_one.cmake
 # A source whose first line is `// expect: TEXT` must not compile, and the compiler must say TEXT, in its one error. TEXT may be
 # `A ... B`: A and, further on in the same line, B.
 # A source named ok_*.cpp must compile: it shows that its neighbours fail for the reason they give.
 
 cmake_path(GET SOURCE FILENAME name)
-execute_process(COMMAND ${COMPILER} -std=c++20 -fsyntax-only -I${INCLUDE} ${SOURCE}
+execute_process(COMMAND ${COMPILER} -std=c++20 -fsyntax-only -include ${PRELUDE} -I${INCLUDE} ${SOURCE}
     RESULT_VARIABLE status OUTPUT_VARIABLE output ERROR_VARIABLE output)
 
 if(name MATCHES "^ok_")

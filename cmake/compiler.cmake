@@ -4,7 +4,16 @@ if(PROJECT_IS_TOP_LEVEL)
     set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
     find_program(ROWQ_CCACHE ccache)
     if(ROWQ_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-        set(CMAKE_CXX_COMPILER_LAUNCHER ${ROWQ_CCACHE})
+        # ccache needs these two settings to cache files that use a precompiled header.
+        set(CMAKE_CXX_COMPILER_LAUNCHER
+            env CCACHE_SLOPPINESS=pch_defines,time_macros ${ROWQ_CCACHE})
+    endif()
+    if(ROWQ_TESTS)   # dozens of programs to link
+        include(CheckLinkerFlag)
+        check_linker_flag(CXX -fuse-ld=mold ROWQ_MOLD)
+        if(ROWQ_MOLD)
+            add_link_options(-fuse-ld=mold)
+        endif()
     endif()
 endif()
 
@@ -22,6 +31,7 @@ if(ROWQ_SANITIZE)
         $<$<CXX_COMPILER_ID:GNU>:-Wno-error=maybe-uninitialized;-Wno-error=stringop-overflow>
         $<$<CXX_COMPILER_ID:GNU>:-Wno-error=null-dereference>)
     add_compile_options(-fsanitize=${ROWQ_SANITIZE} -fno-omit-frame-pointer)
+    add_compile_definitions(ROWQ_SANITIZED)
     add_link_options(-fsanitize=${ROWQ_SANITIZE})
     if(ROWQ_SANITIZE MATCHES "undefined")
         add_compile_options(-fno-sanitize-recover=all)
@@ -37,6 +47,21 @@ function(rowq_target target)
     target_compile_features(${target} PUBLIC cxx_std_20)
     set_target_properties(${target} PROPERTIES CXX_EXTENSIONS OFF CXX_STANDARD_REQUIRED ON)
     target_link_libraries(${target} PRIVATE $<BUILD_INTERFACE:rowq_warnings>)
+endfunction()
+
+# In a unity build, compiles the target as `count` translation units. Each unit costs about five
+# seconds of template instantiation, so few large ones are cheapest. A hash of the file's name
+# selects its unit: adding a file does not move the others.
+function(rowq_unity target count)
+    set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
+    get_target_property(sources ${target} SOURCES)
+    foreach(source ${sources})
+        cmake_path(GET source STEM name)
+        string(MD5 hash ${name})
+        string(SUBSTRING ${hash} 0 4 hash)
+        math(EXPR unit "0x${hash} % ${count}")
+        set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${unit})
+    endforeach()
 endfunction()
 
 # The two answers that code and tests ask for: which drivers this build has.

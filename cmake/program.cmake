@@ -9,13 +9,20 @@ rowq_need(CLI11 libcli11-dev)
 rowq_need(tomlplusplus libtomlplusplus-dev)
 rowq_need(spdlog libspdlog-dev)
 
-add_executable(rowq_cli ${rowq_cli_sources})
+# Everything but main(), so that the fuzzers can link it.
+list(FILTER rowq_cli_sources EXCLUDE REGEX "/main\\.cpp$")
+add_library(rowq_cli_core STATIC ${rowq_cli_sources})
+rowq_target(rowq_cli_core)
+rowq_unity(rowq_cli_core 1)
+rowq_define_drivers(rowq_cli_core)
+target_include_directories(rowq_cli_core PUBLIC ${PROJECT_SOURCE_DIR}/cli)
+target_link_libraries(rowq_cli_core PUBLIC rowq_internal tomlplusplus::tomlplusplus spdlog::spdlog)
+
+add_executable(rowq_cli ${PROJECT_SOURCE_DIR}/cli/main.cpp)
 rowq_target(rowq_cli)
 rowq_define_drivers(rowq_cli)
 set_target_properties(rowq_cli PROPERTIES
     OUTPUT_NAME rowq RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
-target_include_directories(rowq_cli PRIVATE ${PROJECT_SOURCE_DIR}/cli)
 target_compile_definitions(rowq_cli PRIVATE ROWQ_VERSION="${PROJECT_VERSION}")
-target_link_libraries(rowq_cli PRIVATE
-    rowq_internal CLI11::CLI11 tomlplusplus::tomlplusplus spdlog::spdlog fmt::fmt)
+target_link_libraries(rowq_cli PRIVATE rowq_cli_core CLI11::CLI11)
 install(TARGETS rowq_cli RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})

@@ -1,7 +1,6 @@
-# Tests, one binary a folder, so that a change in one folder relinks one binary. The ctest label is the folder's name.
+# Tests, one binary a folder, so that a change in one folder relinks one binary.
 
 rowq_need(GTest libgtest-dev)
-include(GoogleTest)
 find_path(ROWQ_RAPIDCHECK_INCLUDE rapidcheck.h)
 find_library(ROWQ_RAPIDCHECK rapidcheck)
 
@@ -35,6 +34,7 @@ list(REMOVE_ITEM support ${main})
 if(support)
     add_library(rowq_test_support STATIC ${support})
     rowq_target(rowq_test_support)
+    rowq_unity(rowq_test_support 1)
     target_link_libraries(rowq_test_support PUBLIC rowq_test_common)
 else()
     add_library(rowq_test_support INTERFACE)
@@ -57,7 +57,7 @@ if(TARGET rowq_cli)
     list(APPEND helpers rowq_cli)
 endif()
 
-function(rowq_test_folder folder target)
+function(rowq_test_folder folder target units)
     file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/${folder}/*.cpp)
     if(NOT sources)
         return()
@@ -73,12 +73,7 @@ function(rowq_test_folder folder target)
     # Tests wait for databases, not for themselves: optimising them would only make them slow to build. What measures is linked with none of this, since the
     # linker keeps one copy of each template, the first.
     target_compile_options(${target} PRIVATE -O0)
-    set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
-    foreach(source ${sources})   # a unity build joins files of one first letter: which ones must not change with each new file
-        cmake_path(GET source STEM name)
-        string(SUBSTRING ${name} 0 1 letter)
-        set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${folder}_${letter})
-    endforeach()
+    rowq_unity(${target} ${units})
     if(ROWQ_RAPIDCHECK AND ROWQ_RAPIDCHECK_INCLUDE)
         target_include_directories(${target} SYSTEM PRIVATE ${ROWQ_RAPIDCHECK_INCLUDE})
         target_link_libraries(${target} PRIVATE ${ROWQ_RAPIDCHECK})
@@ -88,35 +83,39 @@ function(rowq_test_folder folder target)
     if(helpers)
         add_dependencies(${target} ${helpers})
     endif()
-    gtest_discover_tests(${target} DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60
-        PROPERTIES TIMEOUT 300 LABELS ${folder})
+    # tools/run-tests splits a program with this label into its tests.
+    add_test(NAME ${folder} COMMAND ${target})
+    set_tests_properties(${folder} PROPERTIES LABELS gtest)
 endfunction()
 
-rowq_test_folder(unit rowq_unit)
-rowq_test_folder(golden rowq_golden)
-rowq_test_folder(contract rowq_contract)
+rowq_test_folder(unit rowq_unit 1)
+rowq_test_folder(golden rowq_golden 1)
+rowq_test_folder(contract rowq_contract 6)
 foreach(bridge ${rowq_bridges})
     string(TOUPPER ${bridge} name)
     target_link_libraries(rowq_contract PRIVATE rowq_bridge_${bridge})
     target_compile_definitions(rowq_contract PRIVATE ROWQ_WITH_${name}=1)
 endforeach()
-rowq_test_folder(faults rowq_faults)
+rowq_test_folder(faults rowq_faults 1)
 if(TARGET rowq_cli)
-    rowq_test_folder(cli rowq_cli_tests)
+    rowq_test_folder(cli rowq_cli_tests 1)
 endif()
 
-# Benchmarks: built with the tests, since they share their databases and tables; run by `make bench` only.
+# Benchmarks share the tests' fixtures. The target `benchmarks` builds them; the default does not.
 if(ROWQ_SANITIZE)   # measures nothing of worth
     return()
 endif()
 file(GLOB bench CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/bench/*.cpp)
 list(FILTER bench EXCLUDE REGEX "/(throughput|publishing|instructions|burdens|subscriptions|latency|groups|claims)\\.cpp$")
-add_library(rowq_bench STATIC ${bench})
+add_library(rowq_bench STATIC EXCLUDE_FROM_ALL ${bench})
 rowq_target(rowq_bench)
 set_target_properties(rowq_bench PROPERTIES UNITY_BUILD OFF) # the bare loops have the same names
 target_link_libraries(rowq_bench PUBLIC rowq_test_support)
+add_custom_target(benchmarks)
+add_dependencies(benchmarks ${helpers})
 foreach(name throughput publishing instructions burdens subscriptions latency groups claims)
-    add_executable(rowq_${name} ${PROJECT_SOURCE_DIR}/bench/${name}.cpp)
+    add_executable(rowq_${name} EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/bench/${name}.cpp)
+    add_dependencies(benchmarks rowq_${name})
     rowq_target(rowq_${name})
     target_link_libraries(rowq_${name} PRIVATE rowq_bench)
     set_target_properties(rowq_${name} PROPERTIES

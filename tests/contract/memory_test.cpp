@@ -59,8 +59,8 @@ TEST_P(Memory, a_message_costs_few_allocations) {
         return work_off({"1"}).allocations;
     };
     const auto few = allocations(rows);
-    const auto many = allocations(3 * rows);
-    EXPECT_LE(static_cast<double>(many - few) / (2 * rows), most_allocations(GetParam()));
+    const auto tripled = allocations(3 * rows);
+    EXPECT_LE(static_cast<double>(tripled - few) / (2 * rows), most_allocations(GetParam()));
 }
 
 TEST_P(Memory, large_rows_are_held_a_few_at_a_time) {

@@ -236,18 +236,18 @@ TEST_P(PartitionKeys, are_published_with_a_row_or_left_out) {
     EXPECT_EQ(error->code(), ErrorCode::declaration);
 }
 
-struct Transfer {
+struct KeyedTransfer {
     std::int64_t id = 0;
     std::optional<std::string> account;
     std::string payload;
 };
 
 TEST_P(PartitionKeys, are_a_member_of_the_row_in_row_mode) {
-    auto table = rowq::table<Transfer>("jobs")
-                     .id("id", &Transfer::id, generated)
+    auto table = rowq::table<KeyedTransfer>("jobs")
+                     .id("id", &KeyedTransfer::id, generated)
                      .group("queue")
-                     .partition_key("account", &Transfer::account)
-                     .column("payload", &Transfer::payload);
+                     .partition_key("account", &KeyedTransfer::account)
+                     .column("payload", &KeyedTransfer::payload);
     if (lease()) table = table.locked_until("locked_until");
     if (advisory()) table = table.lock_key("{id}");
     Broker broker = this->broker();
@@ -255,11 +255,11 @@ TEST_P(PartitionKeys, are_a_member_of_the_row_in_row_mode) {
     broker
         .subscribe(
             table, "q",
-            [&](const Transfer& row, const Delivery& delivery) {
+            [&](const KeyedTransfer& row, const Delivery& delivery) {
                 good += row.account == delivery.partition_key() ? 1 : 0;
             })
         .poll_interval(often);
-    Publisher<Transfer> publisher{broker, table, "q"};
+    Publisher<KeyedTransfer> publisher{broker, table, "q"};
     publisher.push_many({{0, "ada", "x"}, {0, std::nullopt, "y"}});
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();

@@ -54,7 +54,9 @@ TEST_P(Stopping, has_an_end_though_the_database_gives_no_answer) {
     gate.open();
     if (postgres()) {
         ASSERT_TRUE(eventually([&] {
-            return session().number("SELECT count(*) FROM pg_locks WHERE NOT granted") > 0;
+            return session().number(
+                       "SELECT count(*) FROM pg_locks JOIN pg_database d ON d.oid = database "
+                       "WHERE NOT granted AND datname = current_database()") > 0;
         }));
     }
     const auto begun = std::chrono::steady_clock::now();
@@ -77,8 +79,11 @@ TEST_P(StoppingClaims, that_wait_for_a_locked_table_takes_no_grace_period) {
     const auto foreign = database().connect();
     lock_table(*foreign);
     const std::string waiting =
-        of("pg_locks WHERE NOT granted", "",
-           "information_schema.processlist WHERE state LIKE 'Waiting for table%'");
+        of("pg_locks JOIN pg_database d ON d.oid = database "
+           "WHERE NOT granted AND datname = current_database()",
+           "",
+           "information_schema.processlist WHERE db = DATABASE() AND "
+           "state LIKE 'Waiting for table%'");
     ASSERT_TRUE(
         eventually([&] { return session().number("SELECT count(*) FROM " + waiting) > 0; }));
     const auto stopped = std::async(std::launch::async, [&] { broker.stop(); });

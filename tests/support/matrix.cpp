@@ -39,6 +39,13 @@ std::vector<Case> cases_of(Form form) {
     return cases_where([&](const Case& c) { return c.form == form; });
 }
 
+std::vector<Case> if_selected(const char* fixture, std::vector<Case> cases) {
+    const std::string filter = GTEST_FLAG_GET(filter);
+    const bool exact = filter.find_first_of("*?-") == std::string::npos;
+    if (exact && filter.find(fixture) == std::string::npos) cases.clear();
+    return cases;
+}
+
 void QueueTest::SetUp() {
     ROWQ_SKIP_IF(missing(GetParam().server));
     database_ = make_database(GetParam().server);

@@ -37,6 +37,10 @@ std::ostream& operator<<(std::ostream& out, const Case& c);
 [[nodiscard]] std::vector<Case> cases_of(Server server);
 [[nodiscard]] std::vector<Case> cases_of(Form form);
 
+// Returns no cases if --gtest_filter names only tests of other fixtures. Each test runs in its own
+// process, and registering thousands of others would cost more than most tests do.
+[[nodiscard]] std::vector<Case> if_selected(const char* fixture, std::vector<Case> cases);
+
 // A database of the test's own with the standard table. Skips, or fails, where the server is missing.
 class QueueTest : public testing::TestWithParam<Case> {
 protected:
@@ -106,7 +110,8 @@ inline constexpr std::chrono::milliseconds often{20};
 
 #define ROWQ_CASES(fixture, cases)                                                                 \
     GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(fixture); /* a build without its driver */       \
-    INSTANTIATE_TEST_SUITE_P(Matrix, fixture, testing::ValuesIn(cases), name_of)
+    INSTANTIATE_TEST_SUITE_P(                                                                      \
+        Matrix, fixture, testing::ValuesIn(if_selected(#fixture, cases)), name_of)
 #define ROWQ_EVERY_CASE(fixture) ROWQ_CASES(fixture, every_case())
 
 } // namespace rowq::test

@@ -36,6 +36,16 @@ public:
     void* handle() noexcept override { return connection_.get(); }
 
     Rows rows(const std::string& sql) override {
+        if (sql.find("innodb_trx") == std::string::npos) return execute(sql);
+        // The server refreshes this table only after 100 ms without a reader, so concurrent tests
+        // must take turns, or all of them would see the same stale contents indefinitely.
+        execute("DO GET_LOCK('rowq_test_innodb_trx', 60); DO SLEEP(0.11)");
+        Rows result = execute(sql);
+        execute("DO RELEASE_LOCK('rowq_test_innodb_trx')");
+        return result;
+    }
+
+    Rows execute(const std::string& sql) {
         MYSQL* const handle = connection_.get();
         int status = mysql_real_query(handle, sql.data(), sql.size());
         Rows rows;

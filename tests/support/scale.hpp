@@ -6,7 +6,7 @@
 
 namespace rowq::test {
 
-#if defined(__SANITIZE_THREAD__) || defined(__SANITIZE_ADDRESS__)
+#if defined(ROWQ_SANITIZED)
 inline constexpr int slowdown = 10;
 #else
 inline constexpr int slowdown = 1;

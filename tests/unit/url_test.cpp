@@ -30,9 +30,9 @@ TEST(Url, scheme_decides_the_driver) {
     EXPECT_EQ(scheme_of("mariadb://h/d"), Scheme::mysql);
     EXPECT_EQ(scheme_of("sqlite:app.db"), Scheme::sqlite);
     EXPECT_EQ(scheme_of("sqlite::memory:"), Scheme::sqlite);
-    for (const auto* other :
+    for (const auto* unknown :
          {"", "app.db", "postgres:/h", "http://h", "host=h dbname=d", "Sqlite:x"})
-        EXPECT_EQ(scheme_of(other), Scheme::other) << other;
+        EXPECT_EQ(scheme_of(unknown), Scheme::other) << unknown;
 }
 
 TEST(Url, is_shown_without_its_passwords) {

@@ -132,7 +132,7 @@ Decimal decimal(std::string_view text) {
         text = text.substr(0, e);
     }
     const std::size_t point = std::min(text.find('.'), text.size());
-    result.exponent = exponent + static_cast<std::int64_t>(point) - 1;
+    result.exponent = static_cast<std::int64_t>(point) - 1;
     bool leading = true;
     for (const char c : text) {
         if (c == '.') continue;
@@ -144,7 +144,8 @@ Decimal decimal(std::string_view text) {
         result.digits.push_back(c);
     }
     while (!result.digits.empty() && result.digits.back() == '0') result.digits.pop_back();
-    if (result.digits.empty()) result.exponent = 0;
+    // Zero is valid with any exponent, including one that would overflow this sum.
+    result.exponent = result.digits.empty() ? 0 : result.exponent + exponent;
     return result;
 }
 

@@ -7,6 +7,7 @@
 
 #include <rowq/error.hpp>
 
+#include <array>
 #include <cmath>
 #include <string>
 
@@ -65,16 +66,19 @@ void check_postgres_round_trip(const Value& value, Oid type) {
     require(read == value, "a PostgreSQL parameter round-trips");
 }
 
-void check_postgres_decoders(std::string_view content) {
-    for (const Oid type :
-         {pg::boolean, pg::bytea, pg::int2, pg::int4, pg::int8, pg::float4, pg::float8, pg::date,
-          pg::timestamp, pg::timestamptz, pg::numeric, pg::uuid, pg::jsonb}) {
-        for (const auto decode : {read_text, read_binary}) {
-            try {
-                static_cast<void>(decode(type, content));
-            } catch (const Error& error) {
-                require(error.code() == ErrorCode::schema, "bad content is a schema error");
-            }
+// The last byte selects the column's type.
+void check_postgres_decoders(std::string_view input) {
+    constexpr std::array types{pg::boolean, pg::bytea,  pg::int2, pg::int4,      pg::int8,
+                               pg::float4,  pg::float8, pg::date, pg::timestamp, pg::timestamptz,
+                               pg::numeric, pg::uuid,   pg::jsonb};
+    if (input.empty()) return;
+    const Oid type = types[static_cast<unsigned char>(input.back()) % types.size()];
+    input.remove_suffix(1);
+    for (const auto decode : {read_text, read_binary}) {
+        try {
+            static_cast<void>(decode(type, input));
+        } catch (const Error& error) {
+            require(error.code() == ErrorCode::schema, "bad content is a schema error");
         }
     }
 }

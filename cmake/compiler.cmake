@@ -21,6 +21,8 @@ add_library(rowq_warnings INTERFACE)
 target_compile_options(rowq_warnings INTERFACE
     -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion
     -Wnon-virtual-dtor -Woverloaded-virtual
+    # Clang reports many more clashes between the unrelated files of a unity build.
+    $<$<CXX_COMPILER_ID:Clang>:-Wno-shadow>
     # GCC 12 takes `"text" + string` for an overlapping copy (its bug 105651).
     $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>
     $<$<BOOL:${ROWQ_WERROR}>:-Werror>)

@@ -3,6 +3,7 @@
 
 #include "broker/signals.hpp"
 #include "claim/callback_scope.hpp"
+#include "claim/opening.hpp"
 #include "query/server_clock.hpp"
 
 #include <poll.h>
@@ -113,9 +114,9 @@ BrokerCore::~BrokerCore() {
     stop_and_wait();
     std::call_once(stopper_started_, [] {}); // a late callback must not start the thread
     if (stopper_.joinable()) stopper_.join();
-    if (watcher_) watcher_->stop();                       // before those it calls back are gone
-    for (const auto& service : services_) service->end(); // before the first is gone
-    services_.clear();
+    if (watcher_) watcher_->stop();                           // before those it calls back are gone
+    for (const auto& consumer : consumers_) consumer->join(); // before the first is gone
+    consumers_.clear();
     settler_.reset();
     keeper_.reset();
     watcher_.reset();
@@ -124,54 +125,83 @@ BrokerCore::~BrokerCore() {
     close(stop_wanted_);
 }
 
-void BrokerCore::add(broker::Setup setup) {
+void BrokerCore::add(consume::SubscriptionConfig config) {
     const std::lock_guard lock(mutex_);
-    const auto& table = setup.table.name();
+    const auto& table = config.table.name();
     const auto refuse = [&](ErrorCode code, std::string_view text) {
-        throw Error(code, text).at(table, setup.group.empty() ? table : setup.group);
+        throw Error(code, text).at(table, config.name());
     };
     if (state_ != State::fresh)
         refuse(ErrorCode::closed, "the broker has started: subscribe before start()");
-    if (setup.table.all_groups() && !setup.table.fifo())
+    if (config.table.all_groups() && !config.table.fifo())
         refuse(
             ErrorCode::declaration,
             "fifo_all reads groups in their order: add fifo() to the table's description");
-    if (setup.table.has(Role::group) && setup.group.empty() && !setup.table.all_groups())
+    if (config.table.has(Role::group) && config.group.empty() && !config.table.all_groups())
         refuse(ErrorCode::declaration, "the table has groups: name the one to read");
-    if (!setup.table.has(Role::group) && !setup.group.empty())
+    if (!config.table.has(Role::group) && !config.group.empty())
         refuse(
             ErrorCode::declaration, "the table has no group column, so there is no group to name");
-    if (!setup.row_mode && !setup.table.has(Role::payload))
+    if (!config.row_mode && !config.table.has(Role::payload))
         refuse(
             ErrorCode::declaration,
             "the handler takes a payload, but the table's description has no payload column");
-    if (queues_.contains({table, setup.group}))
+    if (queues_.contains({table, config.group}))
         refuse(
             ErrorCode::already_subscribed,
             "this broker reads the queue already: raise workers() instead");
     if (!watcher_) watcher_ = std::make_unique<claim::Watcher>();
     if (!settler_) settler_ = std::make_unique<claim::Settler>(*database_);
     if (!keeper_) keeper_ = std::make_unique<claim::Keeper>(*options_.clock_);
-    services_.push_back(std::make_unique<broker::Service>(
-        std::move(setup),
-        broker::Surroundings{
-            *database_, *options_.clock_, *options_.observer_, *watcher_, *settler_, *keeper_,
-            threads_, idle_workers_, claims_, gates_, [this] { drained(); },
-            [this](std::string_view to, std::string_view group) { wake(to, group); }}));
-    auto* service = services_.back().get();
-    queues_.emplace(
-        std::pair<std::string_view, std::string_view>(
-            service->setup().table.name(), service->setup().group),
-        service);
+    const auto& added = subscriptions_.emplace_back(std::move(config));
+    queues_[{added.table.name(), added.group}] = nullptr;
 }
 
+// The pool size at which no worker has to wait for a connection.
 std::size_t BrokerCore::connections() const noexcept {
-    std::size_t held = 0; // by deliveries in work
-    std::size_t short_ones = 0;
-    for (const auto& service : services_) {
-        (service->keeps_connections() ? held : short_ones) += service->connections();
+    constexpr std::size_t for_claims = 2;
+    constexpr std::size_t max_advisory_batch = 10; // each job of such a batch has a connection
+    std::size_t held = 0;                          // while handlers run
+    std::size_t shared = 0;
+    for (const auto& config : subscriptions_) {
+        const Form form = config.table.form();
+        if (database_->holds() != nullptr || (form == Form::lease && !config.handler.writes)) {
+            shared += for_claims;
+        } else if (form == Form::advisory && config.handler.call_batch) {
+            held +=
+                config.max_running() *
+                std::min(config.options->batch.value_or(max_advisory_batch), max_advisory_batch);
+        } else {
+            held += config.reads_one_fifo_group() ? 1 : config.max_running();
+            if (form == Form::lease) held += for_claims;
+        }
     }
-    return spare_connections + held + std::min(short_ones, most_shared);
+    return spare_connections + held + std::min(shared, most_shared);
+}
+
+// Runs the startup checks of a subscription, and throws the first that fails.
+std::unique_ptr<consume::Consumer> BrokerCore::open(const consume::SubscriptionConfig& config) try {
+    auto opened = claim::open_queue(
+        *database_, *options_.clock_, sql::dialect_for(database_->kind()),
+        {.table = config.table,
+         .group = config.group,
+         .row_mode = config.row_mode,
+         .writes = config.handler.writes,
+         .batches = bool(config.handler.call_batch),
+         .options = *config.options,
+         .lease = config.options->lease.value_or(options_.lease_)});
+    opened.queue.gate = gates_.try_emplace(config.table.name(), opened.queue.gate).first->second;
+    auto consumer = std::make_unique<consume::Consumer>(
+        config, std::move(opened.queue),
+        consume::BrokerContext{
+            *options_.observer_, *watcher_, *settler_, *keeper_, threads_, idle_workers_,
+            [this] { drained(); },
+            [this](std::string_view table, std::string_view group) { wake(table, group); }});
+    consumer->reporter().report({.kind = Event::Kind::opened});
+    for (const auto& warning : opened.warnings) consumer->reporter().warn(warning);
+    return consumer;
+} catch (const Error& error) {
+    throw error.at(config.table.name(), config.name());
 }
 
 void BrokerCore::start() {
@@ -181,40 +211,38 @@ void BrokerCore::start() {
             ErrorCode::closed, state_ == State::started ? "the broker runs already"
                                                         : "the broker has stopped: make a new one");
     if (options_.pool_size_ == 0) database_->reserve(connections());
-    const auto& dialect = sql::dialect_for(database_->kind());
-    try {
-        for (const auto& service : services_) service->open(dialect, options_.lease_);
-    } catch (...) {
-        for (const auto& service : services_) service->close();
-        throw;
-    }
+    broker::IdlePoller::Consumers opened;
+    for (const auto& config : subscriptions_) opened.push_back(open(config));
+    consumers_ = std::move(opened);
+    for (const auto& consumer : consumers_)
+        queues_[{consumer->config().table.name(), consumer->config().group}] = consumer.get();
     started_ = true;
     try {
         listen(); // before the first claim, so that no row enters unseen between the two
-        for (std::size_t i = 0; i < services_.size(); ++i) {
+        for (std::size_t i = 0; i < consumers_.size(); ++i) {
             if (i >= started_together)
-                services_[i - started_together]->wait_until_looked(wait_for_start);
-            services_[i]->start();
+                consumers_[i - started_together]->wait_for_first_claim(wait_for_start);
+            consumers_[i]->start();
         }
     } catch (...) {
         state_ = State::stopped;
         listener_.reset();
-        for (const auto& service : services_) service->start_no_more();
+        for (const auto& consumer : consumers_) consumer->stop_scheduling();
         tell(Event::Kind::stopping);
-        for (const auto& service : services_) service->begin_stop();
+        for (const auto& consumer : consumers_) consumer->interrupt_handlers();
         throw;
     }
     state_ = State::started;
-    minder_ = std::make_unique<broker::Minder>(*database_, services_, std::move(changes_));
+    poller_ = std::make_unique<broker::IdlePoller>(*database_, consumers_, std::move(changes_));
 }
 
 void BrokerCore::listen() {
     const auto& dialect = sql::dialect_for(database_->kind());
     std::set<std::string> channels;
     auto interval = longest_look;
-    for (const auto& service : services_) {
-        channels.insert(query::channel_of(service->setup().table.name()));
-        interval = std::min(interval, service->setup().options->poll_interval);
+    for (const auto& consumer : consumers_) {
+        channels.insert(query::channel_of(consumer->config().table.name()));
+        interval = std::min(interval, consumer->config().options->poll_interval);
     }
     if (channels.empty()) return;
     if (dialect.announce().empty()) return watch();
@@ -247,14 +275,14 @@ void BrokerCore::go_deaf(std::string_view why) const {
 }
 
 void BrokerCore::adapt_polling() const {
-    for (const auto& service : services_) service->adapt_polling();
+    for (const auto& consumer : consumers_) consumer->enable_adaptive_polling();
 }
 
 void BrokerCore::wake_channel(std::string_view channel, std::string_view group) {
     std::set<std::string_view> tables; // of several schemas
-    for (const auto& service : services_) {
-        if (query::channel_of(service->setup().table.name()) == channel)
-            tables.insert(service->setup().table.name());
+    for (const auto& consumer : consumers_) {
+        if (query::channel_of(consumer->config().table.name()) == channel)
+            tables.insert(consumer->config().table.name());
     }
     for (const auto table : tables) wake(table, group);
 }
@@ -276,8 +304,8 @@ void BrokerCore::stop() {
 
 void BrokerCore::stop_and_wait() {
     const bool in_handler =
-        started_ && std::any_of(services_.begin(), services_.end(), [](const auto& service) {
-            return service->calls_from_here();
+        started_ && std::any_of(consumers_.begin(), consumers_.end(), [](const auto& consumer) {
+            return consumer->is_worker_thread();
         });
     if (in_handler)
         throw Error(
@@ -289,24 +317,25 @@ void BrokerCore::stop_and_wait() {
         if (std::exchange(state_, State::stopped) != State::started) return;
     }
     request_stop();
-    for (const auto& service : services_) service->start_no_more();
+    for (const auto& consumer : consumers_) consumer->stop_scheduling();
     tell(Event::Kind::stopping);
     const auto deadline =
         std::chrono::steady_clock::now() + std::min(options_.grace_, longest_grace);
     database_->end_waits_at(deadline + time_to_release);
-    for (const auto& service : services_) service->begin_stop();
-    for (const auto& service : services_) service->give_back_ready();
+    for (const auto& consumer : consumers_) consumer->interrupt_handlers();
+    for (const auto& consumer : consumers_) consumer->release_unstarted();
     std::size_t released = 0;
-    for (const auto& service : services_) {
-        if (!service->wait_until_idle(deadline))
-            released += service->release_rest(deadline + time_to_release);
+    for (const auto& consumer : consumers_) {
+        if (!consumer->wait_for_jobs(deadline))
+            released += consumer->release_running(deadline + time_to_release);
     }
     bool claims = false;
-    for (const auto& service : services_)
-        claims |= !service->wait_for_claims(deadline + time_to_release);
-    for (const auto& service : services_) service->wait_until_settled(deadline + time_to_release);
+    for (const auto& consumer : consumers_)
+        claims |= !consumer->wait_for_claims(deadline + time_to_release);
+    for (const auto& consumer : consumers_)
+        consumer->wait_for_settlements(deadline + time_to_release);
     if (claims) database_->end_waits_at(std::chrono::steady_clock::now());
-    minder_.reset();
+    poller_.reset();
     listener_.reset();
     announcer_->finish();
     database_->close();
@@ -332,19 +361,19 @@ void BrokerCore::wake(std::string_view table, std::string_view group) {
 
 void BrokerCore::wake() {
     if (!started_) return;
-    for (const auto& service : services_) service->wake();
+    for (const auto& consumer : consumers_) consumer->wake();
 }
 
 // Each is asked at another time, so one may have pushed to another that was asked before: only a second round that finds nobody woken tells.
 bool BrokerCore::is_quiet() const {
-    std::vector<broker::ClaimPacer::Ticket> first;
-    for (const auto& service : services_) {
-        const auto since = service->rests_since();
+    std::vector<consume::Consumer::WakeEpoch> first;
+    for (const auto& consumer : consumers_) {
+        const auto since = consumer->quiet_epoch();
         if (!since) return false;
         first.push_back(*since);
     }
-    return std::ranges::equal(services_, first, [](const auto& service, auto since) {
-        return service->rests_since() == since;
+    return std::ranges::equal(consumers_, first, [](const auto& consumer, auto since) {
+        return consumer->quiet_epoch() == since;
     });
 }
 
@@ -354,8 +383,8 @@ void BrokerCore::wake_all(std::string_view table, std::string_view group) {
 }
 
 void BrokerCore::drained() noexcept {
-    const bool all = std::all_of(services_.begin(), services_.end(), [](const auto& s) {
-        return !s->drains() || s->drained();
+    const bool all = std::all_of(consumers_.begin(), consumers_.end(), [](const auto& s) {
+        return !s->config().options->drain || s->drained();
     });
     if (all) request_stop();
 }

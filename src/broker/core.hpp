@@ -1,11 +1,11 @@
 // The broker behind rowq::Broker: one database, its subscriptions, their start and stop.
 #pragma once
 
+#include "broker/idle_poller.hpp"
 #include "broker/listener.hpp"
-#include "broker/minder.hpp"
-#include "broker/service.hpp"
 #include "claim/keeper.hpp"
 #include "claim/settler.hpp"
+#include "consume/consumer.hpp"
 #include "db/database.hpp"
 #include "db/fork.hpp"
 #include "query/announcer.hpp"
@@ -13,6 +13,7 @@
 #include <rowq/broker.hpp>
 
 #include <atomic>
+#include <deque>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -31,7 +32,7 @@ public:
     BrokerCore(const BrokerCore&) = delete;
     BrokerCore& operator=(const BrokerCore&) = delete;
 
-    void add(broker::Setup setup);
+    void add(consume::SubscriptionConfig config);
     void start();
     void run();
     void stop();
@@ -59,6 +60,8 @@ public:
 private:
     enum class State { fresh, started, stopped };
 
+    [[nodiscard]] std::unique_ptr<consume::Consumer> open(
+        const consume::SubscriptionConfig& config);
     void stop_and_wait();
     void listen();
     void watch();
@@ -77,21 +80,21 @@ private:
     std::unique_ptr<claim::Watcher> watcher_;
     std::unique_ptr<claim::Settler> settler_;
     std::unique_ptr<claim::Keeper> keeper_;
-    broker::Threads threads_;
+    consume::ThreadPool threads_;
     std::atomic<std::size_t> idle_workers_ = 0;
-    std::atomic<std::size_t> claims_ = 0;
     std::map<std::string, std::shared_ptr<claim::TableGate>> gates_;
     std::once_flag stopper_started_;
     std::thread stopper_;   // performs a stop() that a callback asked for
     std::mutex stop_mutex_; // held while stopping: whoever asks again waits until it is done
     std::mutex mutex_;      // of what follows
     State state_ = State::fresh;
-    std::atomic<bool> started_{false};                       // services_ is complete
-    std::vector<std::unique_ptr<broker::Service>> services_; // never changed once started
-    std::map<std::pair<std::string_view, std::string_view>, broker::Service*>
+    std::atomic<bool> started_{false}; // consumers_ is complete
+    std::deque<consume::SubscriptionConfig> subscriptions_;
+    std::vector<std::unique_ptr<consume::Consumer>> consumers_; // never changed once started
+    std::map<std::pair<std::string_view, std::string_view>, consume::Consumer*>
         queues_;                           // by table and group
-    std::unique_ptr<db::Changes> changes_; // until the minder has them
-    std::unique_ptr<broker::Minder> minder_;
+    std::unique_ptr<db::Changes> changes_; // until the poller has them
+    std::unique_ptr<broker::IdlePoller> poller_;
     std::unique_ptr<broker::Listener> listener_;
 };
 

@@ -77,9 +77,6 @@ class Claims {
 public:
     virtual ~Claims() = default;
 
-    // Claims that may run side by side: as many as there are workers, or few where they would only collide.
-    [[nodiscard]] virtual std::size_t side_by_side(std::size_t workers) const noexcept = 0;
-
     // Up to n due rows. Serialization failures and deadlocks are retried inside. Throws Error.
     [[nodiscard]] virtual Claimed claim(std::size_t n, std::stop_token stop) = 0;
 

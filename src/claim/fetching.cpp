@@ -19,9 +19,6 @@ public:
     FetchingClaims(const Queue& queue, std::unique_ptr<Claims> claims, Report report)
         : queue_(queue), claims_(std::move(claims)), report_(std::move(report)) {}
 
-    std::size_t side_by_side(std::size_t workers) const noexcept override {
-        return claims_->side_by_side(workers);
-    }
     Claimed claim(std::size_t n, std::stop_token stop) override {
         return filled(claims_->claim(n, std::move(stop)));
     }

@@ -73,8 +73,6 @@ public:
           reports_(reports),
           outcomes_(settler, queue, reports_) {}
 
-    // Two claims at once would only meet each other's holds.
-    std::size_t side_by_side(std::size_t) const noexcept override { return 1; }
     Claimed claim(std::size_t n, std::stop_token stop) override;
     // The kernel walks past the holds in the same file for each that it takes or lets go of.
     std::size_t most_ahead() const noexcept override { return 100; }

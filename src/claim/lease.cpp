@@ -45,6 +45,14 @@ private:
     void before_others_wait() override { static_cast<void>(leases.begin_settling(number)); }
 };
 
+// Mirrors the condition under which the claim statement counts no attempt.
+void mark_spared(std::vector<ClaimedRow>& rows, int suspect_threshold) {
+    if (suspect_threshold == 0) return;
+    for (auto& row : rows)
+        row.content.attempt_spared =
+            row.content.lease_expired && row.content.attempt >= suspect_threshold;
+}
+
 class LeaseClaims final : public Claims {
 public:
     LeaseClaims(const Queue& queue, Settler& settler, Keeper& keeper, Reports reports)
@@ -55,10 +63,6 @@ public:
           leases_(keeper, queue, reports_),
           outcomes_(settler, queue, reports_, &leases_) {}
 
-    // One in the database, and one that makes leases of what it has brought. Not where too few workers would be left for handlers.
-    std::size_t side_by_side(std::size_t workers) const noexcept override {
-        return workers > 2 && !queue_.table.all_groups() ? 2 : 1;
-    }
     Claimed claim(std::size_t n, std::stop_token stop) override;
     std::size_t most_ahead() const noexcept override { return SIZE_MAX; }
     void settle(Finished finished, bool hurries) override;
@@ -88,7 +92,7 @@ private:
     [[nodiscard]] bool is_taken(const ClaimedRow& row, const Ask& ask) const;
     [[nodiscard]] Claimed keep(std::vector<ClaimedRow> rows, bool full);
     void refuse_late(const std::vector<ClaimedRow>& rows);
-    void give_back(const Id& id, Timestamp token, bool unstarted);
+    void give_back(const Content& job, Timestamp token, bool unstarted);
 
     const Queue& queue_;
     std::mutex turn_; // two claims at once would wait for each other's rows
@@ -105,6 +109,7 @@ private:
 Inputs LeaseClaims::inputs_now() const {
     auto inputs = queue_.inputs();
     inputs.expiry = queue_.end_of_lease(inputs.now);
+    inputs.suspect_threshold = *queue_.suspect_threshold;
     refused_.skipped().exclude_from(inputs);
     return inputs;
 }
@@ -146,6 +151,7 @@ std::vector<ClaimedRow> LeaseClaims::take(const Behind& behind, std::size_t n) {
                                return queue_.database.transact(work, claim_limits);
                            }).back());
     add_leased(rows, claim.statement(), found, now);
+    mark_spared(rows, *queue_.suspect_threshold);
     return rows;
 }
 
@@ -220,14 +226,18 @@ void LeaseClaims::read_taken(std::vector<ClaimedRow>& rows) {
     std::erase_if(rows, [&](ClaimedRow& row) {
         const auto place = contents.find(row.content.id);
         if (place == contents.end()) return true;
-        row.content = std::move(place->second);
+        Content& content = place->second;
+        content.lease_expired = row.content.lease_expired;
+        content.attempt_spared = row.content.attempt_spared;
+        if (content.attempt_spared) content.attempt = row.content.attempt;
+        row.content = std::move(content);
         return false;
     });
 }
 
 // With their attempt; what the database cannot be told of returns when its lease ends.
 void LeaseClaims::return_unread(const std::vector<ClaimedRow>& rows) noexcept try {
-    for (const auto& row : rows) give_back(row.content.id, row.token.value(), true);
+    for (const auto& row : rows) give_back(row.content, row.token.value(), true);
 } catch (...) {
     return;
 }
@@ -246,6 +256,7 @@ std::vector<ClaimedRow> LeaseClaims::read(Candidates& due, std::size_t n) const 
 
 void LeaseClaims::take(std::vector<ClaimedRow>& rows, Inputs inputs, const Ask& ask) const {
     for (auto& row : rows) row.token = inputs.expiry;
+    mark_spared(rows, inputs.suspect_threshold);
     inputs.ids = inputs_of(rows).ids;
     const auto taken = ask(queue_.statements.take.call(inputs));
     if (taken.affected == static_cast<std::int64_t>(rows.size())) return;
@@ -307,7 +318,7 @@ Claimed LeaseClaims::keep(std::vector<ClaimedRow> rows, bool full) {
 void LeaseClaims::refuse_late(const std::vector<ClaimedRow>& rows) {
     if (rows.empty() || rows.front().token > queue_.clock.now()) return;
     for (const auto& row : rows) {
-        if (row.has_id && row.token) give_back(row.content.id, *row.token, true);
+        if (row.has_id && row.token) give_back(row.content, *row.token, true);
     }
     throw Error(
         ErrorCode::database,
@@ -341,15 +352,17 @@ void LeaseClaims::settle_batch(std::vector<Finished> batch, bool hurries) {
 void LeaseClaims::give_back(Held& held, bool unstarted) {
     static_cast<HeldByLease&>(held).loan.reset();
     for (const auto token : leases_.begin_settling(static_cast<HeldByLease&>(held).number))
-        give_back(held.content.id, token, unstarted);
+        give_back(held.content, token, unstarted);
 }
 
-void LeaseClaims::give_back(const Id& id, Timestamp token, bool unstarted) {
-    const auto& statement = unstarted ? queue_.statements.give_back : queue_.statements.retry;
+void LeaseClaims::give_back(const Content& job, Timestamp token, bool unstarted) {
     auto inputs = queue_.inputs();
-    inputs.id = id;
+    inputs.id = job.id;
     inputs.token = token;
-    const std::array calls{statement.call(inputs)};
+    const auto calls =
+        unstarted ? settlement_calls(
+                        queue_, job, {.kind = Outcome::Kind::retry, .unstarted = true}, token)
+                  : SettlementCalls{queue_.statements.retry.call(inputs)};
     const db::Limits limits{.lock = std::chrono::seconds(1)}; // else it returns when its lease ends
     static_cast<void>(queue_.database.write(calls, limits));
 }

@@ -125,6 +125,8 @@ struct Queue {
 
     std::shared_ptr<PassedKeys> passed_keys = std::make_shared<PassedKeys>(); // by claims
     std::shared_ptr<ClaimExclusions> exclusions = std::make_shared<ClaimExclusions>();
+    // Set before each lease claim; see Parameter::suspect_threshold. 0: none.
+    std::shared_ptr<std::atomic<int>> suspect_threshold = std::make_shared<std::atomic<int>>(0);
 
     std::chrono::microseconds lease_step{1}; // of the column that holds its end
 

@@ -19,7 +19,6 @@ public:
     RowLockClaims(const Queue& queue, Watcher& watcher, Reports reports)
         : queue_(queue), watcher_(watcher), reports_(std::move(reports)) {}
 
-    std::size_t side_by_side(std::size_t workers) const noexcept override { return workers; }
     Claimed claim(std::size_t n, std::stop_token stop) override;
     std::optional<Claimed> settle_and_claim(Finished finished, std::stop_token stop) override;
     void settle_now(Held& held, const Settlement& settlement) override;

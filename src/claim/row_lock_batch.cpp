@@ -37,7 +37,6 @@ public:
     RowLockBatches(const Queue& queue, Watcher& watcher, Reports reports)
         : queue_(queue), watcher_(watcher), reports_(std::move(reports)) {}
 
-    std::size_t side_by_side(std::size_t workers) const noexcept override { return workers; }
     Claimed claim(std::size_t n, std::stop_token stop) override;
     void settle(Finished finished, bool hurries) override;
     void settle_batch(std::vector<Finished> batch, bool hurries) override;

@@ -43,9 +43,6 @@ public:
         return claim(1, std::move(stop));
     }
 
-    std::size_t side_by_side(std::size_t workers) const noexcept override {
-        return claims_->side_by_side(workers);
-    }
     std::size_t most_ahead() const noexcept override { return claims_->most_ahead(); }
     void settle(Finished finished, bool hurries) override {
         claims_->settle(std::move(finished), hurries);

@@ -83,6 +83,9 @@ SettlementCalls settlement_calls(
     if (queue.group.empty()) inputs.group = content.group;
     inputs.id = content.id;
     inputs.due_at = settlement.due_at;
+    // A release undoes the claim exactly, so the evidence of a crash stays for the next claim.
+    if (content.lease_expired) inputs.released_lease = inputs.now - queue.lease;
+    inputs.refunds_attempt = !content.attempt_spared;
     if (token) inputs.token = *token;
     SettlementCalls calls;
     for (const auto& statement : statements_for(queue.statements, settlement)) {

@@ -42,6 +42,11 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
     case sql::Parameter::group: return inputs.group;
     case sql::Parameter::queue: return inputs.queue;
     case sql::Parameter::now: return inputs.now;
+    case sql::Parameter::suspect_threshold:
+        return inputs.suspect_threshold > 0 ? std::int64_t{inputs.suspect_threshold} : Value{};
+    case sql::Parameter::released_lease:
+        return inputs.released_lease ? *inputs.released_lease : Value{};
+    case sql::Parameter::attempt_refund: return std::int64_t{inputs.refunds_attempt ? 1 : 0};
     case sql::Parameter::lease_cutoff:
         return std::min(inputs.now, inputs.oldest_lease - Timestamp::duration(1));
     case sql::Parameter::channel: return inputs.channel;
@@ -93,6 +98,10 @@ void read_output(ClaimedRow& row, sql::Output output, Value& value) {
     switch (output) {
     case sql::Output::id: read_id(row, value); break;
     case sql::Output::attempt: row.content.attempt = read_attempt(value); break;
+    case sql::Output::crashed_attempt: // follows Output::attempt, and overrides it
+        row.content.lease_expired = !std::holds_alternative<Null>(value);
+        if (row.content.lease_expired) row.content.attempt = read_attempt(value);
+        break;
     case sql::Output::token: row.token = db::as_timestamp(value); break;
     case sql::Output::headers:
         if (auto text = db::as_text(value)) row.content.headers = std::move(*text);

@@ -61,8 +61,11 @@ struct Inputs {
     Value version = {};
     std::string partition_keys = {};
     std::shared_ptr<const ExcludedIds> excluded = {}; // null: none
-    const NewRow* row = nullptr;                      // inserts only
-    const Position* behind = nullptr;                 // claims that start there
+    int suspect_threshold = 0;                        // 0: none
+    std::optional<Timestamp> released_lease = {};
+    bool refunds_attempt = true;
+    const NewRow* row = nullptr;      // inserts only
+    const Position* behind = nullptr; // claims that start there
 };
 
 class Prepared {

@@ -37,7 +37,10 @@ enum class Parameter : std::uint8_t {
     behind_priority, // a place in the claim order: that of a row as it was read
     behind_retry_after,
     behind_id,
-    lease_cutoff, // leases that end at or before this instant may be taken over
+    lease_cutoff,      // leases that end at or before this instant may be taken over
+    suspect_threshold, // from this attempt on, taking over an expired lease counts none; NULL: never
+    released_lease,    // what a release leaves in locked_until: NULL, or a time in the past
+    attempt_refund,    // what a release subtracts from the attempt; NULL: 1
 };
 
 // What a column of the result means.
@@ -56,7 +59,8 @@ enum class Output : std::uint8_t {
     awaited, // text: of the locks that were given to the claim, those with further rows that it passed over; a comma between
     priority, // these two only where claims start behind a row
     retry_after,
-    version, // text: where PostgreSQL keeps the row until somebody changes it
+    version,         // text: where PostgreSQL keeps the row until somebody changes it
+    crashed_attempt, // the attempt before this claim if the row had an expired lease, else NULL
 };
 
 struct Statement {

@@ -238,6 +238,27 @@ std::string Pieces::counted_attempt() const {
            ", 1) + 1 END";
 }
 
+// The attempt comes first, because later assignments see the new locked_until on MySQL.
+void Pieces::set_lease(Writer& text) const {
+    const std::string lease = column(Role::locked_until);
+    if (table_.has_crash_marker()) {
+        const std::string attempt = column(Role::attempt);
+        text << attempt << " = CASE WHEN " << lease << " IS NOT NULL AND " << attempt
+             << " + 0 >= " << Parameter::suspect_threshold << " THEN " << attempt << " ELSE "
+             << counted_attempt() << " END, ";
+    } else if (table_.has(Role::attempt)) {
+        text << next_attempt() << ", ";
+    }
+    text << lease << " = " << Parameter::expiry;
+}
+
+ResultColumn Pieces::crashed_attempt() const {
+    return {
+        "CASE WHEN " + column(Role::locked_until) + " IS NOT NULL THEN " + column(Role::attempt) +
+            " END",
+        Output::crashed_attempt};
+}
+
 std::string Pieces::lock_key() const {
     std::vector<std::string> parts;
     for (const auto& part : table_.lock_key()) {

@@ -168,6 +168,9 @@ public:
     // "attempt" counted once more; NULL counts as 1, and what fits no integer stays there.
     [[nodiscard]] std::string counted_attempt() const;
     [[nodiscard]] std::string next_attempt() const;
+    // The SET list of a lease claim: counts the attempt and writes the expiry.
+    void set_lease(Writer& text) const;
+    [[nodiscard]] ResultColumn crashed_attempt() const;
     // The rendered lock key, as a text expression; NULL renders as empty text.
     [[nodiscard]] std::string lock_key() const;
     // Of all groups: which a row belongs to.

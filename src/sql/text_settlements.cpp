@@ -60,13 +60,17 @@ Statement Pieces::give_back_later() const {
 }
 
 Statement Pieces::give_back() const {
-    std::vector<std::string> sets;
-    if (table_.form() == Form::lease) sets.push_back(column(Role::locked_until) + " = NULL");
-    if (table_.has(Role::attempt))
-        sets.push_back(column(Role::attempt) + " = " + column(Role::attempt) + " - 1");
-    if (table_.form() == Form::row_lock || sets.empty()) return {};
+    const bool lease = table_.form() == Form::lease;
+    const bool refunds = table_.form() != Form::row_lock && table_.has(Role::attempt);
+    if (!lease && !refunds) return {};
     Writer text(dialect_);
-    text << "UPDATE " << table() << " SET " << joined(sets, ", ");
+    text << "UPDATE " << table() << " SET ";
+    if (lease)
+        text << column(Role::locked_until) << " = " << Parameter::released_lease
+             << (refunds ? ", " : "");
+    if (refunds)
+        text << column(Role::attempt) << " = " << column(Role::attempt) << " - COALESCE("
+             << Parameter::attempt_refund << ", 1)";
     where_row(text);
     return text.done();
 }

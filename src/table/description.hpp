@@ -56,6 +56,12 @@ public:
     }
     void isolate(Isolation level) noexcept { isolation_ = level; }
 
+    // Whether a claim can see that a job's previous lease expired, which is evidence of a crash. FIFO
+    // claims cannot, because they clear expired leases first.
+    [[nodiscard]] bool has_crash_marker() const noexcept {
+        return form() == Form::lease && has(Role::attempt) && !fifo();
+    }
+
     // Rows of one partition key run one at a time.
     [[nodiscard]] bool keyed() const noexcept { return has(Role::partition_key); }
 

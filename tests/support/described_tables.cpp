@@ -169,7 +169,7 @@ std::string ddl_of(Server server, const DescribedTable& described) {
 }
 
 std::string_view to_string(detail::sql::Parameter parameter) noexcept {
-    static constexpr std::array<std::string_view, 29> names{
+    static constexpr std::array<std::string_view, 32> names{
         "group",
         "queue",
         "channel",
@@ -198,14 +198,18 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
         "behind priority",
         "behind retry_after",
         "behind id",
-        "lease cutoff"};
+        "lease cutoff",
+        "suspect threshold",
+        "released lease",
+        "attempt refund"};
     return names.at(static_cast<std::size_t>(parameter));
 }
 
 std::string_view to_string(detail::sql::Output output) noexcept {
-    static constexpr std::array<std::string_view, 15> names{
-        "id",   "attempt", "token",         "headers", "payload",  "data",        "lock",   "key",
-        "seen", "group",   "partition key", "awaited", "priority", "retry_after", "version"};
+    static constexpr std::array<std::string_view, 16> names{
+        "id",       "attempt",     "token",   "headers",        "payload",       "data",
+        "lock",     "key",         "seen",    "group",          "partition key", "awaited",
+        "priority", "retry_after", "version", "crashed attempt"};
     return names.at(static_cast<std::size_t>(output));
 }
 

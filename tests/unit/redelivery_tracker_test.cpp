@@ -1,5 +1,5 @@
 // In-memory backoff and attempt counts.
-#include "broker/redelivery_tracker.hpp"
+#include "consume/redelivery_tracker.hpp"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@ using namespace std::chrono_literals;
 
 class RedeliveryTracking : public testing::Test {
 protected:
-    using Tracker = detail::broker::RedeliveryTracker;
+    using Tracker = detail::consume::RedeliveryTracker;
 
     Tracker tracker;
     Tracker::Time now = Tracker::Time{} + 1h;
@@ -39,6 +39,7 @@ TEST_F(RedeliveryTracking, a_skipped_job_is_excluded_but_not_waited_for) {
 
 TEST_F(RedeliveryTracking, history_ends_with_the_job_or_with_time) {
     tracker.set_min_attempt(job, 3, now);
+    EXPECT_EQ(tracker.min_attempt(job, 42), 0) << "another job with the same id";
     tracker.forget(job);
     EXPECT_TRUE(tracker.empty());
     tracker.set_min_attempt(job, 3, now);

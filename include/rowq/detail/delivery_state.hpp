@@ -20,6 +20,8 @@ namespace rowq::detail {
 struct Content {
     Id id;
     int attempt = 0;
+    bool lease_expired = false;  // the claim took over an expired lease
+    bool attempt_spared = false; // the claim counted no attempt, so the job must not run
     std::string group;
     std::optional<std::string> partition_key; // as text
     std::string headers = "{}";

@@ -34,6 +34,7 @@ std::vector<ResultColumn> claimed_columns(const Table& table, const Pieces& piec
         columns.push_back({pieces.column(Role::priority), Output::priority});
     if (table.has(Role::retry_after))
         columns.push_back({pieces.column(Role::retry_after), Output::retry_after});
+    if (table.has_crash_marker()) columns.push_back(pieces.crashed_attempt());
     return columns;
 }
 
@@ -251,11 +252,17 @@ void where_in_place(Writer& text, const Pieces& pieces) {
          << ") IN (" << Parameter::tokens << pieces.id_list_suffix() << "(...))";
 }
 
-Statement set_expiry(
-    const Dialect& dialect, const Pieces& pieces, std::string_view rows, std::string_view more) {
+Statement take_leases(const Dialect& dialect, const Pieces& pieces, std::string_view rows) {
+    Writer text(dialect);
+    pieces.set_lease(text << "UPDATE " << rows << " SET ");
+    where_listed(text, pieces);
+    return text.done();
+}
+
+Statement set_expiry(const Dialect& dialect, const Pieces& pieces, std::string_view rows) {
     Writer text(dialect);
     text << "UPDATE " << rows << " SET " << pieces.column(Role::locked_until) << " = "
-         << Parameter::expiry << more;
+         << Parameter::expiry;
     where_listed(text, pieces);
     return text.done();
 }
@@ -319,13 +326,12 @@ void add_mysql_claims(
     statements.candidates = due_rows(dialect, table, catalog, pieces);
     if (has_places(table, catalog, pieces))
         statements.candidates_behind = due_rows(dialect, table, catalog, pieces, From::place);
-    statements.take = set_expiry(
-        dialect, pieces, rows, table.has(Role::attempt) ? ", " + pieces.next_attempt() : "");
+    statements.take = take_leases(dialect, pieces, rows);
     statements.taken = taken(dialect, table, pieces, rows);
     statements.ack_many = tokens(dialect, pieces, rows, Listed::in_place, " FOR UPDATE");
     statements.ack_found = ack_found(dialect, table, pieces, rows);
     statements.renewable = tokens(dialect, pieces, rows, Listed::all, mysql_skipping);
-    statements.renew = set_expiry(dialect, pieces, rows, "");
+    statements.renew = set_expiry(dialect, pieces, rows);
     statements.tokens = tokens(dialect, pieces, rows, Listed::all, "");
 }
 

@@ -93,10 +93,14 @@ Statement claim_leases(
     const auto order = pieces.ordering();
     Writer text(dialect);
     text << "WITH rowq_due AS MATERIALIZED (";
-    select_due(text, pieces.column(Role::id) + " AS rowq_id", " FOR UPDATE SKIP LOCKED");
-    text << "), rowq_taken AS (UPDATE " << pieces.table() << " SET "
-         << pieces.column(Role::locked_until) << " = " << Parameter::expiry;
-    if (table.has(Role::attempt)) text << ", " << pieces.next_attempt();
+    std::string selected = pieces.column(Role::id) + " AS rowq_id";
+    if (table.has_crash_marker()) {
+        selected += ", " + pieces.crashed_attempt().expression + " AS rowq_crashed";
+        columns.push_back({"rowq_crashed", Output::crashed_attempt});
+    }
+    select_due(text, selected, " FOR UPDATE SKIP LOCKED");
+    text << "), rowq_taken AS (UPDATE " << pieces.table() << " SET ";
+    pieces.set_lease(text);
     text << " FROM rowq_due WHERE " << pieces.column(Role::id) << " = rowq_id RETURNING "
          << aliased(columns) << ", " << aliased(order, "o") << ") SELECT "
          << aliases(columns.size(), "c") << " FROM rowq_taken ORDER BY "

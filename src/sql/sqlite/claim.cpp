@@ -82,6 +82,7 @@ std::vector<ResultColumn> DueRows::columns() const {
         columns.push_back({pieces_.column(Role::priority), Output::priority});
     if (table_.has(Role::retry_after))
         columns.push_back({pieces_.column(Role::retry_after), Output::retry_after});
+    if (table_.has_crash_marker()) columns.push_back(pieces_.crashed_attempt());
     return columns;
 }
 
@@ -191,8 +192,10 @@ Statement take(const Dialect& dialect, const Table& table, const Pieces& pieces)
     if (!lease && !counts) return {};
     Writer text(dialect);
     text << "UPDATE " << pieces.table() << " SET ";
-    if (lease) text << pieces.column(Role::locked_until) << " = " << Parameter::expiry;
-    if (counts) text << (lease ? ", " : "") << pieces.next_attempt();
+    if (lease)
+        pieces.set_lease(text);
+    else
+        text << pieces.next_attempt();
     text << " WHERE " << pieces.column(Role::id) << " IN (SELECT value FROM json_each("
          << Parameter::ids << "))";
     return text.done();

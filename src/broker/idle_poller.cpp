@@ -1,0 +1,113 @@
+// The shared poll: at most four a second, however many subscriptions there are.
+#include "broker/idle_poller.hpp"
+
+#include "broker/failover_probe.hpp"
+#include "claim/schema_tracker.hpp"
+#include "db/values.hpp"
+
+#include <array>
+#include <chrono>
+#include <exception>
+#include <map>
+#include <string_view>
+#include <utility>
+
+namespace rowq::detail::broker {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto tick = 250ms;
+
+// Minimum interval between polls triggered by external writes.
+constexpr auto min_change_interval = 50ms;
+
+// A locked table must not delay the polls of the other tables.
+constexpr auto table_lock_timeout = 100ms;
+
+} // namespace
+
+IdlePoller::IdlePoller(
+    db::Database& database, const Consumers& consumers, std::unique_ptr<db::Changes> changes)
+    : database_(database),
+      consumers_(consumers),
+      changes_(std::move(changes)),
+      thread_([this](const std::stop_token& stop) { run(stop); }) {}
+
+void IdlePoller::run(const std::stop_token& stop) {
+    const std::stop_callback end(stop, [this] { stopped_.set(); });
+    const int descriptor = changes_ ? changes_->descriptor() : -1;
+    FailoverProbe failover(database_);
+    auto next_tick = StopEvent::Time::clock::now() + tick;
+    for (;;) {
+        const bool notified = stopped_.wait(descriptor, next_tick);
+        if (stop.stop_requested()) return;
+        if (changes_ && changes_->any()) poll_tables(true);
+        const auto now = StopEvent::Time::clock::now();
+        if (now >= next_tick) {
+            for (const auto& consumer : consumers_) consumer->release_stale();
+            if (failover.poll(now)) {
+                for (const auto& consumer : consumers_) consumer->wake();
+            }
+            poll_tables(false);
+            next_tick = now + tick;
+        }
+        if (notified) stopped_.wait(-1, now + min_change_interval);
+    }
+}
+
+// If one subscription of a table is due for a poll, the others of that table join it.
+void IdlePoller::poll_tables(bool database_changed) {
+    struct TablePoll {
+        bool due = false;
+        std::vector<Request> requests;
+    };
+    std::map<std::string_view, TablePoll> polls; // by the text of their statement
+    const auto now = StopEvent::Time::clock::now();
+    for (const auto& consumer : consumers_) {
+        const auto request = consumer->poll_request();
+        if (!request) {
+            if (database_changed) consumer->wake();
+            continue;
+        }
+        // Polls fall due a quarter of their interval early. Unless that covers a tick, waiting for
+        // the next tick could exceed the interval.
+        const bool can_wait = consumer->config().options->poll_interval >= 4 * tick;
+        auto& poll = polls[consumer->queue().statements.due_groups.query().text()];
+        poll.due |= database_changed || request->due <= (can_wait ? now : now + tick);
+        poll.requests.push_back({consumer.get(), request->epoch});
+    }
+    for (const auto& [text, poll] : polls) {
+        if (poll.due) poll_table(poll.requests);
+    }
+}
+
+void IdlePoller::poll_table(const std::vector<Request>& requests) {
+    std::vector<Id> names;
+    for (const auto& request : requests) names.emplace_back(request.consumer->config().group);
+    const auto& queue = requests.front().consumer->queue();
+    std::vector<bool> due(requests.size());
+    try {
+        auto inputs = queue.inputs();
+        inputs.ids = queue.dialect.list_of(names);
+        inputs.oldest_lease = Timestamp::max(); // this poll also serves other subscriptions
+        const auto results = claim::retry_on_schema_change(queue, [&] {
+            const std::array calls{queue.statements.due_groups.call(inputs)};
+            return queue.gate->pass(
+                [&] { return database_.read(calls, {.lock = table_lock_timeout}); });
+        });
+        for (const Value& index : results.front().values)
+            due.at(static_cast<std::size_t>(db::as_integer(index).value())) = true;
+    } catch (...) {
+        const auto& reporter = requests.front().consumer->reporter();
+        const Error error = reporter.to_error(std::current_exception(), "poll");
+        if (error.refusal() != Refusal::locked) reporter.report_error(error);
+        for (const auto& request : requests) request.consumer->poll_failed();
+        return;
+    }
+    for (std::size_t i = 0; i < requests.size(); ++i)
+        requests[i].consumer->poll_finished(due[i], requests[i].epoch);
+}
+
+} // namespace rowq::detail::broker

@@ -1,0 +1,43 @@
+// Polls for the subscriptions of a broker that have no free worker.
+#pragma once
+
+#include "broker/stop_event.hpp"
+#include "consume/consumer.hpp"
+#include "db/changes.hpp"
+
+#include <memory>
+#include <stop_token>
+#include <thread>
+#include <vector>
+
+namespace rowq::detail::broker {
+
+// One thread sends one statement per table for all of its queues, so a thousand idle subscriptions
+// cost little more than one. It also has consumers release prefetched jobs that have gone stale.
+class IdlePoller {
+public:
+    using Consumers = std::vector<std::unique_ptr<consume::Consumer>>;
+
+    // `consumers` must outlive this object and not change. `changes` signals writes by other
+    // processes, and may be null.
+    IdlePoller(
+        db::Database& database, const Consumers& consumers, std::unique_ptr<db::Changes> changes);
+
+private:
+    struct Request {
+        consume::Consumer* consumer;
+        consume::Consumer::WakeEpoch epoch;
+    };
+
+    void run(const std::stop_token& stop);
+    void poll_tables(bool database_changed);
+    void poll_table(const std::vector<Request>& requests);
+
+    db::Database& database_;
+    const Consumers& consumers_;
+    std::unique_ptr<db::Changes> changes_;
+    StopEvent stopped_;
+    std::jthread thread_; // declared last, because it uses the other members
+};
+
+} // namespace rowq::detail::broker

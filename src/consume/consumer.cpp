@@ -1,0 +1,434 @@
+// The worker loop of a subscription, and its shutdown.
+#include "consume/consumer.hpp"
+
+#include "db/values.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <random>
+#include <utility>
+
+namespace rowq::detail::consume {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+// The broker's shared poller is too coarse for shorter poll intervals.
+constexpr auto min_shared_poll_interval = 500ms;
+
+SchedulerConfig scheduler_config(
+    const SubscriptionConfig& config, const claim::Queue& queue, const claim::Claims& claims) {
+    const auto& options = *config.options;
+    const Form form = queue.table.form();
+    return {
+        .workers = options.workers,
+        .max_in_flight = options.max_in_work,
+        .batch_size = queue.batch,
+        .max_prefetch = claims.most_ahead(),
+        .max_concurrent_claims = claims.runs_ahead() ? 1 : options.workers,
+        .single_fifo_group = config.reads_one_fifo_group(),
+        .has_partition_keys = queue.table.keyed(),
+        .batch_shares_transaction = form == Form::row_lock && !claims.runs_ahead(),
+        .drains = options.drain,
+        .poll_interval = options.poll_interval,
+        .poison =
+            {.max_attempts = form == Form::row_lock ? std::nullopt : options.max_attempts,
+             .has_crash_marker = queue.table.has_crash_marker(),
+             .window = 1min + 2 * queue.lease},
+        .seed = std::random_device{}()};
+}
+
+std::size_t size_in_bytes(const Content& content) {
+    std::size_t size = db::size_of(content.payload) + content.headers.size();
+    for (const auto& value : content.row) size += db::size_of(value);
+    return size;
+}
+
+} // namespace
+
+Consumer::Consumer(const SubscriptionConfig& config, claim::Queue queue, BrokerContext context)
+    : config_(config),
+      context_(std::move(context)),
+      queue_(std::move(queue)),
+      claims_(claim::make_claims(
+          queue_, context_.watcher, context_.settler, context_.keeper, strategy_reports())),
+      redeliveries_(queue_, config.options->max_attempts.has_value(), reporter_),
+      policy_(queue_, *config.options, redeliveries_, reporter_, shutdown_.get_token()),
+      completer_(queue_, *config.options, *claims_, policy_, redeliveries_, reporter_, *this),
+      scheduler_(scheduler_config(config, queue_, *claims_), Time::clock::now()),
+      workers_(
+          {.max_workers = config.options->workers,
+           .polls_itself =
+               config.options->drain || config.options->poll_interval < min_shared_poll_interval},
+          context_.threads, context_.idle_workers, [this] { work(); }) {
+    std::promise<void> unused;
+    completer_unused_ = unused.get_future();
+    completer_handle_.reset(
+        &completer_, [unused = std::move(unused)](Completer*) mutable { unused.set_value(); });
+}
+
+Consumer::~Consumer() {
+    join();
+    claims_.reset(); // first, because its callbacks use the other members
+}
+
+claim::Reports Consumer::strategy_reports() {
+    return {
+        .renewed =
+            [this](std::size_t count) {
+                reporter_.report({.kind = Event::Kind::renewed, .count = count});
+            },
+        .lost = [this](const Id& id) { on_lost(id); },
+        .ended =
+            [this](const Id& id) {
+                reporter_.report(
+                    {.kind = Event::Kind::warning,
+                     .row = &id,
+                     .text =
+                         "its lease ended before it could be renewed: others may take the row"});
+            },
+        .error = [this](const Error& error) { reporter_.report_error(error); },
+        .warning =
+            [this](const Id& id, std::string_view text) {
+                reporter_.report({.kind = Event::Kind::warning, .row = &id, .text = text});
+            }};
+}
+
+void Consumer::start() {
+    const std::lock_guard lock(mutex_);
+    if (workers_.size() == 0) workers_.start_worker(); // a wake-up may have started one already
+}
+
+void Consumer::wait_for_first_claim(std::chrono::milliseconds timeout) {
+    Lock lock(mutex_);
+    changed_.wait_for(lock, timeout, [&] { return has_claimed_ || scheduler_.stopping(); });
+}
+
+// A worker exits with the lock held, so a wake-up either reaches it or sees that it is gone.
+void Consumer::work() {
+    current_ = this;
+    Lock lock(mutex_);
+    std::optional<Time> idle_since;
+    for (;;) {
+        const Time now = Time::clock::now();
+        if (!idle_since) idle_since = now;
+        auto action = scheduler_.next(now);
+        if (std::holds_alternative<Scheduler::Exit>(action)) break;
+        if (const auto* wait = std::get_if<Scheduler::Wait>(&action)) {
+            if (workers_.wait(lock, wait->until, *idle_since)) continue;
+            break;
+        }
+        dispatch(now); // there may be more for other workers
+        if (auto* run = std::get_if<Scheduler::Run>(&action)) {
+            run_task(lock, std::move(run->jobs));
+            idle_since.reset();
+        } else if (const auto* claim = std::get_if<Scheduler::Claim>(&action)) {
+            prepare_claim(*claim, now);
+            lock.unlock();
+            auto reply = send_claim(claim->limit, nullptr);
+            lock.lock();
+            finish_claim(lock, *claim, std::move(reply));
+        } else {
+            lock.unlock();
+            completer_.release(std::get<Scheduler::Release>(action).jobs);
+            lock.lock();
+        }
+    }
+    workers_.worker_exited();
+    changed_.notify_all();
+    current_ = nullptr;
+}
+
+void Consumer::run_task(Lock& lock, JobList jobs) {
+    lock.unlock();
+    std::optional<std::chrono::nanoseconds> handler_time;
+    std::optional<Completer::Chained> chained;
+    try {
+        db::Few<Execution, 1> executions;
+        for (const auto& job : jobs)
+            executions.push_back(
+                {.job = &as_job(job), .decision = policy_.before_run(as_job(job))});
+        handler_time = executor_.run(executions);
+        policy_.after_run(executions);
+        chained = completer_.complete(executions);
+    } catch (...) { // out of memory, or the application's clock threw
+        reporter_.report_error(
+            reporter_.to_error(std::current_exception(), "delivery", jobs.front()->id()));
+        for (const auto& job : jobs) completer_.drop(as_job(job));
+    }
+    std::optional<ClaimReply> reply;
+    if (chained) reply = send_claim(1, &chained->settlement);
+    lock.lock();
+    scheduler_.task_finished(jobs, handler_time);
+    if (chained) finish_claim(lock, chained->claim, std::move(*reply));
+}
+
+void Consumer::prepare_claim(const Scheduler::Claim& claim, Time now) {
+    if (claim.is_poll) claims_->look_everywhere();
+    *queue_.suspect_threshold = claim.isolated ? 0 : claim.suspect_threshold.value_or(0);
+    const bool keyed = queue_.table.keyed();
+    auto keys = keyed ? scheduler_.jobs().partitions().keys() : std::vector<Id>();
+    if (redeliveries_.update_exclusions(now, keys)) claims_->wake("");
+    if (!keyed) return;
+    std::erase_if(keys, [](const Id& key) { return !db::is_text_id(std::get<std::string>(key)); });
+    queue_.passed_keys->set(queue_.dialect.list_of(keys));
+}
+
+// settlement: sent in the same round trip, unless it is null.
+Consumer::ClaimReply Consumer::send_claim(std::size_t limit, claim::Finished* settlement) try {
+    auto claimed = settlement != nullptr
+                       ? claims_->settle_and_claim(std::move(*settlement), shutdown_.get_token())
+                       : claims_->claim(limit, shutdown_.get_token());
+    if (!claimed) return Scheduler::ClaimFailure::not_sent;
+    Scheduler::ClaimResult result{
+        .full = claimed->full, .whole_queue = claimed->everywhere, .blocked = claimed->blocked};
+    for (auto& held : claimed->rows) {
+        result.bytes += size_in_bytes(held->content);
+        result.jobs.push_back(
+            std::make_shared<Job>(std::move(held), config_.table, completer_handle_));
+    }
+    if (!result.jobs.empty() && !shutdown_.stop_requested())
+        reporter_.report({.kind = Event::Kind::claimed, .count = result.jobs.size()});
+    return result;
+} catch (...) {
+    const Error error = reporter_.to_error(std::current_exception(), "claim");
+    if (error.refusal() == Refusal::locked && queue_.gate->locked()) { // as during a migration
+        warn_about_table_lock();
+        return Scheduler::ClaimFailure::table_locked;
+    }
+    if (!shutdown_.stop_requested()) reporter_.report_error(error);
+    return error.refusal() == Refusal::read_only ? Scheduler::ClaimFailure::read_only
+                                                 : Scheduler::ClaimFailure::error;
+}
+
+void Consumer::finish_claim(Lock& lock, const Scheduler::Claim& claim, ClaimReply reply) {
+    const Time now = Time::clock::now();
+    if (!std::exchange(has_claimed_, true)) changed_.notify_all();
+    auto* result = std::get_if<Scheduler::ClaimResult>(&reply);
+    if (result == nullptr)
+        return scheduler_.claim_failed(claim, std::get<Scheduler::ClaimFailure>(reply), now);
+    const bool found_jobs = !result->jobs.empty();
+    scheduler_.claim_succeeded(claim, std::move(*result), now);
+    scheduler_.pacer().poll_by(redeliveries_.next_expiry());
+    if (found_jobs || scheduler_.stopping()) return;
+
+    const bool idle = scheduler_.idle();
+    const auto epoch = scheduler_.pacer().epoch();
+    lock.unlock();
+    inspect_queue(idle, epoch);
+    lock.lock();
+}
+
+// Follows an empty claim. idle: nothing else was in flight.
+void Consumer::inspect_queue(bool idle, WakeEpoch epoch) try {
+    if (idle) reporter_.report({.kind = Event::Kind::waiting});
+    inspector_.report_invalid_ids_once();
+    if (!idle || !config_.options->drain || !inspector_.is_empty()) return;
+    inspector_.report_all_invalid_ids();
+    Lock lock(mutex_);
+    if (!scheduler_.mark_drained(epoch)) return;
+    lock.unlock();
+    context_.on_drained();
+} catch (...) {
+    if (!shutdown_.stop_requested())
+        reporter_.report_error(
+            reporter_.to_error(std::current_exception(), "inspecting the queue"));
+}
+
+void Consumer::warn_about_table_lock() const {
+    if (!queue_.gate->worth_telling()) return;
+    reporter_.warn(fmt::format(
+        "another session has had the table locked for more than {} s; claims and settlements are waiting",
+        claim::TableGate::long_lock.count()));
+}
+
+void Consumer::dispatch(Time now) noexcept {
+    if (scheduler_.stopping())
+        changed_.notify_all();
+    else
+        workers_.dispatch(scheduler_.next_action_time(now), now, scheduler_.busy_workers());
+}
+
+void Consumer::unlock_and_release(Lock& lock) noexcept {
+    if (!scheduler_.jobs().has_releases()) return lock.unlock();
+    const auto jobs = scheduler_.take_releases();
+    lock.unlock();
+    completer_.release(jobs);
+}
+
+Consumer::Advice Consumer::on_settling(Job& job, Completer::Caller caller) {
+    const std::lock_guard lock(mutex_);
+    const Time now = Time::clock::now();
+    scheduler_.job_settling(job, keeps_place(job.decision(), queue_.table), now);
+    Advice advice;
+    advice.flush_now = caller != Completer::Caller::continues &&
+                       (config_.options->settle_each || !scheduler_.pacer().has_backlog());
+    if (caller != Completer::Caller::worker || scheduler_.isolating(now))
+        dispatch(now);
+    else if (job.decision().outcome)
+        advice.chained_claim = scheduler_.chain_claim(now);
+    if (advice.chained_claim) prepare_claim(*advice.chained_claim, now);
+    return advice;
+}
+
+void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) noexcept {
+    const Decision& decision = job.decision();
+    if (committed && decision.outcome == dead_letter()) {
+        if (config_.table.moves_dead_letters_to_group())
+            context_.wake(config_.table.name(), queue_.dead_letter);
+        else
+            context_.wake(queue_.dead_letter, "");
+    }
+    Lock lock(mutex_);
+    const Time now = Time::clock::now();
+    scheduler_.job_done(job, feedback, now);
+    // A released job that an earlier handler is still running is left to other processes.
+    const bool due_again = decision.outcome ? committed && keeps_place(decision, queue_.table)
+                                            : !scheduler_.jobs().find_started(job.id());
+    if (due_again || queue_.table.all_groups()) wake_locked(job.content.group, true);
+    dispatch(now);
+    unlock_and_release(lock);
+}
+
+// The handler may go on for hours, and the next job needs its connection.
+void Consumer::on_lost(const Id& id) {
+    reporter_.report({.kind = Event::Kind::lost, .row = &id});
+    const std::lock_guard lock(mutex_);
+    const auto job = scheduler_.jobs().find_started(id);
+    if (job && job->lost()) as_job(job).free_connection();
+}
+
+void Consumer::wake(std::string_view group) {
+    const std::lock_guard lock(mutex_);
+    wake_locked(group, true);
+    dispatch(Time::clock::now());
+}
+
+// may_be_early: the job's due time may come from the database server's clock.
+void Consumer::wake_locked(std::string_view group, bool may_be_early) {
+    if (may_be_early && queue_.table.has(Role::retry_after) &&
+        queue_.database.kind() != db::Kind::sqlite)
+        scheduler_.pacer().expect_clock_skew();
+    claims_->wake(queue_.table.ordered_by_key() ? "" : group); // there, keys are the FIFO groups
+    scheduler_.wake();
+}
+
+void Consumer::enable_adaptive_polling() {
+    const std::lock_guard lock(mutex_);
+    scheduler_.pacer().enable_adaptive_polling();
+}
+
+bool Consumer::drained() const {
+    const std::lock_guard lock(mutex_);
+    return scheduler_.drained();
+}
+
+std::optional<Consumer::WakeEpoch> Consumer::quiet_epoch() const {
+    const std::lock_guard lock(mutex_);
+    if (!scheduler_.idle() || !scheduler_.pacer().is_idle() || redeliveries_.has_delayed())
+        return std::nullopt;
+    return scheduler_.pacer().epoch();
+}
+
+std::optional<Consumer::PollRequest> Consumer::poll_request() const {
+    const std::lock_guard lock(mutex_);
+    const Time due = scheduler_.next_claim_time(Time::clock::now());
+    if (due == Time::max() || !workers_.lacks_free_worker(scheduler_.busy_workers()))
+        return std::nullopt;
+    return PollRequest{due, scheduler_.pacer().epoch()};
+}
+
+void Consumer::poll_finished(bool jobs_are_due, WakeEpoch epoch) {
+    const std::lock_guard lock(mutex_);
+    const Time now = Time::clock::now();
+    const Time expiry = redeliveries_.next_expiry();
+    if (jobs_are_due || expiry <= now) {
+        wake_locked("", false);
+    } else if (workers_.lacks_free_worker(scheduler_.busy_workers())) {
+        scheduler_.poll_found_nothing(epoch, now);
+        scheduler_.pacer().poll_by(expiry);
+    }
+    dispatch(now);
+}
+
+void Consumer::poll_failed() {
+    warn_about_table_lock();
+    const std::lock_guard lock(mutex_);
+    const Time now = Time::clock::now();
+    scheduler_.poll_failed(now);
+    dispatch(now);
+}
+
+void Consumer::release_stale() {
+    Lock lock(mutex_);
+    const Time now = Time::clock::now();
+    scheduler_.release_stale(now);
+    if (scheduler_.next_start_time() <= now) dispatch(now);
+    unlock_and_release(lock);
+}
+
+void Consumer::stop_scheduling() {
+    const std::lock_guard lock(mutex_);
+    scheduler_.stop();
+    workers_.wake_all();
+    changed_.notify_all();
+}
+
+void Consumer::interrupt_handlers() {
+    if (!shutdown_.request_stop()) return;
+    Lock lock(mutex_);
+    const auto jobs = scheduler_.jobs().started();
+    lock.unlock();
+    for (const auto& job : jobs) as_job(job).signal().request_stop();
+}
+
+void Consumer::release_unstarted() {
+    Lock lock(mutex_);
+    unlock_and_release(lock);
+}
+
+bool Consumer::wait_for_jobs(Time deadline) {
+    Lock lock(mutex_);
+    return changed_.wait_until(lock, deadline, [&] { return scheduler_.has_no_work(); });
+}
+
+std::size_t Consumer::release_running(Time deadline) {
+    Lock lock(mutex_);
+    const auto jobs = scheduler_.jobs().started();
+    lock.unlock();
+    return completer_.revoke(jobs, deadline);
+}
+
+// A claim may be stuck behind a table lock. If its job would be held by the connection, closing the
+// connection releases it, so a short wait is enough. A lease would remain.
+bool Consumer::wait_for_claims(Time deadline) {
+    if (!claims_->runs_ahead()) deadline = std::min(deadline, Time::clock::now() + 1s);
+    Lock lock(mutex_);
+    return changed_.wait_until(lock, deadline, [&] { return scheduler_.pending_claims() == 0; });
+}
+
+void Consumer::wait_for_settlements(Time deadline) {
+    Lock lock(mutex_);
+    changed_.wait_until(
+        lock, deadline, [&] { return scheduler_.jobs().count(JobState::settling) == 0; });
+}
+
+void Consumer::join() {
+    if (!completer_handle_) return;
+    stop_scheduling();
+    interrupt_handlers();
+    release_unstarted();
+    Lock lock(mutex_);
+    changed_.wait(lock, [&] { return workers_.size() == 0; });
+    lock.unlock();
+    release_running(Time::clock::now());
+    lock.lock();
+    changed_.wait(lock, [&] { return scheduler_.jobs().empty(); });
+    lock.unlock();
+    completer_handle_.reset();
+    completer_unused_.wait();
+}
+
+} // namespace rowq::detail::consume

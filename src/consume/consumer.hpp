@@ -1,0 +1,132 @@
+// Runs one subscription.
+#pragma once
+
+#include "claim/claims.hpp"
+#include "consume/completer.hpp"
+#include "consume/queue_inspector.hpp"
+#include "consume/scheduler.hpp"
+#include "consume/subscription_config.hpp"
+#include "consume/worker_pool.hpp"
+
+#include <atomic>
+#include <condition_variable>
+#include <functional>
+#include <future>
+#include <memory>
+#include <mutex>
+#include <optional>
+
+namespace rowq::detail::consume {
+
+// What the consumers of one broker share.
+struct BrokerContext {
+    Observer& observer;
+    claim::Watcher& watcher;
+    claim::Settler& settler;
+    claim::Keeper& keeper;
+    ThreadPool& threads;
+    std::atomic<std::size_t>& idle_workers;
+    std::function<void()> on_drained; // called by a worker that finds its queue empty
+    std::function<void(std::string_view table, std::string_view group)> wake;
+};
+
+// Owns the mutex around a Scheduler and performs its actions outside that mutex. The workers drive
+// the scheduler themselves, so there is no dispatcher thread. A job flows one way:
+// claim -> Scheduler -> Executor -> Completer. Thread safe.
+class Consumer final : private Completer::Listener {
+public:
+    using Time = Scheduler::Time;
+    using WakeEpoch = Scheduler::WakeEpoch;
+
+    // `config` must outlive the consumer. `queue` has passed the startup checks.
+    Consumer(const SubscriptionConfig& config, claim::Queue queue, BrokerContext context);
+    ~Consumer();
+    Consumer(const Consumer&) = delete;
+    Consumer& operator=(const Consumer&) = delete;
+
+    // Starts the first worker. Throws std::system_error if the system is out of threads.
+    void start();
+    void wait_for_first_claim(std::chrono::milliseconds timeout);
+
+    // New jobs may be due. group: the FIFO group, if known.
+    void wake(std::string_view group = "");
+    void enable_adaptive_polling();
+
+    [[nodiscard]] const SubscriptionConfig& config() const noexcept { return config_; }
+    [[nodiscard]] const claim::Queue& queue() const noexcept { return queue_; }
+    [[nodiscard]] const Reporter& reporter() const noexcept { return reporter_; }
+    [[nodiscard]] bool drained() const;
+    // The current epoch if nothing is in flight and nothing was due since the last wake-up.
+    [[nodiscard]] std::optional<WakeEpoch> quiet_epoch() const;
+    [[nodiscard]] bool is_worker_thread() const noexcept { return current_ == this; }
+
+    // A consumer that could take more jobs but has no free worker asks the broker to poll for it.
+    struct PollRequest {
+        Time due;
+        WakeEpoch epoch;
+    };
+    [[nodiscard]] std::optional<PollRequest> poll_request() const;
+    void poll_finished(bool jobs_are_due, WakeEpoch epoch);
+    void poll_failed();
+    // Call several times a second, because all workers may be busy.
+    void release_stale();
+
+    // The steps of a shutdown, in order. The waits return false at their deadline.
+    void stop_scheduling();
+    void interrupt_handlers();
+    void release_unstarted();
+    [[nodiscard]] bool wait_for_jobs(Time deadline);
+    std::size_t release_running(Time deadline); // returns how many jobs were released
+    [[nodiscard]] bool wait_for_claims(Time deadline);
+    void wait_for_settlements(Time deadline);
+    // Waits until no thread uses this consumer any more, however long handlers take.
+    void join();
+
+private:
+    using Lock = std::unique_lock<std::mutex>;
+    using ClaimReply = std::variant<Scheduler::ClaimResult, Scheduler::ClaimFailure>;
+
+    [[nodiscard]] claim::Reports strategy_reports();
+
+    // Members that take a Lock are called with it held and release it while they do I/O.
+    void work();
+    void run_task(Lock& lock, JobList jobs);
+    void prepare_claim(const Scheduler::Claim& claim, Time now); // needs the lock
+    [[nodiscard]] ClaimReply send_claim(std::size_t limit, claim::Finished* settlement);
+    void finish_claim(Lock& lock, const Scheduler::Claim& claim, ClaimReply reply);
+    void inspect_queue(bool idle, WakeEpoch epoch);
+    void warn_about_table_lock() const;
+
+    void wake_locked(std::string_view group, bool may_be_early);
+    void dispatch(Time now) noexcept; // needs the lock
+    void unlock_and_release(Lock& lock) noexcept;
+
+    Advice on_settling(Job& job, Completer::Caller caller) override;
+    void on_done(Job& job, bool committed, Scheduler::Feedback feedback) noexcept override;
+    void on_lost(const Id& id);
+
+    static inline thread_local const Consumer* current_ = nullptr;
+
+    const SubscriptionConfig& config_;
+    BrokerContext context_;
+    claim::Queue queue_;
+    Reporter reporter_{context_.observer, queue_};
+    std::stop_source shutdown_;
+    std::unique_ptr<claim::Claims> claims_;
+    QueueInspector inspector_{queue_, reporter_};
+    Executor executor_{config_.handler, reporter_};
+    RedeliveryGuard redeliveries_;
+    OutcomePolicy policy_;
+    Completer completer_;
+    // Jobs hold weak copies of this non-owning pointer; join() waits until none is locked.
+    std::shared_ptr<Completer> completer_handle_;
+    std::future<void> completer_unused_;
+
+    mutable std::mutex mutex_; // guards all that follows
+    std::condition_variable changed_;
+    Scheduler scheduler_;
+    WorkerPool workers_;
+    bool has_claimed_ = false;
+};
+
+} // namespace rowq::detail::consume

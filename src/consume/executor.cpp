@@ -1,0 +1,75 @@
+// One handler path for single jobs and batches.
+#include "consume/executor.hpp"
+
+#include <cstdio>
+#include <cstdlib>
+#include <utility>
+#include <vector>
+
+namespace rowq::detail::consume {
+
+std::optional<std::chrono::nanoseconds> Executor::run(std::span<Execution> executions) const {
+    db::Few<Execution*, 1> runnable;
+    for (auto& execution : executions) {
+        if (execution.decision) continue;
+        Job& job = *execution.job;
+        runnable.push_back(&execution);
+        reporter_.report({.kind = Event::Kind::started, .content = &job.content}, &job);
+        execution.delivery = Delivery(job.shared_from_this());
+        job.begin_call();
+    }
+    if (runnable.empty()) return std::nullopt;
+
+    const auto start = std::chrono::steady_clock::now();
+    std::exception_ptr error;
+    try {
+        if (handler_.call_batch)
+            call_batch(runnable);
+        else
+            call_single(*runnable.front());
+    } catch (...) {
+        error = std::current_exception();
+    }
+    // A child forked by the handler would otherwise settle the parent's job and go on claiming.
+    if (!process_.is_current()) {
+        std::fputs("rowq: a forked child returned from a handler; end it with _exit()\n", stderr);
+        std::_Exit(EXIT_FAILURE);
+    }
+    for (auto* execution : runnable) {
+        if (error && !execution->error) {
+            execution->error = error;
+            execution->error_is_shared = bool(handler_.call_batch);
+        }
+        if (execution->job->end_call())
+            execution->delivery = Delivery(execution->job->shared_from_this());
+    }
+    return std::chrono::steady_clock::now() - start;
+}
+
+void Executor::call_single(Execution& execution) const {
+    if (const auto outcome = handler_.call(execution.delivery))
+        execution.decision = Decision{outcome};
+}
+
+// If the handler throws, `deliveries` is destroyed during unwinding and run() restores them.
+void Executor::call_batch(std::span<Execution* const> executions) const {
+    std::vector<Delivery> deliveries;
+    deliveries.reserve(executions.size());
+    for (auto* execution : executions) deliveries.push_back(std::move(execution->delivery));
+
+    auto undecodable = executions.begin();
+    const auto outcomes =
+        handler_.call_batch(deliveries, [&](Delivery delivery, const Undecodable& error) {
+            while ((*undecodable)->job != &delivery.state()) ++undecodable;
+            (*undecodable)->delivery = std::move(delivery);
+            (*undecodable)->error = std::make_exception_ptr(error);
+        });
+    std::size_t next = 0;
+    for (auto* execution : executions) {
+        if (execution->error) continue;
+        execution->delivery = std::move(deliveries[next]);
+        execution->decision = Decision{outcomes[next++]};
+    }
+}
+
+} // namespace rowq::detail::consume

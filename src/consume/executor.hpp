@@ -1,0 +1,47 @@
+// Calls a subscription's handler.
+#pragma once
+
+#include "consume/job.hpp"
+#include "consume/reporter.hpp"
+
+#include <rowq/delivery.hpp>
+#include <rowq/detail/handler.hpp>
+
+#include <chrono>
+#include <exception>
+#include <optional>
+#include <span>
+
+namespace rowq::detail::consume {
+
+// One job on its way through the handler.
+struct Execution {
+    Job* job = nullptr;
+    // Set beforehand if the job must not run; otherwise what the handler returned, if anything.
+    std::optional<Decision> decision = {};
+    std::exception_ptr error = {}; // thrown by the handler or the codec
+    bool error_is_shared = false;  // the error belongs to the whole batch, not to this job
+    // Empty if the handler has settled or kept the delivery. Destroying it drops an unsettled job.
+    Delivery delivery{nullptr};
+};
+
+// Turns jobs into results. A single job is a span of one. Thread safe.
+class Executor {
+public:
+    Executor(const Handler& handler, const Reporter& reporter)
+        : handler_(handler), reporter_(reporter) {}
+
+    // Calls the handler once with the jobs that have no decision yet. Returns how long it took, or
+    // nothing if there was no such job.
+    std::optional<std::chrono::nanoseconds> run(std::span<Execution> executions) const;
+
+private:
+    void call_single(Execution& execution) const;
+    void call_batch(std::span<Execution* const> executions) const;
+
+    db::OwningProcess process_;
+    const Handler& handler_;
+    const Reporter& reporter_;
+};
+
+} // namespace rowq::detail::consume

@@ -1,0 +1,148 @@
+// The state behind rowq::Delivery.
+#include "consume/job.hpp"
+
+#include "consume/completer.hpp"
+#include "consume/pending_outcomes.hpp"
+
+#include <exception>
+#include <utility>
+
+namespace rowq::detail::consume {
+
+Job::Job(std::unique_ptr<claim::Held> held, const Table& table, std::weak_ptr<Completer> completer)
+    : DeliveryState(std::move(held->content)),
+      ScheduledJob(content, content.lease_expired),
+      completer_(std::move(completer)),
+      table_(table.name()),
+      signal_(held->signal),
+      fingerprint_(fingerprint_of(content)),
+      held_(std::move(held)) {
+    // The settlement needs these parts of the content that was moved out.
+    held_->content.id = content.id;
+    if (table.all_groups()) held_->content.group = content.group;
+}
+
+std::unique_ptr<claim::Held> Job::take(const Decision& decision, Verdict callback) {
+    const std::lock_guard lock(mutex_);
+    if (!held_) return nullptr;
+    if (transaction_) transaction_->close();
+    decision_ = decision;
+    if (callback) callback_ = std::move(callback);
+    return std::move(held_);
+}
+
+bool Job::expired(Timestamp now) {
+    const std::lock_guard lock(mutex_);
+    return held_ && held_->ended(now);
+}
+
+void Job::free_connection() noexcept {
+    const std::lock_guard lock(mutex_);
+    if (held_) held_->let_go();
+}
+
+void Job::free_payload() noexcept {
+    content.headers = std::string();
+    content.payload = Null();
+    content.row = std::vector<Value>();
+}
+
+void Job::override_attempt(int attempt) {
+    const std::lock_guard lock(mutex_);
+    if (!held_) return;
+    attempt_was_raised_ = attempt > content.attempt;
+    content.attempt = attempt;
+}
+
+bool Job::handler_has_connection() const {
+    const std::lock_guard lock(mutex_);
+    return transaction_ && transaction_->lent();
+}
+
+std::shared_ptr<TxState> Job::open_transaction() {
+    const std::lock_guard lock(mutex_);
+    if (!held_) throw closed_error();
+    held_->open_transaction();
+    transaction_ = held_->transaction;
+    return transaction_;
+}
+
+void Job::begin_call() noexcept {
+    ran_ = true;
+    handler_thread_ = std::this_thread::get_id();
+}
+
+bool Job::end_call() noexcept {
+    handler_thread_ = std::thread::id{};
+    return dropped_while_unwinding_;
+}
+
+void Job::settle(Outcome outcome) {
+    process_.check("delivery");
+    const auto completer = live_completer();
+    if (!completer) throw closed_error();
+    completer->settle_owned(*this, outcome, Completer::Caller::waits);
+    std::unique_lock lock(mutex_);
+    result_published_.wait(lock, [this] { return has_result_; });
+    if (error_) throw Error(*error_);
+}
+
+void Job::settle_async(Outcome outcome, Verdict callback) {
+    try {
+        process_.check("delivery");
+        const auto completer = live_completer();
+        if (!completer) throw closed_error();
+        completer->settle_owned(*this, outcome, Completer::Caller::continues, callback);
+    } catch (const Error& error) {
+        if (callback) callback(&error);
+    }
+    free_payload();
+}
+
+void Job::fail(const std::exception& error) {
+    if (const auto completer = live_completer()) completer->fail_owned(*this, error);
+    free_payload();
+}
+
+void Job::give_up() noexcept {
+    // If the exception leaves the handler, the failure policy decides about the job.
+    if (handler_thread_.load() == std::this_thread::get_id() && std::uncaught_exceptions() > 0)
+        dropped_while_unwinding_ = true;
+    else if (const auto completer = live_completer())
+        completer->drop(*this);
+}
+
+void Job::settled(const std::exception_ptr& failure) noexcept {
+    if (transaction_ && !failure && decision_.outcome == ack()) transaction_->committed();
+    if (const auto completer = live_completer()) completer->on_settled(*this, failure);
+}
+
+void Job::publish_result(std::optional<Error> error) noexcept {
+    {
+        const std::lock_guard lock(mutex_);
+        error_ = std::move(error);
+        has_result_ = true;
+        result_published_.notify_all();
+    }
+    if (!callback_) return;
+    const claim::CallbackScope scope;
+    std::exchange(callback_, nullptr)(error_ ? &*error_ : nullptr);
+}
+
+bool Job::wait_until_settled(std::chrono::steady_clock::time_point deadline) const {
+    std::unique_lock lock(mutex_);
+    return result_published_.wait_until(lock, deadline, [this] { return has_result_; }) && !error_;
+}
+
+std::shared_ptr<Completer> Job::live_completer() const noexcept {
+    return process_.is_current() ? completer_.lock() : nullptr;
+}
+
+Error Job::closed_error() const {
+    return Error(
+               ErrorCode::closed,
+               "the broker has stopped and released this job; nothing was changed")
+        .at(table_, content.group.empty() ? table_ : content.group, id());
+}
+
+} // namespace rowq::detail::consume

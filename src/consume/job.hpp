@@ -1,0 +1,128 @@
+// One delivery of a job, shared by the scheduler, the handler and the settlement.
+#pragma once
+
+#include "claim/claims.hpp"
+#include "consume/scheduled_job.hpp"
+#include "db/fork.hpp"
+
+#include <rowq/error.hpp>
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <thread>
+
+namespace rowq::detail::consume {
+
+class Completer;
+
+// What happens to a job at the end of its delivery.
+struct Decision {
+    enum class Reason : std::uint8_t {
+        normal,
+        postponed,      // not run, so it keeps its attempt
+        timed_out,      // a statement of its handler timed out
+        conflict,       // its handler's transaction lost against another
+        failover,       // its handler found the primary demoted
+        no_resources,   // its handler could not begin
+        dropped,        // its delivery was destroyed unsettled
+        no_dead_letter, // retried, because the subscription has no dead letter to move it to
+    };
+
+    std::optional<Outcome> outcome = {}; // empty: release the job in place
+    Reason reason = Reason::normal;
+    Timestamp due_at = {}; // for retry_after
+};
+
+// Implements rowq::Delivery. The application may keep a delivery after the broker is gone, so the
+// Completer is reached through a weak pointer. Thread safe, except where noted.
+class Job final : public DeliveryState,
+                  public ScheduledJob,
+                  public claim::Settling,
+                  public std::enable_shared_from_this<Job> {
+public:
+    Job(std::unique_ptr<claim::Held> held, const Table& table, std::weak_ptr<Completer> completer);
+
+    // Transfers the claim, and with it the right to settle, to the first caller. Later callers get
+    // null and change nothing. callback: called with the result of the settlement.
+    [[nodiscard]] std::unique_ptr<claim::Held> take(
+        const Decision& decision, Verdict callback = {});
+    [[nodiscard]] const Decision& decision() const noexcept { return decision_; } // after take()
+
+    [[nodiscard]] claim::Signal& signal() const noexcept { return *signal_; }
+    // Whether the lease has run out, which can go unnoticed if this process was suspended.
+    [[nodiscard]] bool expired(Timestamp now);
+    // Returns a lost job's connection to the pool although its handler is still running.
+    void free_connection() noexcept;
+    // Frees the payload early, since the job may wait a long time for its commit.
+    void free_payload() noexcept;
+
+    // A hash of the job's data, to distinguish jobs that reuse an id.
+    [[nodiscard]] std::size_t fingerprint() const noexcept { return fingerprint_; }
+    [[nodiscard]] std::chrono::steady_clock::time_point claimed_at() const noexcept {
+        return claimed_at_;
+    }
+
+    // Reports another attempt than the row holds; see RedeliveryGuard.
+    void override_attempt(int attempt);
+    [[nodiscard]] bool attempt_was_raised() const noexcept { return attempt_was_raised_; }
+
+    // On the handler's thread, or after take().
+    [[nodiscard]] bool has_transaction() const noexcept { return transaction_ != nullptr; }
+    // Whether the handler has the native connection, which rowq must then leave alone.
+    [[nodiscard]] bool handler_has_connection() const;
+
+    // Called by the worker around the handler. end_call() returns whether the handler owned the
+    // delivery and destroyed it while an exception was propagating; the job is then still unsettled.
+    void begin_call() noexcept;
+    [[nodiscard]] bool end_call() noexcept;
+    [[nodiscard]] bool ran() const noexcept { return ran_; }
+
+    // Publishes the result of the settlement to waiting threads and to the callback.
+    void publish_result(std::optional<Error> error) noexcept;
+    // Returns whether the settlement was committed by the deadline.
+    bool wait_until_settled(std::chrono::steady_clock::time_point deadline) const;
+
+    void settle(Outcome outcome) override;
+    void settle_async(Outcome outcome, Verdict callback) override;
+    void fail(const std::exception& error) override;
+    void give_up() noexcept override;
+    [[nodiscard]] std::stop_token stop_token() const override { return signal_->stop_token(); }
+    [[nodiscard]] bool lost() const noexcept override { return signal_->lost; }
+    [[nodiscard]] std::shared_ptr<TxState> open_transaction() override;
+    void settled(const std::exception_ptr& failure) noexcept override;
+
+private:
+    [[nodiscard]] Error closed_error() const;
+    // Null if the broker is gone, or belongs to the parent of this process.
+    [[nodiscard]] std::shared_ptr<Completer> live_completer() const noexcept;
+
+    db::OwningProcess process_;
+    std::weak_ptr<Completer> completer_;
+    std::string table_;
+    std::shared_ptr<claim::Signal> signal_;
+    std::size_t fingerprint_;
+    std::chrono::steady_clock::time_point claimed_at_ = std::chrono::steady_clock::now();
+    std::atomic<std::thread::id> handler_thread_{};
+    std::atomic<bool> ran_ = false;
+    bool dropped_while_unwinding_ = false; // used by the handler's thread only
+
+    mutable std::mutex mutex_; // guards writes to all that follows
+    mutable std::condition_variable result_published_;
+    std::unique_ptr<claim::Held> held_;
+    std::shared_ptr<db::OpenTransaction> transaction_;
+    Decision decision_;
+    Verdict callback_;
+    bool attempt_was_raised_ = false;
+    bool has_result_ = false;
+    std::optional<Error> error_;
+};
+
+// Outside of tests, every ScheduledJob is a Job.
+[[nodiscard]] inline Job& as_job(const JobPtr& job) noexcept { return static_cast<Job&>(*job); }
+
+} // namespace rowq::detail::consume

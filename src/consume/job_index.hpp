@@ -1,0 +1,85 @@
+// All deliveries of a subscription between claim and settlement, with their states.
+#pragma once
+
+#include "consume/partition_queues.hpp"
+#include "consume/scheduled_job.hpp"
+
+#include <array>
+#include <cstddef>
+#include <deque>
+#include <memory_resource>
+#include <unordered_map>
+#include <vector>
+
+namespace rowq::detail::consume {
+
+// Performs every state transition and enforces the two ordering rules: jobs of one partition key
+// start one at a time in claim order, and a job does not start before its previous delivery is
+// done. A task is the unit given to a worker: one job, or one batch.
+//
+// Does no I/O. Not thread safe.
+class JobIndex {
+public:
+    using Time = std::chrono::steady_clock::time_point;
+
+    // Each claimed job enters through one of these three, in claim order.
+    void add(JobPtr job, Time now);
+    void add_batch(JobList jobs, Time now);
+    void add_for_release(JobPtr job);
+
+    [[nodiscard]] JobList start_task(); // requires a ready task
+    void defer_if_running(ScheduledJob& job) noexcept;
+    // keeps_place: the job will be due again at once, so later jobs of its key must not start.
+    void begin_settling(ScheduledJob& job, bool keeps_place, Time now);
+    // The caller must hold a reference to the job. Returns whether later jobs of its key now have to
+    // be released.
+    bool finish(ScheduledJob& job, Time now);
+
+    // These move jobs that have not started to `settling`; take_releases() returns them.
+    void release_waiting();
+    // Releases lost jobs, and ready tasks that have waited since before `cutoff`.
+    void release_stale(Time cutoff);
+    [[nodiscard]] bool has_releases() const noexcept { return !releases_.empty(); }
+    [[nodiscard]] JobList take_releases() { return std::exchange(releases_, {}); }
+
+    [[nodiscard]] bool empty() const noexcept { return by_id_.empty(); }
+    [[nodiscard]] std::size_t count(JobState state) const noexcept {
+        return counts_[static_cast<std::size_t>(state)];
+    }
+    [[nodiscard]] std::size_t ready_tasks() const noexcept { return ready_.size(); }
+    [[nodiscard]] const PartitionQueues<ScheduledJob>& partitions() const noexcept {
+        return partitions_;
+    }
+
+    // The jobs that handlers have: those that are running or deferred.
+    [[nodiscard]] std::size_t started_count() const noexcept {
+        return count(JobState::running) + count(JobState::deferred);
+    }
+    [[nodiscard]] JobList started() const;
+    [[nodiscard]] JobPtr find_started(const Id& id) const; // null if there is none
+
+private:
+    struct Task {
+        JobList jobs;
+        Time ready_since;
+    };
+
+    void insert(const JobPtr& job);
+    void set_state(ScheduledJob& job, JobState state) noexcept;
+    void enqueue(JobList jobs, Time now);
+    void release(JobPtr job);
+    template <class Predicate>
+    void release_tasks(std::deque<Task>& tasks, Predicate should_release);
+    [[nodiscard]] bool has_earlier_delivery(const ScheduledJob& job) const;
+
+    std::pmr::unsynchronized_pool_resource nodes_; // avoids one allocation per job
+    std::pmr::unordered_multimap<Id, JobPtr> by_id_{&nodes_};
+    std::array<std::size_t, 6> counts_{}; // indexed by JobState
+    std::uint64_t last_sequence_ = 0;
+    std::deque<Task> ready_;        // in claim order
+    std::deque<Task> redeliveries_; // blocked by an earlier delivery of one of their jobs
+    PartitionQueues<ScheduledJob> partitions_;
+    JobList releases_;
+};
+
+} // namespace rowq::detail::consume

@@ -1,0 +1,236 @@
+// From a handler's result to the decision that is settled.
+#include "consume/outcome_policy.hpp"
+
+#include "consume/retry_policy.hpp"
+#include "table/one_line.hpp"
+
+#include <algorithm>
+#include <random>
+#include <stdexcept>
+#include <utility>
+
+namespace rowq::detail::consume {
+
+namespace {
+
+using Reason = Decision::Reason;
+
+// Cleans and truncates an exception's message to fit a log line.
+std::string log_text(const std::exception& error) {
+    constexpr std::size_t max_length = 2'000;
+    return on_one_line(shortened(error.what(), max_length));
+}
+
+double retry_jitter() {
+    thread_local std::minstd_rand random(std::random_device{}());
+    return std::uniform_real_distribution<double>(0, 1)(random);
+}
+
+// After an exception the handler's writes must not be committed. drop() rolls them back and does the
+// same to the job as ack().
+Outcome without_commit(const Job& job, Outcome outcome) {
+    return job.has_transaction() && outcome == ack() ? drop() : outcome;
+}
+
+// The read-only delivery that on_failure() sees.
+class DeliveryView final : public DeliveryState {
+public:
+    explicit DeliveryView(const Job& job) : DeliveryState(Content{}), job_(job) {
+        content.id = job.id();
+        content.attempt = job.attempt();
+        content.group = job.content.group;
+        content.partition_key = job.partition_key();
+        content.headers = job.content.headers;
+    }
+    void settle(Outcome) override {}
+    void settle_async(Outcome, Verdict) override {}
+    void fail(const std::exception&) override {}
+    void give_up() noexcept override {}
+    [[nodiscard]] std::stop_token stop_token() const override { return job_.stop_token(); }
+    [[nodiscard]] bool lost() const noexcept override { return job_.lost(); }
+
+private:
+    const Job& job_;
+};
+
+} // namespace
+
+OutcomePolicy::OutcomePolicy(
+    const claim::Queue& queue, const SubscriptionOptions& options, RedeliveryGuard& redeliveries,
+    const Reporter& reporter, std::stop_token shutdown)
+    : queue_(queue),
+      options_(options),
+      redeliveries_(redeliveries),
+      reporter_(reporter),
+      shutdown_(std::move(shutdown)) {}
+
+std::optional<Decision> OutcomePolicy::before_run(Job& job) {
+    const bool leased = queue_.table.form() == Form::lease;
+    if (job.signal().stop_requested() || (leased && job.expired(queue_.clock.now())))
+        return Decision{};
+    if (const auto pending = redeliveries_.take_pending_outcome(job)) {
+        job.override_attempt(pending->attempt);
+        if (pending->outcome) return without_running(job, *pending->outcome);
+    }
+    const auto history = redeliveries_.take_history(job);
+    if (history.excluded) return Decision{};
+
+    const auto not_run = [&](Decision decision, std::string_view why) {
+        reporter_.report(
+            {.kind = Event::Kind::failed, .outcome = decision.outcome, .text = why}, &job);
+        return decision;
+    };
+    const int attempt = std::max(job.attempt(), history.min_attempt);
+    if (options_.max_attempts && attempt > *options_.max_attempts)
+        return not_run({dead_letter()}, "max_attempts is used up, so the job was not run again");
+    if (history.settlement_was_rejected) {
+        // The job backs off as if its last run had failed.
+        const auto outcome = after_failure(queue_.table, options_, job.attempt(), retry_jitter());
+        return not_run(
+            without_running(job, outcome),
+            "the database rejected the job's last settlement, so it was postponed without being run");
+    }
+    if (attempt > job.attempt()) job.override_attempt(attempt);
+    return std::nullopt;
+}
+
+// Applies the outcome of an earlier run. Under row locks a retry now counts that run. The other
+// strategies have counted it already, so the attempt of this claim is refunded.
+Decision OutcomePolicy::without_running(const Job& job, Outcome outcome) {
+    const bool retries = outcome == retry() || outcome.kind() == Outcome::Kind::retry_after;
+    if (!retries || queue_.table.form() == Form::row_lock)
+        return after_outcome(job, outcome, false);
+    return {outcome, Reason::postponed, queue_.clock.now() + outcome.delay()};
+}
+
+// Whether shutdown has asked the job's handler to stop, and the handler listens. If such a handler
+// gives up, the job is not at fault: it is released in place and keeps its attempt.
+bool OutcomePolicy::is_interrupted(const Job& job) const {
+    return shutdown_.stop_requested() && job.signal().observed();
+}
+
+void OutcomePolicy::after_run(std::span<Execution> executions) {
+    // A handler that listens to the stop token of one job does so for its whole batch.
+    const bool interrupted =
+        std::ranges::any_of(executions, [&](const auto& one) { return is_interrupted(*one.job); });
+    for (auto& execution : executions) {
+        if (!execution.error) {
+            if (execution.delivery && execution.decision)
+                execution.decision =
+                    after_outcome(*execution.job, *execution.decision->outcome, interrupted);
+            continue;
+        }
+        try {
+            std::rethrow_exception(execution.error);
+        } catch (const std::exception& error) {
+            execution.decision = after_exception(execution, error, interrupted);
+        } catch (...) {
+            const std::runtime_error error(
+                "the handler threw an exception that is not a std::exception");
+            execution.decision = after_exception(execution, error, interrupted);
+        }
+    }
+}
+
+Decision OutcomePolicy::after_settle(const Job& job, Outcome outcome) {
+    return after_outcome(job, outcome, is_interrupted(job));
+}
+
+Decision OutcomePolicy::after_fail(const Job& job, const std::exception& error) {
+    if (dynamic_cast<const Undecodable*>(&error) != nullptr) return after_decode_error(job, error);
+    return after_handler_failure(job, error, is_interrupted(job));
+}
+
+Decision OutcomePolicy::after_drop(const Job& job) const {
+    return {std::nullopt, is_interrupted(job) ? Reason::normal : Reason::dropped};
+}
+
+std::optional<Error> OutcomePolicy::check(const Job& job, Outcome outcome) const {
+    if (outcome != dead_letter() || !options_.dead_letter.empty()) return std::nullopt;
+    return queue_.located(
+        Error(
+            ErrorCode::declaration,
+            "the outcome is dead_letter(), but the subscription has no dead letter, so the job "
+            "is retried; set Subscription::dead_letter()"),
+        job.id());
+}
+
+Decision OutcomePolicy::after_outcome(const Job& job, Outcome outcome, bool interrupted) {
+    if (interrupted && outcome == retry()) return {};
+    if (const auto error = check(job, outcome)) {
+        reporter_.report_error(*error, job.attempt());
+        return {retry(), Reason::no_dead_letter};
+    }
+    outcome = capped(outcome, options_, job.attempt());
+    if (outcome.kind() == Outcome::Kind::retry_after && !queue_.table.has(Role::retry_after) &&
+        !warned_no_retry_after_.exchange(true))
+        reporter_.warn("the table has no retry_after column, so delayed retries come back at once");
+    return {outcome, Reason::normal, queue_.clock.now() + outcome.delay()};
+}
+
+std::optional<Decision> OutcomePolicy::after_exception(
+    const Execution& execution, const std::exception& error, bool interrupted) {
+    const Job& job = *execution.job;
+    if (!execution.delivery) { // the handler had already settled it or passed it on
+        reporter_.report({.kind = Event::Kind::failed, .text = log_text(error)}, &job);
+        return std::nullopt;
+    }
+    if (!execution.error_is_shared && dynamic_cast<const Undecodable*>(&error) != nullptr)
+        return after_decode_error(job, error);
+
+    const auto* database_error = dynamic_cast<const Error*>(&error);
+    const auto cause = database_error != nullptr ? database_error->refusal() : Refusal::other;
+    const auto release = [&](Reason reason) {
+        reporter_.warn(log_text(error) + "; the job is released and keeps its attempt", &job);
+        return Decision{std::nullopt, reason};
+    };
+    if (cause == Refusal::conflict && job.has_transaction()) return release(Reason::conflict);
+    if (database_error != nullptr && redeliveries_.is_failover(job, *database_error))
+        return release(Reason::failover);
+    if (dynamic_cast<const NotBegun*>(&error) != nullptr) return release(Reason::no_resources);
+    auto decision = after_handler_failure(job, error, interrupted);
+    if (cause == Refusal::timeout) decision.reason = Reason::timed_out;
+    return decision;
+}
+
+Decision OutcomePolicy::after_handler_failure(
+    const Job& job, const std::exception& error, bool interrupted) {
+    const auto outcome =
+        interrupted ? retry() : without_commit(job, ask_failure_policy(job, error));
+    const auto decision = after_outcome(job, outcome, interrupted);
+    reporter_.report(
+        {.kind = Event::Kind::failed,
+         .outcome = decision.outcome.value_or(outcome),
+         .text = log_text(error)},
+        &job);
+    return decision;
+}
+
+Outcome OutcomePolicy::ask_failure_policy(const Job& job, const std::exception& error) const {
+    try {
+        if (options_.on_failure)
+            return options_.on_failure(error, Delivery(std::make_shared<DeliveryView>(job)));
+    } catch (const std::exception& second) {
+        reporter_.warn("on_failure() threw, so the default applies: " + log_text(second), &job);
+    } catch (...) {
+        reporter_.warn("on_failure() threw, so the default applies", &job);
+    }
+    return after_failure(queue_.table, options_, job.attempt(), retry_jitter());
+}
+
+Decision OutcomePolicy::after_decode_error(const Job& job, const std::exception& error) {
+    using namespace std::chrono_literals;
+    Decision decision;
+    if (const auto outcome =
+            after_undecodable(queue_.table, options_, job.attempt(), retry_jitter()))
+        decision = after_outcome(job, without_commit(job, *outcome), false);
+    else
+        redeliveries_.skip(
+            job, std::clamp<std::chrono::milliseconds>(options_.longest_backoff, 1s, 24h));
+    reporter_.report(
+        {.kind = Event::Kind::undecodable, .outcome = decision.outcome, .text = log_text(error)},
+        &job);
+    return decision;
+}
+
+} // namespace rowq::detail::consume

@@ -1,0 +1,55 @@
+// Decides whether a job runs, and whether it is then acked, retried, dead-lettered or released.
+#pragma once
+
+#include "consume/executor.hpp"
+#include "consume/redelivery_guard.hpp"
+
+#include <rowq/subscription.hpp>
+
+#include <atomic>
+#include <span>
+#include <stop_token>
+
+namespace rowq::detail::consume {
+
+// Applies max_attempts, the failure and decode policies and the shutdown rule, and reports failures.
+// Sends nothing to the database. Thread safe.
+class OutcomePolicy {
+public:
+    OutcomePolicy(
+        const claim::Queue& queue, const SubscriptionOptions& options,
+        RedeliveryGuard& redeliveries, const Reporter& reporter, std::stop_token shutdown);
+
+    // Empty: run the job.
+    [[nodiscard]] std::optional<Decision> before_run(Job& job);
+    // Sets the final decision of every job that ran and that its handler has not settled or kept.
+    void after_run(std::span<Execution> executions);
+
+    // For deliveries that the application owns.
+    [[nodiscard]] Decision after_settle(const Job& job, Outcome outcome);
+    [[nodiscard]] Decision after_fail(const Job& job, const std::exception& error);
+    [[nodiscard]] Decision after_drop(const Job& job) const;
+
+    // The error for a dead_letter() outcome in a subscription that has no destination.
+    [[nodiscard]] std::optional<Error> check(const Job& job, Outcome outcome) const;
+
+private:
+    [[nodiscard]] bool is_interrupted(const Job& job) const;
+    [[nodiscard]] Decision without_running(const Job& job, Outcome outcome);
+    [[nodiscard]] Decision after_outcome(const Job& job, Outcome outcome, bool interrupted);
+    [[nodiscard]] std::optional<Decision> after_exception(
+        const Execution& execution, const std::exception& error, bool interrupted);
+    [[nodiscard]] Decision after_handler_failure(
+        const Job& job, const std::exception& error, bool interrupted);
+    [[nodiscard]] Decision after_decode_error(const Job& job, const std::exception& error);
+    [[nodiscard]] Outcome ask_failure_policy(const Job& job, const std::exception& error) const;
+
+    const claim::Queue& queue_;
+    const SubscriptionOptions& options_;
+    RedeliveryGuard& redeliveries_;
+    const Reporter& reporter_;
+    std::stop_token shutdown_;
+    std::atomic<bool> warned_no_retry_after_ = false;
+};
+
+} // namespace rowq::detail::consume

@@ -1,0 +1,57 @@
+// Keeps a job that crashes its process from using up the attempts of other jobs.
+#pragma once
+
+#include <chrono>
+#include <optional>
+
+namespace rowq::detail::consume {
+
+// With leases and advisory locks the claim counts an attempt, so a crash costs every claimed job one
+// attempt, and all of them come back together. Two rules protect the innocent ones:
+//
+// 1. A job on its last attempt is never prefetched, so it cannot die without having run.
+// 2. A suspect runs in isolation: it is claimed when nothing else is in flight, and nothing else
+//    is claimed until it is settled.
+//
+// An ordinary retry clears its lease and a crash leaves an expired one. A suspect is a job with an
+// expired lease, from its third attempt on, or from its second if max_attempts is 2 or 3. Advisory
+// locks and FIFO groups leave no such marker. There a suspect is a retry on one of its last two
+// attempts, and only during the first `window` after startup, when a crashed process has restarted.
+//
+// Does no I/O. Not thread safe.
+class PoisonPolicy {
+public:
+    using Time = std::chrono::steady_clock::time_point;
+
+    struct Config {
+        std::optional<int> max_attempts = {}; // empty: no cap, or claims do not count attempts
+        bool has_crash_marker = false;
+        // Also limits one period of isolation, so that a long job cannot stall the subscription.
+        std::chrono::milliseconds window{120'000};
+    };
+
+    PoisonPolicy(Config config, Time start) noexcept
+        : config_(config), deadline_(start + config.window) {}
+
+    [[nodiscard]] bool allows_prefetch() const noexcept;
+    [[nodiscard]] bool is_last_attempt(int attempt) const noexcept {
+        return attempt == config_.max_attempts;
+    }
+
+    // The lowest attempt of a suspect, for a claim that begins now. Empty: no job is a suspect.
+    [[nodiscard]] std::optional<int> suspect_threshold(Time now) const noexcept;
+    [[nodiscard]] bool is_suspect(
+        int attempt, bool lease_expired, std::optional<int> threshold) const noexcept;
+
+    void begin_isolation(Time now) noexcept;
+    void end_isolation() noexcept { isolating_ = false; }
+    [[nodiscard]] bool isolating(Time now) const noexcept { return isolating_ && now < deadline_; }
+    [[nodiscard]] Time isolation_deadline() const noexcept { return deadline_; }
+
+private:
+    Config config_;
+    bool isolating_ = false;
+    Time deadline_;
+};
+
+} // namespace rowq::detail::consume

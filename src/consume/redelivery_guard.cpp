@@ -1,0 +1,167 @@
+// Which endings of a delivery can start a redelivery loop.
+#include "consume/redelivery_guard.hpp"
+
+#include "db/pool.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <limits>
+
+namespace rowq::detail::consume {
+
+namespace {
+
+// Whether the same settlement would probably fail again, as with a trigger or a foreign key.
+bool is_caused_by_job(const Error& failure, const Decision& decision) {
+    const auto code = failure.code();
+    if (failure.connection_lost() || failure.retryable() || code == ErrorCode::batch_rolled_back)
+        return false;
+    const bool lost = code == ErrorCode::lease_lost || code == ErrorCode::lock_lost;
+    return !lost || decision.reason == Decision::Reason::timed_out;
+}
+
+} // namespace
+
+bool keeps_place(const Decision& decision, const Table& table) noexcept {
+    if (!decision.outcome || decision.outcome == retry()) return true;
+    return decision.outcome->kind() == Outcome::Kind::retry_after && !table.has(Role::retry_after);
+}
+
+void RedeliveryGuard::record(const Job& job, const Error* failure) {
+    const auto& outcome = job.decision().outcome;
+    const bool custom_sql =
+        outcome && !queue_.statements.own[static_cast<std::size_t>(outcome->kind())].empty();
+    if (outcome == ack() && failure == nullptr && !custom_sql && !active_) return;
+
+    std::unique_lock lock(mutex_);
+    const auto now = Time::clock::now();
+    const bool first_delay = record_locked(job, failure, custom_sql, now) &&
+                             tracker_.record_return(job.id(), job.partition_key(), now);
+    if (!tracker_.empty()) active_ = true;
+    lock.unlock();
+    if (!first_delay) return;
+    reporter_.warn(
+        fmt::format(
+            "job {} keeps being redelivered, so it is now delayed by up to 1 s each time; "
+            "check its handler, its dead letter and any custom SQL",
+            rowq::to_string(job.id())),
+        &job);
+}
+
+// Updates the job's history. Returns whether the job may be due again without any backoff.
+bool RedeliveryGuard::record_locked(
+    const Job& job, const Error* failure, bool custom_sql, Time now) {
+    using Kind = Outcome::Kind;
+    const Decision& decision = job.decision();
+    if (decision.reason == Decision::Reason::failover ||
+        (failure != nullptr && is_failover(job, *failure))) {
+        // The handler's writes are gone, so a job with a transaction has to run again.
+        pending_outcomes_.add(
+            job.id(), {job.fingerprint(), job.attempt(),
+                       job.has_transaction() ? std::nullopt : decision.outcome});
+        count_attempt(job, true, now); // as with conflicts, only the first few repeats are free
+        return decision.outcome.has_value();
+    }
+    if (!decision.outcome) {
+        const bool dropped = decision.reason == Decision::Reason::dropped;
+        const bool conflict = decision.reason == Decision::Reason::conflict;
+        if (dropped || conflict) count_attempt(job, conflict, now);
+        return dropped;
+    }
+    if (failure != nullptr) {
+        const bool counted_by_claim =
+            failure->code() == ErrorCode::lease_lost && !job.attempt_was_raised();
+        if (!counted_by_claim)
+            count_attempt(
+                job, job.has_transaction() && failure->refusal() == Refusal::conflict, now);
+        if (is_caused_by_job(*failure, decision)) tracker_.record_rejection(job.id(), now);
+        return true;
+    }
+    const Kind kind = decision.outcome->kind();
+    if (kind == Kind::retry || kind == Kind::retry_after) {
+        if (custom_sql || job.attempt_was_raised()) count_attempt(job, false, now);
+        return custom_sql || keeps_place(decision, queue_.table) ||
+               decision.outcome->delay() < RedeliveryTracker::first_delay;
+    }
+    // Custom SQL may leave the job due, and another subscription may move a dead letter back.
+    const bool may_return = kind == Kind::dead_letter || custom_sql;
+    if (may_return)
+        tracker_.set_min_attempt(job.id(), 0, now);
+    else
+        tracker_.forget(job.id());
+    return may_return;
+}
+
+// Counts a run towards max_attempts although the job's row may not show it.
+void RedeliveryGuard::count_attempt(const Job& job, bool conflict, Time now) {
+    if (!job.ran() || !has_max_attempts_) return;
+    if (conflict && !tracker_.record_conflict(job.id(), now)) return;
+    tracker_.set_min_attempt(
+        job.id(), std::min(job.attempt(), std::numeric_limits<int>::max() - 1) + 1, now,
+        job.fingerprint());
+}
+
+void RedeliveryGuard::skip(const Job& job, std::chrono::milliseconds duration) {
+    const std::lock_guard lock(mutex_);
+    tracker_.skip(job.id(), Time::clock::now() + duration);
+    active_ = true;
+}
+
+bool RedeliveryGuard::is_failover(const Job& job, const Error& error) const {
+    const auto* pool = queue_.database.pool();
+    return error.refusal() == Refusal::read_only && pool != nullptr &&
+           pool->last_read_only() >= job.claimed_at();
+}
+
+std::optional<PendingOutcomes::Entry> RedeliveryGuard::take_pending_outcome(const Job& job) {
+    if (pending_outcomes_.empty()) return std::nullopt;
+    // Jobs that have not come back by then were taken by other brokers.
+    std::chrono::milliseconds retention = std::chrono::seconds(30);
+    if (queue_.table.form() == Form::lease) retention += queue_.lease;
+    if (queue_.database.pool()->last_read_only() + retention < Time::clock::now())
+        pending_outcomes_.clear();
+    const auto pending = pending_outcomes_.take(job.id(), job.fingerprint());
+    // An application that chooses its own ids may have pushed an identical job since.
+    const bool may_be_new = !queue_.table.find(Role::id)->generated && job.attempt() <= 1;
+    if (!pending || may_be_new || job.attempt() < pending->attempt) return std::nullopt;
+    return pending;
+}
+
+RedeliveryGuard::History RedeliveryGuard::take_history(const Job& job) {
+    if (!active_) return {};
+    const std::lock_guard lock(mutex_);
+    if (tracker_.excludes(job.id())) return {.excluded = true};
+    return {
+        .settlement_was_rejected = tracker_.take_rejection(job.id()),
+        .min_attempt = tracker_.min_attempt(job.id(), job.fingerprint())};
+}
+
+bool RedeliveryGuard::update_exclusions(Time now, std::vector<Id>& keys) {
+    if (!active_) return false;
+    const std::lock_guard lock(mutex_);
+    const bool some_expire = tracker_.next_expiry() <= now;
+    if (tracker_.advance(now)) {
+        const auto [all, skipped] = tracker_.exclusions();
+        query::ExcludedIds lists{queue_.dialect.list_of(all), queue_.dialect.list_of(skipped), all};
+        queue_.exclusions->set(
+            all.empty() ? nullptr : std::make_shared<query::ExcludedIds>(std::move(lists)));
+    }
+    if (queue_.table.keyed()) std::ranges::move(tracker_.delayed_keys(), std::back_inserter(keys));
+    active_ = !tracker_.empty();
+    return some_expire;
+}
+
+RedeliveryGuard::Time RedeliveryGuard::next_expiry() const {
+    if (!active_) return Time::max();
+    const std::lock_guard lock(mutex_);
+    return tracker_.next_expiry();
+}
+
+bool RedeliveryGuard::has_delayed() const {
+    const std::lock_guard lock(mutex_);
+    return tracker_.has_delayed();
+}
+
+} // namespace rowq::detail::consume

@@ -1,0 +1,64 @@
+// Remembers how deliveries ended, where that matters for the next delivery of the same job.
+#pragma once
+
+#include "consume/job.hpp"
+#include "consume/pending_outcomes.hpp"
+#include "consume/redelivery_tracker.hpp"
+#include "consume/reporter.hpp"
+
+#include <atomic>
+#include <mutex>
+#include <vector>
+
+namespace rowq::detail::consume {
+
+// Whether a decision makes its job due again at once, in its old position.
+[[nodiscard]] bool keeps_place(const Decision& decision, const Table& table) noexcept;
+
+// Thread safe. Takes no lock while no job is being tracked.
+class RedeliveryGuard {
+public:
+    using Time = RedeliveryTracker::Time;
+
+    RedeliveryGuard(const claim::Queue& queue, bool has_max_attempts, const Reporter& reporter)
+        : queue_(queue), has_max_attempts_(has_max_attempts), reporter_(reporter) {}
+
+    // Records how a delivery ended. failure: null if its settlement was committed.
+    void record(const Job& job, const Error* failure);
+    void skip(const Job& job, std::chrono::milliseconds duration);
+
+    // Whether an error means that the queue's primary was demoted while the job was in flight. A
+    // handler may also throw a read-only error that comes from another database.
+    [[nodiscard]] bool is_failover(const Job& job, const Error& error) const;
+    // The attempt and outcome of the job's previous delivery, if a failover interrupted it.
+    [[nodiscard]] std::optional<PendingOutcomes::Entry> take_pending_outcome(const Job& job);
+
+    struct History {
+        bool excluded = false; // taken by a claim that began before the job was delayed or skipped
+        bool settlement_was_rejected = false;
+        int min_attempt = 0;
+    };
+    // Call once per delivery, before it runs.
+    [[nodiscard]] History take_history(const Job& job);
+
+    // Sets the jobs that the queue's claims leave out, and appends the partition keys that they must
+    // leave out. Returns whether an exclusion has ended.
+    [[nodiscard]] bool update_exclusions(Time now, std::vector<Id>& keys);
+    [[nodiscard]] Time next_expiry() const;
+    [[nodiscard]] bool has_delayed() const;
+
+private:
+    [[nodiscard]] bool record_locked(
+        const Job& job, const Error* failure, bool custom_sql, Time now);
+    void count_attempt(const Job& job, bool conflict, Time now);
+
+    const claim::Queue& queue_;
+    bool has_max_attempts_;
+    const Reporter& reporter_;
+    PendingOutcomes pending_outcomes_;
+    mutable std::mutex mutex_;
+    RedeliveryTracker tracker_;
+    std::atomic<bool> active_ = false; // false: the tracker is empty
+};
+
+} // namespace rowq::detail::consume

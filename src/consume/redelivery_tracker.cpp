@@ -1,0 +1,108 @@
+// In-memory backoff and attempt counts of jobs that keep coming back.
+#include "consume/redelivery_tracker.hpp"
+
+#include "consume/retry_policy.hpp"
+
+#include <algorithm>
+
+namespace rowq::detail::consume {
+
+bool RedeliveryTracker::record_return(
+    const Id& id, const std::optional<std::string>& key, Time now) {
+    const int delayed_returns = ++history(id, now).returns - undelayed_returns;
+    if (delayed_returns < 1) return false;
+    exclude(id, {false, key}, now + backoff(delayed_returns, first_delay, max_delay));
+    return delayed_returns == 1;
+}
+
+bool RedeliveryTracker::record_conflict(const Id& id, Time now) {
+    return ++history(id, now).conflicts > free_conflicts;
+}
+
+void RedeliveryTracker::set_min_attempt(
+    const Id& id, int attempt, Time now, std::size_t fingerprint) {
+    History& job = history(id, now);
+    job.min_attempt = attempt;
+    job.fingerprint = fingerprint;
+}
+
+int RedeliveryTracker::min_attempt(const Id& id, std::size_t fingerprint) const {
+    for (const auto* generation : {&recent_, &older_}) {
+        const auto found = generation->find(id);
+        if (found != generation->end())
+            return found->second.fingerprint == fingerprint ? found->second.min_attempt : 0;
+    }
+    return 0;
+}
+
+bool RedeliveryTracker::take_rejection(const Id& id) {
+    for (auto* generation : {&recent_, &older_}) {
+        const auto found = generation->find(id);
+        if (found != generation->end()) return std::exchange(found->second.rejected, false);
+    }
+    return false;
+}
+
+void RedeliveryTracker::skip(const Id& id, Time until) { exclude(id, {true, std::nullopt}, until); }
+
+void RedeliveryTracker::forget(const Id& id) {
+    recent_.erase(id);
+    older_.erase(id);
+}
+
+bool RedeliveryTracker::advance(Time now) {
+    drop_old_histories(now);
+    while (next_expiry() <= now) {
+        excluded_.erase(expiries_.begin()->second);
+        expiries_.erase(expiries_.begin());
+        changed_ = true;
+    }
+    return std::exchange(changed_, false);
+}
+
+RedeliveryTracker::Exclusions RedeliveryTracker::exclusions() const {
+    Exclusions result;
+    for (const auto& [id, exclusion] : excluded_) {
+        result.all.push_back(id);
+        if (exclusion.skipped) result.skipped.push_back(id);
+    }
+    return result;
+}
+
+std::vector<Id> RedeliveryTracker::delayed_keys() const {
+    std::vector<Id> keys;
+    for (const auto& [id, exclusion] : excluded_) {
+        if (exclusion.key) keys.emplace_back(*exclusion.key);
+    }
+    return keys;
+}
+
+bool RedeliveryTracker::has_delayed() const {
+    return std::ranges::any_of(excluded_, [](const auto& entry) { return !entry.second.skipped; });
+}
+
+RedeliveryTracker::Time RedeliveryTracker::next_expiry() const noexcept {
+    return expiries_.empty() ? Time::max() : expiries_.begin()->first;
+}
+
+RedeliveryTracker::History& RedeliveryTracker::history(const Id& id, Time now) {
+    drop_old_histories(now);
+    recent_.insert(older_.extract(id));
+    return recent_[id];
+}
+
+void RedeliveryTracker::drop_old_histories(Time now) {
+    const auto age = now - recent_since_;
+    if (age < retention && recent_.size() < max_jobs) return;
+    older_ = std::exchange(recent_, {});
+    if (age >= 2 * retention) older_.clear();
+    recent_since_ = now;
+}
+
+void RedeliveryTracker::exclude(const Id& id, Exclusion exclusion, Time until) {
+    if (!excluded_.emplace(id, std::move(exclusion)).second) return;
+    expiries_.emplace(until, id);
+    changed_ = true;
+}
+
+} // namespace rowq::detail::consume

@@ -1,0 +1,49 @@
+// Events and errors of one subscription.
+#include "consume/reporter.hpp"
+
+#include <fmt/format.h>
+
+namespace rowq::detail::consume {
+
+void Reporter::report(Event event, const ScheduledJob* job) const {
+    event.table = queue_.table.name();
+    event.subscription = queue_.subscription();
+    if (job != nullptr) {
+        event.row = &job->id();
+        event.attempt = job->attempt();
+    }
+    observer_.on(event);
+}
+
+void Reporter::warn(std::string_view text, const ScheduledJob* job) const {
+    report({.kind = Event::Kind::warning, .text = text}, job);
+}
+
+void Reporter::report_error(const Error& error, int attempt) const {
+    report(
+        {.kind = Event::Kind::error,
+         .row = error.row() ? &*error.row() : nullptr,
+         .attempt = attempt,
+         .text = error.what(),
+         .error = &error});
+}
+
+Error Reporter::to_error(
+    const std::exception_ptr& exception, std::string_view operation,
+    const std::optional<Id>& job) const {
+    const auto wrap = [&](std::string_view reason) {
+        return queue_.located(
+            Error(ErrorCode::database, fmt::format("{} failed: {}", operation, reason)), job);
+    };
+    try {
+        std::rethrow_exception(exception);
+    } catch (const Error& error) {
+        return queue_.located(error, job);
+    } catch (const std::exception& error) {
+        return wrap(error.what());
+    } catch (...) {
+        return wrap("an exception that is not a std::exception was thrown");
+    }
+}
+
+} // namespace rowq::detail::consume

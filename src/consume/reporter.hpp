@@ -1,0 +1,36 @@
+// Sends a subscription's events to the observer.
+#pragma once
+
+#include "claim/queue.hpp"
+#include "consume/scheduled_job.hpp"
+
+#include <rowq/observer.hpp>
+
+#include <exception>
+#include <optional>
+#include <string_view>
+
+namespace rowq::detail::consume {
+
+// Adds the table and subscription names to events and errors. Thread safe. Never call it with a lock
+// held, because the observer may call back into the broker.
+class Reporter {
+public:
+    Reporter(Observer& observer, const claim::Queue& queue) noexcept
+        : observer_(observer), queue_(queue) {}
+
+    void report(Event event, const ScheduledJob* job = nullptr) const;
+    void warn(std::string_view text, const ScheduledJob* job = nullptr) const;
+    void report_error(const Error& error, int attempt = 0) const;
+
+    // Converts any exception to an Error. operation: what failed, such as "claim".
+    [[nodiscard]] Error to_error(
+        const std::exception_ptr& exception, std::string_view operation,
+        const std::optional<Id>& job = std::nullopt) const;
+
+private:
+    Observer& observer_;
+    const claim::Queue& queue_;
+};
+
+} // namespace rowq::detail::consume

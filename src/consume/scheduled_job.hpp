@@ -1,0 +1,58 @@
+// The part of a delivery that the scheduler sees.
+#pragma once
+
+#include "db/few.hpp"
+
+#include <rowq/detail/delivery_state.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+
+namespace rowq::detail::consume {
+
+// A delivery only moves down this list, and may skip states before `settling`.
+enum class JobState : std::uint8_t {
+    blocked,  // waits for an earlier job of its partition key, or an earlier delivery of itself
+    ready,    // waits for a worker
+    running,  // a worker is executing its handler
+    deferred, // the handler has returned and kept the delivery
+    settling, // its outcome or release is on the way to the database
+    done,
+};
+
+class ScheduledJob {
+public:
+    // `row` must outlive this object.
+    ScheduledJob(const Content& row, bool lease_expired) noexcept
+        : row_(row), lease_expired_(lease_expired) {}
+    virtual ~ScheduledJob() = default;
+    ScheduledJob(const ScheduledJob&) = delete;
+    ScheduledJob& operator=(const ScheduledJob&) = delete;
+
+    [[nodiscard]] const Id& id() const noexcept { return row_.id; }
+    [[nodiscard]] int attempt() const noexcept { return row_.attempt; }
+    [[nodiscard]] const std::optional<std::string>& partition_key() const noexcept {
+        return row_.partition_key;
+    }
+    // Whether the claim took over an expired lease, which is evidence of a crash.
+    [[nodiscard]] bool lease_expired() const noexcept { return lease_expired_; }
+    // Whether the job's lease or lock is known to be gone.
+    [[nodiscard]] virtual bool lost() const noexcept = 0;
+
+    // Needs the lock that guards the scheduler.
+    [[nodiscard]] JobState state() const noexcept { return state_; }
+
+private:
+    friend class JobIndex;
+
+    const Content& row_;
+    bool lease_expired_;
+    JobState state_ = JobState::blocked;
+    std::uint64_t sequence_ = 0; // position in claim order
+};
+
+using JobPtr = std::shared_ptr<ScheduledJob>;
+using JobList = db::Few<JobPtr, 1>;
+
+} // namespace rowq::detail::consume

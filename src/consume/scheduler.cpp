@@ -1,0 +1,288 @@
+// Budgets and decisions of the scheduler.
+#include "consume/scheduler.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace rowq::detail::consume {
+
+namespace {
+
+// Claims stop while this many settlements are uncommitted, which bounds the reruns after a crash.
+constexpr std::size_t max_settling = 2'000;
+
+// Claims stay small while this many jobs wait behind their partition keys.
+constexpr std::size_t max_waiting_for_keys = 1'000;
+
+// A prefetched job that has waited this long for a worker is released for other processes.
+constexpr std::chrono::seconds max_prefetch_wait{1};
+
+// The poison rules wait this long for a settlement, which a foreign lock can block indefinitely.
+constexpr std::chrono::seconds max_settlement_wait{1};
+
+constexpr std::size_t saturating_sub(std::size_t a, std::size_t b) { return a - std::min(a, b); }
+
+} // namespace
+
+// Partition keys allow one claim at a time: of two concurrent claims, the one with the later jobs
+// of a key could return first.
+Scheduler::Scheduler(const SchedulerConfig& config, Time now)
+    : config_(config),
+      pacer_(config.poll_interval, config.has_partition_keys ? 1 : config.max_concurrent_claims),
+      prefetch_(config.workers),
+      poison_(config.poison, now),
+      random_(config.seed),
+      next_batch_size_(config.batch_size) {}
+
+// Whether to act and how long to wait come from the same two times, so they cannot disagree.
+Scheduler::Action Scheduler::next(Time now) {
+    if (jobs_.has_releases()) return Release{jobs_.take_releases()};
+    if (stopping_) return Exit{};
+    const Time start_time = next_start_time();
+    const bool can_start = start_time <= now;
+    if (!can_start || jobs_.ready_tasks() * 2 < prefetch_target()) {
+        const Time claim_time = next_claim_time(now);
+        if (claim_time <= now)
+            return begin_claim(poison_.isolating(now) ? 1 : claim_budget(), false, now);
+        if (!can_start) return Wait{std::min(start_time, claim_time)};
+    }
+    ++busy_workers_;
+    return Run{jobs_.start_task()};
+}
+
+Scheduler::Time Scheduler::next_action_time(Time now) const noexcept {
+    const Time start_time = next_start_time();
+    return start_time <= now ? start_time : std::min(start_time, next_claim_time(now));
+}
+
+Scheduler::Time Scheduler::next_start_time() const noexcept {
+    const auto limit = config_.max_in_flight.value_or(config_.workers);
+    if (jobs_.ready_tasks() == 0 || (!batches() && jobs_.started_count() >= limit))
+        return Time::max();
+    return rejected_.empty() ? Time{} : rejected_deadline_;
+}
+
+// Chained claims do not count against the pacer, because their settlement may wait for a lock.
+Scheduler::Time Scheduler::next_claim_time(Time now) const noexcept {
+    if (stopping_) return Time::max();
+    Time time = pacer_.next_claim(claims_);
+    if (time == Time::max() || claim_budget() == 0) return Time::max();
+    if (!rejected_.empty()) time = std::max(time, rejected_deadline_);
+    return poison_.isolating(now) ? std::max(time, next_isolated_claim_time()) : time;
+}
+
+Scheduler::Time Scheduler::next_isolated_claim_time() const noexcept {
+    const Time deadline = poison_.isolation_deadline();
+    if (jobs_.started_count() + jobs_.ready_tasks() + claims_ > 0) return deadline;
+    return idle() ? Time{} : std::min(deadline, last_settlement_ + max_settlement_wait);
+}
+
+// How many more jobs max_in_flight allows. A job that holds a connection counts until it is settled,
+// and a chained claim takes over the slot of its job.
+std::size_t Scheduler::free_slots() const noexcept {
+    const std::size_t settling =
+        prefetches() ? 0 : std::max(jobs_.count(JobState::settling), chained_claims_);
+    return saturating_sub(
+        config_.max_in_flight.value_or(config_.workers), jobs_.started_count() + settling);
+}
+
+// How many tasks could start right now.
+std::size_t Scheduler::free_workers() const noexcept {
+    const std::size_t free = config_.workers - busy_workers_;
+    return batches() ? free : std::min(free, free_slots());
+}
+
+std::size_t Scheduler::prefetch_target() const noexcept {
+    if (config_.max_in_flight || batches() || !poison_.allows_prefetch()) return 0;
+    return std::min(prefetch_.size(), config_.max_prefetch);
+}
+
+// How many jobs the next claim may ask for.
+std::size_t Scheduler::claim_budget() const noexcept {
+    if (jobs_.count(JobState::settling) >= max_settling) return 0;
+    if (config_.single_fifo_group) return jobs_.empty() && pending_claims() == 0 ? 1 : 0;
+    const std::size_t supply = jobs_.ready_tasks() + claims_;
+    if (batches() || !prefetches())
+        return supply < free_workers() ? std::min(next_batch_size_, prefetch_.jobs_that_fit()) : 0;
+
+    // Jobs that wait behind their key use up the prefetch window, but never a free worker's share.
+    const std::size_t waiting = jobs_.partitions().waiting();
+    const bool fills_slots =
+        config_.max_in_flight && !prefetch_.was_reset() && poison_.allows_prefetch();
+    const std::size_t demand =
+        fills_slots ? free_slots() : free_workers() + saturating_sub(prefetch_target(), waiting);
+    const std::size_t budget = std::min(saturating_sub(demand, supply), prefetch_.max_claim());
+    return waiting < max_waiting_for_keys ? budget : std::min(budget, config_.workers);
+}
+
+Scheduler::Claim Scheduler::begin_claim(std::size_t limit, bool chained, Time now) {
+    ++(chained ? chained_claims_ : claims_);
+    return {
+        .limit = limit,
+        .is_poll = pacer_.poll_is_due(now),
+        .chained = chained,
+        .isolated = poison_.isolating(now),
+        .suspect_threshold = poison_.suspect_threshold(now),
+        .epoch = pacer_.epoch(),
+        .jobs_done = jobs_.count(JobState::done),
+        .excludes_keys = config_.has_partition_keys && !jobs_.partitions().empty()};
+}
+
+std::optional<Scheduler::Claim> Scheduler::chain_claim(Time now) {
+    if (stopping_ || prefetches() || batches() || poison_.isolating(now)) return std::nullopt;
+    // With partition keys, the only claim allowed must not wait behind a blocked ack.
+    if (config_.has_partition_keys && config_.workers > 1) return std::nullopt;
+    if (!pacer_.has_backlog() || pacer_.next_claim() > now || jobs_.ready_tasks() > 0)
+        return std::nullopt;
+    return begin_claim(1, true, now);
+}
+
+void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now) {
+    --(claim.chained ? chained_claims_ : claims_);
+    const JobList& jobs = result.jobs;
+    if (result.blocked || (claim.excludes_keys && !result.full)) {
+        wake_when_job_done_ = true;
+        if (jobs_.count(JobState::done) != claim.jobs_done) pacer_.wake();
+    }
+
+    const std::size_t limit = stopping_ ? 0 : count_before_suspect(claim, jobs, now);
+    const std::size_t admitted =
+        batches() ? admit_batch(jobs, limit, now) : admit_jobs(jobs, limit, now);
+    for (std::size_t i = admitted; i < jobs.size(); ++i) {
+        jobs_.add_for_release(jobs[i]);
+        rejected_.insert(jobs[i].get());
+    }
+    if (admitted < jobs.size()) {
+        rejected_deadline_ = now + max_settlement_wait;
+        prefetch_.reset();
+    } else {
+        prefetch_.record_claim(jobs.size(), result.bytes);
+    }
+
+    if (!jobs.empty()) {
+        pacer_.found_jobs();
+        drained_ = false;
+    }
+    if (result.full || admitted < jobs.size())
+        pacer_.claim_was_full();
+    else
+        pacer_.claim_was_short(now, claim.epoch, jitter(), result.whole_queue);
+}
+
+// Returns how many of the claimed jobs may stay, and begins or ends isolation. Jobs behind a suspect
+// are released with it, which keeps the claim order.
+std::size_t Scheduler::count_before_suspect(const Claim& claim, const JobList& jobs, Time now) {
+    const auto* suspect = std::ranges::find_if(jobs, [&](const auto& job) {
+        return poison_.is_suspect(job->attempt(), job->lease_expired(), claim.suspect_threshold);
+    });
+    if (claim.isolated) {
+        if (suspect == jobs.end()) poison_.end_isolation();
+        return jobs.size();
+    }
+    if (poison_.isolating(now)) return 0; // a concurrent claim has found a suspect
+    if (suspect != jobs.end()) poison_.begin_isolation(now);
+    return static_cast<std::size_t>(suspect - jobs.begin());
+}
+
+// Admits jobs up to the first that would have to wait but may not. Returns their number.
+std::size_t Scheduler::admit_jobs(const JobList& jobs, std::size_t limit, Time now) {
+    for (std::size_t i = 0; i < limit; ++i) {
+        const auto& job = jobs[i];
+        const bool may_wait = poison_.allows_prefetch() && !poison_.is_last_attempt(job->attempt());
+        if (prefetches() && !may_wait &&
+            (jobs_.ready_tasks() >= free_workers() || jobs_.partitions().has_key_of(*job)))
+            return i;
+        jobs_.add(job, now);
+    }
+    return limit;
+}
+
+// Admits jobs as one batch; a job on its last attempt forms a batch of its own. Returns their number.
+std::size_t Scheduler::admit_batch(const JobList& jobs, std::size_t limit, Time now) {
+    if (limit == 0) return 0;
+    std::size_t size = 0;
+    while (size < limit && !poison_.is_last_attempt(jobs[size]->attempt())) ++size;
+    size = std::max<std::size_t>(size, 1);
+    next_batch_size_ = size < jobs.size() ? 1 : std::min(config_.batch_size, next_batch_size_ * 2);
+
+    // A handler that has lost a job may still be running it. The batch does not wait for that job.
+    JobList fresh, still_running;
+    for (std::size_t i = 0; i < size; ++i)
+        (jobs_.find_started(jobs[i]->id()) ? still_running : fresh).push_back(jobs[i]);
+    if (config_.batch_shares_transaction && !fresh.empty()) {
+        for (auto& job : still_running) jobs_.add_for_release(std::move(job));
+    } else {
+        jobs_.add_batch(std::move(still_running), now);
+    }
+    jobs_.add_batch(std::move(fresh), now);
+    return size;
+}
+
+void Scheduler::claim_failed(const Claim& claim, ClaimFailure failure, Time now) {
+    --(claim.chained ? chained_claims_ : claims_);
+    switch (failure) {
+    case ClaimFailure::read_only: pacer_.shorten_backoff(); [[fallthrough]];
+    case ClaimFailure::error: return pacer_.claim_failed(now, jitter());
+    case ClaimFailure::table_locked: return pacer_.table_was_locked(now, jitter());
+    case ClaimFailure::not_sent: return pacer_.wake();
+    }
+}
+
+void Scheduler::job_settling(ScheduledJob& job, bool keeps_place, Time now) {
+    jobs_.begin_settling(job, keeps_place, now);
+    last_settlement_ = now;
+}
+
+void Scheduler::job_done(ScheduledJob& job, Feedback feedback, Time now) {
+    rejected_.erase(&job);
+    if (jobs_.finish(job, now)) prefetch_.reset();
+    if (feedback == Feedback::batch_rolled_back) next_batch_size_ = 1;
+    switch (feedback) {
+    case Feedback::none: break;
+    case Feedback::acked: pacer_.reset_pause_backoff(); break;
+    case Feedback::conflict: pacer_.pause(now, jitter(), PollPacer::conflict_backoff); break;
+    case Feedback::failover: pacer_.shorten_backoff(); [[fallthrough]];
+    case Feedback::batch_rolled_back:
+    case Feedback::failure: pacer_.pause(now, jitter()); break;
+    }
+    if (std::exchange(wake_when_job_done_, false) || job.lost() ||
+        (config_.drains && has_no_work()))
+        pacer_.wake();
+}
+
+void Scheduler::task_finished(
+    const JobList& jobs, std::optional<std::chrono::nanoseconds> handler_time) {
+    --busy_workers_;
+    for (const auto& job : jobs) jobs_.defer_if_running(*job);
+    if (handler_time) prefetch_.record_run(*handler_time);
+    if (config_.drains && has_no_work()) pacer_.wake();
+}
+
+void Scheduler::wake() noexcept {
+    drained_ = false;
+    pacer_.wake();
+}
+
+// The shared poller works in ticks, so the next poll is scheduled as early as jitter allows.
+void Scheduler::poll_found_nothing(WakeEpoch epoch, Time now) noexcept {
+    pacer_.claim_was_short(now, epoch, 1);
+}
+
+bool Scheduler::mark_drained(WakeEpoch epoch) noexcept {
+    return epoch == pacer_.epoch() && !std::exchange(drained_, true);
+}
+
+void Scheduler::release_stale(Time now) {
+    const std::size_t ready = jobs_.ready_tasks();
+    jobs_.release_stale(prefetches() ? now - max_prefetch_wait : Time::min());
+    if (jobs_.ready_tasks() < ready) prefetch_.reset();
+}
+
+void Scheduler::stop() {
+    stopping_ = true;
+    jobs_.release_waiting();
+}
+
+double Scheduler::jitter() { return std::uniform_real_distribution<double>(0, 1)(random_); }
+
+} // namespace rowq::detail::consume

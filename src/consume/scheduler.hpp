@@ -1,0 +1,178 @@
+// Decides what a subscription's workers do next.
+#pragma once
+
+#include "consume/job_index.hpp"
+#include "consume/poison_policy.hpp"
+#include "consume/poll_pacer.hpp"
+#include "consume/prefetch_window.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <random>
+#include <set>
+#include <variant>
+
+namespace rowq::detail::consume {
+
+struct SchedulerConfig {
+    std::size_t workers = 1;
+    // Empty: as many jobs as there are workers, plus the prefetch window.
+    std::optional<std::size_t> max_in_flight = {};
+    std::size_t batch_size = 1;
+    // 0: each job holds a connection until it is settled, and nothing is prefetched.
+    std::size_t max_prefetch = 0;
+    std::size_t max_concurrent_claims = 1;
+    bool single_fifo_group = false;
+    bool has_partition_keys = false;
+    bool batch_shares_transaction = false;
+    bool drains = false;
+    std::chrono::milliseconds poll_interval{1'000};
+    PoisonPolicy::Config poison = {};
+    std::uint32_t seed = 1; // for jitter
+};
+
+// A state machine without I/O, locks or a clock. A free worker calls next(), performs the action,
+// and reports the result. After every call that changes the state, the owner must see to it that a
+// free worker calls next() by next_action_time(), and that pending releases are performed.
+//
+// Not thread safe.
+class Scheduler {
+public:
+    using Time = std::chrono::steady_clock::time_point;
+    using WakeEpoch = PollPacer::WakeEpoch;
+
+    // Execute the handler, then call task_finished().
+    struct Run {
+        JobList jobs;
+    };
+    // Claim up to `limit` jobs, then call claim_succeeded() or claim_failed().
+    struct Claim {
+        std::size_t limit = 1;
+        bool is_poll = false;  // search all FIFO groups, not only those that were notified
+        bool chained = false;  // shares its round trip with a settlement
+        bool isolated = false; // nothing else is in flight, so a suspect may run
+        std::optional<int> suspect_threshold = {}; // see PoisonPolicy
+        // The state when the claim began; it may miss what happens afterwards.
+        WakeEpoch epoch = 0;
+        std::size_t jobs_done = 0;
+        bool excludes_keys = false;
+    };
+    // Release these jobs, then call job_done() for each.
+    struct Release {
+        JobList jobs;
+    };
+    // `until` is always in the future; Time::max() means until the state changes.
+    struct Wait {
+        Time until;
+    };
+    struct Exit {};
+    using Action = std::variant<Run, Claim, Release, Wait, Exit>;
+
+    struct ClaimResult {
+        JobList jobs = {};       // in claim order
+        std::size_t bytes = 0;   // total size of the jobs
+        bool full = false;       // more jobs may be due
+        bool whole_queue = true; // false: only notified FIFO groups were searched
+        bool blocked = false;    // skipped jobs whose keys this subscription may hold
+    };
+    enum class ClaimFailure : std::uint8_t { error, read_only, table_locked, not_sent };
+
+    // How a settlement or release affects later claims.
+    enum class Feedback : std::uint8_t {
+        none,
+        acked,             // resets the backoff of the pause
+        conflict,          // pauses claims briefly
+        failure,           // pauses claims
+        failover,          // pauses claims for less than a second
+        batch_rolled_back, // pauses claims and shrinks batches, to find the job at fault
+    };
+
+    Scheduler(const SchedulerConfig& config, Time now);
+
+    [[nodiscard]] Action next(Time now);
+    // When next() will have something for a free worker to do, if nothing else happens.
+    [[nodiscard]] Time next_action_time(Time now) const noexcept;
+    // Like next_action_time(), but for claims only.
+    [[nodiscard]] Time next_claim_time(Time now) const noexcept;
+    // Like next_action_time(), but for running ready jobs only.
+    [[nodiscard]] Time next_start_time() const noexcept;
+
+    void claim_succeeded(const Claim& claim, ClaimResult result, Time now);
+    void claim_failed(const Claim& claim, ClaimFailure failure, Time now);
+
+    // keeps_place: the job will be due again at once.
+    void job_settling(ScheduledJob& job, bool keeps_place, Time now);
+    // Asks whether a busy worker may send a claim along with the settlement of its job.
+    [[nodiscard]] std::optional<Claim> chain_claim(Time now);
+    void job_done(ScheduledJob& job, Feedback feedback, Time now);
+    // handler_time: empty if no handler was called.
+    void task_finished(const JobList& jobs, std::optional<std::chrono::nanoseconds> handler_time);
+
+    // New jobs may be due.
+    void wake() noexcept;
+    // Results of a poll that was made on behalf of several subscriptions.
+    void poll_found_nothing(WakeEpoch epoch, Time now) noexcept;
+    void poll_failed(Time now) { pacer_.claim_failed(now, jitter()); }
+
+    // Records that the queue was found empty. False if it was woken since `epoch` or already drained.
+    [[nodiscard]] bool mark_drained(WakeEpoch epoch) noexcept;
+    [[nodiscard]] bool drained() const noexcept { return drained_; }
+
+    // Releases lost jobs, and prefetched jobs that another process could be running by now.
+    void release_stale(Time now);
+    // From now on nothing is claimed or started, and jobs that have not started are released.
+    void stop();
+    [[nodiscard]] bool stopping() const noexcept { return stopping_; }
+    [[nodiscard]] bool isolating(Time now) const noexcept { return poison_.isolating(now); }
+    [[nodiscard]] JobList take_releases() { return jobs_.take_releases(); }
+
+    [[nodiscard]] const JobIndex& jobs() const noexcept { return jobs_; }
+    [[nodiscard]] PollPacer& pacer() noexcept { return pacer_; }
+    [[nodiscard]] const PollPacer& pacer() const noexcept { return pacer_; }
+    [[nodiscard]] std::size_t busy_workers() const noexcept { return busy_workers_; }
+    [[nodiscard]] std::size_t pending_claims() const noexcept { return claims_ + chained_claims_; }
+    // No job is in flight and no handler is running.
+    [[nodiscard]] bool has_no_work() const noexcept {
+        return jobs_.empty() && busy_workers_ <= chained_claims_;
+    }
+    [[nodiscard]] bool idle() const noexcept { return has_no_work() && pending_claims() == 0; }
+
+private:
+    [[nodiscard]] bool prefetches() const noexcept { return config_.max_prefetch > 0; }
+    [[nodiscard]] bool batches() const noexcept { return config_.batch_size > 1; }
+    [[nodiscard]] std::size_t free_slots() const noexcept;
+    [[nodiscard]] std::size_t free_workers() const noexcept;
+    [[nodiscard]] std::size_t prefetch_target() const noexcept;
+    [[nodiscard]] std::size_t claim_budget() const noexcept;
+    [[nodiscard]] Time next_isolated_claim_time() const noexcept;
+    [[nodiscard]] Claim begin_claim(std::size_t limit, bool chained, Time now);
+    [[nodiscard]] std::size_t count_before_suspect(
+        const Claim& claim, const JobList& jobs, Time now);
+    [[nodiscard]] std::size_t admit_jobs(const JobList& jobs, std::size_t limit, Time now);
+    [[nodiscard]] std::size_t admit_batch(const JobList& jobs, std::size_t limit, Time now);
+    [[nodiscard]] double jitter();
+
+    SchedulerConfig config_;
+    JobIndex jobs_;
+    PollPacer pacer_;
+    PrefetchWindow prefetch_;
+    PoisonPolicy poison_;
+    std::minstd_rand random_;
+
+    std::size_t busy_workers_ = 0;
+    std::size_t claims_ = 0;         // pending, made by free workers
+    std::size_t chained_claims_ = 0; // pending, made by busy workers
+    std::size_t next_batch_size_;
+    // Claimed jobs that the poison policy turned down. A crash would still cost them an attempt, so
+    // no job starts until they are released or the deadline has passed.
+    std::set<const ScheduledJob*> rejected_;
+    Time rejected_deadline_{};
+    Time last_settlement_{}; // when the latest one began
+    bool wake_when_job_done_ = false;
+    bool drained_ = false;
+    bool stopping_ = false;
+};
+
+} // namespace rowq::detail::consume

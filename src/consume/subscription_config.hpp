@@ -1,0 +1,33 @@
+// A subscription as the application has declared it.
+#pragma once
+
+#include "table/description.hpp"
+
+#include <rowq/detail/handler.hpp>
+#include <rowq/subscription.hpp>
+
+#include <memory>
+#include <string>
+
+namespace rowq::detail::consume {
+
+struct SubscriptionConfig {
+    Table table;
+    std::string group;
+    bool row_mode = false;
+    Handler handler;
+    std::shared_ptr<SubscriptionOptions> options; // rowq::Subscription sets them until start()
+
+    // How messages refer to the subscription.
+    [[nodiscard]] const std::string& name() const noexcept {
+        return group.empty() ? table.name() : group;
+    }
+    [[nodiscard]] bool reads_one_fifo_group() const noexcept {
+        return table.fifo() && !table.all_groups();
+    }
+    [[nodiscard]] std::size_t max_running() const noexcept {
+        return options->max_in_work.value_or(options->workers);
+    }
+};
+
+} // namespace rowq::detail::consume

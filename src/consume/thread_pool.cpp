@@ -1,0 +1,61 @@
+// A queue of tasks, never longer than the number of threads that wait for one.
+#include "consume/thread_pool.hpp"
+
+#include <chrono>
+#include <utility>
+
+namespace rowq::detail::consume {
+
+namespace {
+
+constexpr std::chrono::seconds longest_idle{1};
+
+} // namespace
+
+ThreadPool::~ThreadPool() {
+    std::unique_lock lock(mutex_);
+    stopping_ = true;
+    changed_.notify_all();
+    changed_.wait(lock, [&] { return threads_.empty(); });
+    lock.unlock();
+    if (ended_.joinable()) ended_.join();
+}
+
+void ThreadPool::run(std::function<void()> task) {
+    const std::lock_guard lock(mutex_);
+    tasks_.push_back(std::move(task));
+    if (tasks_.size() <= free_)
+        return changed_.notify_all(); // of one, glibc before 2.41 may lose it
+    const auto place = threads_.emplace(threads_.end());
+    try {
+        *place = std::thread([this, place] { serve(place); });
+    } catch (...) {
+        threads_.erase(place);
+        tasks_.pop_back();
+        throw;
+    }
+    ++free_;
+}
+
+void ThreadPool::serve(Place self) {
+    std::unique_lock lock(mutex_);
+    while (changed_.wait_for(lock, longest_idle, [&] { return !tasks_.empty() || stopping_; }) &&
+           !tasks_.empty()) {
+        auto task = std::move(tasks_.front());
+        tasks_.pop_front();
+        --free_;
+        lock.unlock();
+        task();
+        task = nullptr;
+        lock.lock();
+        ++free_;
+    }
+    --free_;
+    auto before = std::exchange(ended_, std::move(*self));
+    threads_.erase(self);
+    if (threads_.empty()) changed_.notify_all();
+    lock.unlock();
+    if (before.joinable()) before.join();
+}
+
+} // namespace rowq::detail::consume

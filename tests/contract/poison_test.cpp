@@ -1,0 +1,46 @@
+// An expired lease is evidence of a crash; an ordinary retry is not.
+#include "support/matrix.hpp"
+
+namespace rowq::test { namespace {
+
+class CrashEvidence : public QueueTest {
+protected:
+    void start(Broker& broker) {
+        broker.subscribe(jobs(), "q", [this](const std::string&) { gate.wait(); })
+            .workers(4)
+            .max_attempts(2)
+            .dead_letter("failed");
+        broker.start();
+    }
+
+    Gate gate;
+};
+
+ROWQ_CASES(CrashEvidence, cases_of(Form::lease));
+
+TEST_P(CrashEvidence, is_absent_for_ordinary_retries_which_run_concurrently) {
+    for (int id = 1; id <= 4; ++id) add({.id = id, .attempt = 2});
+    Broker broker = this->broker();
+    start(broker);
+    EXPECT_TRUE(eventually_told(Event::Kind::started, 4));
+    gate.open();
+}
+
+// The constraint fails if a claim counts an attempt for jobs 2 to 4, even for a moment.
+TEST_P(CrashEvidence, isolates_a_job_and_leaves_the_other_suspects_unchanged) {
+    for (int id = 1; id <= 4; ++id) add({.id = id, .attempt = 2});
+    session().run("UPDATE jobs SET locked_until = retry_after");
+    if (postgres())
+        session().run("ALTER TABLE jobs ADD CONSTRAINT spared CHECK (id = 1 OR attempt = 2)");
+    Broker broker = this->broker();
+    start(broker);
+    EXPECT_TRUE(eventually_told(Event::Kind::started));
+    EXPECT_TRUE(eventually_told(Event::Kind::given_back, 4));
+    EXPECT_EQ(count("attempt = 3"), 1);
+    EXPECT_EQ(count("attempt = 2 AND locked_until < " + instant_from_now(database(), 0)), 3);
+    if (postgres()) session().run("ALTER TABLE jobs DROP CONSTRAINT spared");
+    gate.open();
+    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 4)) << recorder->troubles();
+}
+
+}} // namespace rowq::test

@@ -1,0 +1,214 @@
+// When a subscription may look for work, step by step and without a clock.
+#include "consume/poll_pacer.hpp"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <chrono>
+#include <vector>
+
+namespace rowq::detail::consume { namespace {
+
+using namespace std::chrono_literals;
+
+const PollPacer::Time start{1'000s};
+
+bool may_claim(const PollPacer& pacer, PollPacer::Time now, std::size_t pending) {
+    return pacer.next_claim(pending) <= now;
+}
+
+TEST(PollPacer, StartsWithOneClaimAndDoublesThemWithEachFullOneUpToTheLimit) {
+    PollPacer pacer(1s, 3);
+    for (const std::size_t most : {1U, 2U, 3U, 3U}) {
+        EXPECT_TRUE(may_claim(pacer, start, most - 1));
+        EXPECT_FALSE(may_claim(pacer, start, most));
+        pacer.claim_was_full();
+    }
+}
+
+TEST(PollPacer, AWakeUpSendsOneAhead) {
+    PollPacer pacer(1h, 8);
+    for (int i = 0; i < 5; ++i) pacer.claim_was_full();
+    pacer.claim_was_short(start, pacer.epoch(), 0);
+    pacer.wake();
+    EXPECT_TRUE(may_claim(pacer, start, 0));
+    EXPECT_FALSE(may_claim(pacer, start, 1));
+}
+
+TEST(PollPacer, AShortClaimWaitsForThePollIntervalLessUpToAQuarter) {
+    for (const double jitter : {0.0, 0.5, 0.999}) {
+        PollPacer pacer(1s, 3);
+        pacer.claim_was_short(start, pacer.epoch(), jitter);
+        EXPECT_FALSE(may_claim(pacer, start + 749ms, 0)) << jitter;
+        EXPECT_TRUE(may_claim(pacer, start + 1s, 0)) << jitter;
+    }
+    PollPacer early(1s, 1), late(1s, 1);
+    early.claim_was_short(start, early.epoch(), 0.9);
+    late.claim_was_short(start, late.epoch(), 0.1);
+    EXPECT_LT(early.next_claim(), late.next_claim());
+}
+
+using Waits = std::vector<std::chrono::milliseconds>;
+
+// The waits after claims that find nothing, until they are as long as the poll interval.
+Waits waits(PollPacer& pacer, std::chrono::milliseconds interval) {
+    Waits result;
+    do {
+        pacer.claim_was_short(start, pacer.epoch(), 0);
+        result.push_back(
+            std::chrono::duration_cast<std::chrono::milliseconds>(pacer.next_claim() - start));
+    } while (result.back() < interval);
+    return result;
+}
+
+TEST(PollPacer, ALookWhereRowsWereToldOfDoesNotPutOffTheNextPoll) {
+    PollPacer pacer(1s, 1);
+    pacer.claim_was_short(start, pacer.epoch(), 0);
+    pacer.wake();
+    pacer.claim_was_short(start + 900ms, pacer.epoch(), 0, false);
+    EXPECT_FALSE(may_claim(pacer, start + 999ms, 0));
+    EXPECT_TRUE(may_claim(pacer, start + 1s, 0));
+}
+
+TEST(PollPacer, LooksAgainSoonAfterAWakeUpThatFoundNothing) {
+    PollPacer pacer(1s, 1);
+    pacer.wake();
+    pacer.expect_clock_skew();
+    EXPECT_EQ(waits(pacer, 1s), (Waits{25ms, 50ms, 100ms, 200ms, 400ms, 800ms, 1s}));
+    pacer.wake();
+    pacer.expect_clock_skew();
+    pacer.found_jobs();
+    EXPECT_EQ(waits(pacer, 1s), Waits{1s});
+}
+
+TEST(PollPacer, LooksSoonerAfterRowsWhereNobodyTellsOfThem) {
+    PollPacer pacer(1'600ms, 1);
+    pacer.enable_adaptive_polling();
+    EXPECT_EQ(waits(pacer, 1'600ms), Waits{1'600ms}) << "nothing was found yet";
+    for (int i = 0; i < 2; ++i) {
+        pacer.found_jobs();
+        EXPECT_EQ(waits(pacer, 1'600ms), (Waits{100ms, 200ms, 400ms, 800ms, 1'600ms}));
+    }
+    pacer.found_jobs();
+    pacer.claim_was_full();
+    EXPECT_EQ(waits(pacer, 1'600ms).front(), 100ms) << "the claim at once after a full one";
+}
+
+TEST(PollPacer, NeverLooksSoonerThanAfter25MillisecondsUnlessAskedTo) {
+    PollPacer often(80ms, 1), all_the_time(5ms, 1);
+    for (auto* pacer : {&often, &all_the_time}) {
+        pacer->enable_adaptive_polling();
+        pacer->found_jobs();
+    }
+    EXPECT_EQ(waits(often, 80ms), (Waits{25ms, 50ms, 80ms}));
+    EXPECT_EQ(waits(all_the_time, 5ms), Waits{5ms});
+}
+
+TEST(PollPacer, KeepsToThePollIntervalWhereOthersTell) {
+    PollPacer pacer(1'600ms, 1);
+    pacer.found_jobs();
+    EXPECT_EQ(waits(pacer, 1'600ms), Waits{1'600ms});
+}
+
+TEST(PollPacer, OneProbeAtATimeWhenCold) {
+    PollPacer pacer(1s, 3);
+    pacer.claim_was_short(start, pacer.epoch(), 0);
+    EXPECT_TRUE(may_claim(pacer, start + 2s, 0));
+    EXPECT_FALSE(may_claim(pacer, start + 2s, 1));
+}
+
+TEST(PollPacer, AFullClaimTurnsHot) {
+    PollPacer pacer(1h, 2);
+    pacer.claim_was_short(start, pacer.epoch(), 0);
+    pacer.claim_was_full();
+    EXPECT_TRUE(may_claim(pacer, start, 1));
+}
+
+TEST(PollPacer, RefusedSettlementsPauseLongerUntilOneIsAccepted) {
+    PollPacer pacer(1h, 2);
+    pacer.pause(start, 0);
+    pacer.pause(start, 0); // the same trouble, met by another worker
+    pacer.claim_was_full();
+    pacer.wake();
+    EXPECT_FALSE(may_claim(pacer, start + 99ms, 0));
+    EXPECT_EQ(pacer.next_claim(), start + 100ms);
+    EXPECT_TRUE(may_claim(pacer, start + 100ms, 1));
+    pacer.pause(start + 1s, 0);
+    EXPECT_FALSE(may_claim(pacer, start + 1'199ms, 0));
+    for (auto time = start + 10s; time < start + 200s; time += 10s) pacer.pause(time, 0);
+    EXPECT_FALSE(may_claim(pacer, start + 194'999ms, 0));
+    EXPECT_TRUE(may_claim(pacer, start + 195s, 0));
+    pacer.reset_pause_backoff();
+    pacer.pause(start + 300s, 0);
+    EXPECT_TRUE(may_claim(pacer, start + 300s + 100ms, 0));
+}
+
+TEST(PollPacer, ConflictsPauseBrieflyWhileOthersGetOn) {
+    PollPacer pacer(1h, 2);
+    for (auto time = start; time < start + 1s; time += 100ms) {
+        pacer.pause(time, 0, PollPacer::conflict_backoff);
+        EXPECT_FALSE(may_claim(pacer, time + 24ms, 0));
+        EXPECT_TRUE(may_claim(pacer, time + 25ms, 0));
+        pacer.reset_pause_backoff();
+    }
+}
+
+TEST(PollPacer, AWakeUpEndsTheWait) {
+    PollPacer pacer(1h, 1);
+    pacer.claim_was_short(start, pacer.epoch(), 0);
+    EXPECT_FALSE(may_claim(pacer, start, 0));
+    pacer.wake();
+    EXPECT_TRUE(may_claim(pacer, start, 0));
+}
+
+TEST(PollPacer, AWakeUpDuringAClaimIsRemembered) {
+    PollPacer pacer(1h, 1);
+    const auto ticket = pacer.epoch();
+    pacer.wake();
+    pacer.claim_was_short(start, ticket, 0);
+    EXPECT_TRUE(may_claim(pacer, start, 0))
+        << "the row that woke us may have come after the claim looked";
+    pacer.claim_was_short(start, pacer.epoch(), 0);
+    EXPECT_FALSE(may_claim(pacer, start, 0)) << "but once only";
+}
+
+TEST(PollPacer, FailuresBackOffFrom100MillisecondsTo5Seconds) {
+    PollPacer pacer(1h, 4);
+    auto last = 0ms;
+    for (int i = 0; i < 100; ++i) {
+        const auto now = std::max(start, pacer.next_claim());
+        pacer.claim_failed(now, 0);
+        const auto wait =
+            std::chrono::duration_cast<std::chrono::milliseconds>(pacer.next_claim() - now);
+        EXPECT_GE(wait, last);
+        EXPECT_GE(wait, 100ms);
+        EXPECT_LE(wait, 5s);
+        last = wait;
+    }
+    EXPECT_EQ(last, 5s);
+    const auto now = pacer.next_claim();
+    pacer.claim_failed(now, 0.999);
+    EXPECT_GE(pacer.next_claim() - now, 2500ms);
+}
+
+TEST(PollPacer, AWakeUpDoesNotCutABackOffShortAndSuccessEndsIt) {
+    PollPacer pacer(1h, 4);
+    pacer.claim_failed(start, 0);
+    pacer.wake();
+    EXPECT_FALSE(may_claim(pacer, start + 99ms, 0));
+    EXPECT_TRUE(may_claim(pacer, start + 100ms, 0));
+    EXPECT_FALSE(may_claim(pacer, start + 100ms, 1));
+    pacer.claim_was_full();
+    pacer.claim_failed(start, 0);
+    EXPECT_EQ(pacer.next_claim() - start, 100ms) << "counted anew";
+}
+
+TEST(PollPacer, ClaimsThatFailTogetherCountAsOneFailure) {
+    PollPacer pacer(1h, 8);
+    for (int i = 0; i < 8; ++i) pacer.claim_failed(start, 0);
+    EXPECT_EQ(pacer.next_claim() - start, 100ms);
+    pacer.claim_failed(start + 100ms, 0);
+    EXPECT_EQ(pacer.next_claim() - start, 300ms);
+}
+
+}} // namespace rowq::detail::consume

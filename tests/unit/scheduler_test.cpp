@@ -1,0 +1,116 @@
+// Decisions of the scheduler about retries and poison jobs.
+#include "consume/scheduler.hpp"
+
+#include <gtest/gtest.h>
+
+#include <deque>
+#include <vector>
+
+namespace rowq::detail::consume { namespace {
+
+using namespace std::chrono_literals;
+
+class SchedulerTest : public testing::Test {
+protected:
+    struct Claimed {
+        int attempt = 1;
+        bool lease_expired = false;
+    };
+
+    // Two workers, with a prefetch window that one fast job has opened.
+    void start(int max_attempts, bool has_crash_marker = true) {
+        scheduler.emplace(
+            SchedulerConfig{
+                .workers = 2,
+                .max_prefetch = 100,
+                .poison = {max_attempts, has_crash_marker, 2min}},
+            now);
+        claim({{}});
+        const auto refill = scheduler->next(now);
+        finish(std::get<Scheduler::Run>(refill).jobs);
+    }
+    Scheduler::Claim claim(const std::vector<Claimed>& jobs) {
+        const auto request = std::get<Scheduler::Claim>(scheduler->next(now));
+        Scheduler::ClaimResult result{.full = true};
+        for (const auto& job : jobs) {
+            Content& row = rows_.emplace_back();
+            row.id = static_cast<std::int64_t>(rows_.size());
+            row.attempt = job.attempt;
+            result.jobs.push_back(std::make_shared<HeldJob>(row, job.lease_expired));
+        }
+        scheduler->claim_succeeded(request, std::move(result), now);
+        return request;
+    }
+    JobList run() { return std::get<Scheduler::Run>(scheduler->next(now)).jobs; }
+    void finish(const JobList& task) {
+        scheduler->job_settling(*task.front(), false, now);
+        scheduler->task_finished(task, 1ms);
+        scheduler->job_done(*task.front(), Scheduler::Feedback::acked, now);
+    }
+    std::size_t perform_releases() {
+        const auto jobs = scheduler->take_releases();
+        for (const auto& job : jobs) scheduler->job_done(*job, Scheduler::Feedback::none, now);
+        return jobs.size();
+    }
+
+    Scheduler::Time now{1h};
+    std::optional<Scheduler> scheduler;
+
+private:
+    struct HeldJob final : ScheduledJob {
+        using ScheduledJob::ScheduledJob;
+        [[nodiscard]] bool lost() const noexcept override { return false; }
+    };
+    std::deque<Content> rows_;
+};
+
+TEST_F(SchedulerTest, prefetches_ordinary_retries) {
+    start(5);
+    EXPECT_GT(claim({{1}, {2}, {3}, {4}, {4}}).limit, 4U);
+    EXPECT_EQ(perform_releases(), 0U);
+    EXPECT_EQ(scheduler->jobs().ready_tasks(), 5U);
+}
+
+TEST_F(SchedulerTest, never_lets_a_job_on_its_last_attempt_wait_for_a_worker) {
+    start(2);
+    claim({{1}, {2}, {1}, {2}, {1}});
+    EXPECT_EQ(scheduler->next_action_time(now), now + 1s) << "nothing starts before the release";
+    EXPECT_EQ(perform_releases(), 2U);
+    EXPECT_LE(scheduler->next_action_time(now), now);
+}
+
+TEST_F(SchedulerTest, runs_a_job_with_an_expired_lease_alone) {
+    start(3);
+    now += 10h;
+    claim({{1}, {2, true}, {1}});
+    EXPECT_EQ(perform_releases(), 2U);
+    for (const Claimed next : {Claimed{2, true}, Claimed{1}}) {
+        const auto task = run();
+        EXPECT_EQ(scheduler->next_action_time(now), now + 2min);
+        finish(task);
+        EXPECT_EQ(claim({next}).limit, 1U);
+    }
+    EXPECT_FALSE(scheduler->isolating(now));
+}
+
+TEST_F(SchedulerTest, gives_up_isolation_behind_a_long_job) {
+    start(3);
+    claim({{1}, {2, true}});
+    perform_releases();
+    run();
+    now += 2min;
+    claim({{2, true}});
+    EXPECT_EQ(perform_releases(), 0U);
+}
+
+TEST_F(SchedulerTest, without_a_crash_marker_isolates_the_last_two_attempts_after_startup) {
+    start(5, false);
+    claim({{3}, {4}});
+    EXPECT_EQ(perform_releases(), 1U);
+    finish(run());
+    now += 2min;
+    claim({{4}, {4}});
+    EXPECT_EQ(perform_releases(), 0U);
+}
+
+}} // namespace rowq::detail::consume

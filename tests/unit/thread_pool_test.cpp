@@ -1,0 +1,48 @@
+// ThreadPool that workers of all subscriptions jitter.
+#include "consume/thread_pool.hpp"
+
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <cstddef>
+#include <future>
+#include <latch>
+#include <set>
+#include <thread>
+
+namespace rowq::detail::consume { namespace {
+
+// Not at once: the next task may come before the thread of the last one is free.
+TEST(ThreadsTest, AreUsedAgain) {
+    std::set<std::thread::id> used;
+    std::size_t tasks = 0;
+    ThreadPool threads;
+    while (used.size() == tasks && tasks < 10'000) {
+        std::promise<std::thread::id> told;
+        auto thread = told.get_future();
+        threads.run([&] { told.set_value(std::this_thread::get_id()); });
+        used.insert(thread.get());
+        ++tasks;
+    }
+    EXPECT_LT(used.size(), tasks);
+}
+
+TEST(ThreadsTest, TasksSideBySideHaveOneEach) {
+    constexpr int tasks = 20;
+    std::latch all(tasks);
+    ThreadPool threads;
+    for (int i = 0; i < tasks; ++i) threads.run([&] { all.arrive_and_wait(); });
+    all.wait();
+}
+
+TEST(ThreadsTest, EndOnceTheLastTaskHas) {
+    constexpr int tasks = 100;
+    std::atomic<int> ended = 0;
+    {
+        ThreadPool threads;
+        for (int i = 0; i < tasks; ++i) threads.run([&] { ++ended; });
+    }
+    EXPECT_EQ(ended, tasks);
+}
+
+}} // namespace rowq::detail::consume

@@ -34,10 +34,10 @@ constexpr long long large_rows = 500;
 // What keeps the first rows from us, for as long as it lives.
 using Holder = std::shared_ptr<void>;
 
-Holder hold_in_postgres(TestDatabase& database, Form form) {
+Holder hold_in_postgres(TestDatabase& database, ClaimStrategy strategy) {
     std::shared_ptr<Session> session = database.connect();
     const std::string first = " FROM jobs WHERE id <= " + std::to_string(held_rows);
-    if (form == Form::row_lock)
+    if (strategy == ClaimStrategy::row_lock)
         session->run("BEGIN; SELECT id" + first + " FOR UPDATE");
     else
         session->run(
@@ -45,7 +45,7 @@ Holder hold_in_postgres(TestDatabase& database, Form form) {
     return session;
 }
 
-Holder hold_in_sqlite(const TestDatabase& database, Form form) {
+Holder hold_in_sqlite(const TestDatabase& database, ClaimStrategy strategy) {
     struct Held {
         explicit Held(const std::string& path) : holds(path) {}
         db::OfdHolds holds;
@@ -54,8 +54,9 @@ Holder hold_in_sqlite(const TestDatabase& database, Form form) {
     const auto held = std::make_shared<Held>(database.url().substr(database.url().find(':') + 1));
     for (long long id = 1; id <= held_rows; ++id) {
         const std::string text = std::to_string(id);
-        const auto number = form == Form::row_lock ? claim::hold_number({"row:jobs\n", text})
-                                                   : claim::hold_number({"key:accounts-", text});
+        const auto number = strategy == ClaimStrategy::row_lock
+                                ? claim::hold_number({"row:jobs\n", text})
+                                : claim::hold_number({"key:accounts-", text});
         held->rows.push_back(held->holds.try_hold(number).value());
     }
     return held;
@@ -66,7 +67,7 @@ constexpr std::array all_burdens{
     Burden::none, Burden::held, Burden::own, Burden::delayed, Burden::large};
 
 // Writes rows that are to be done, and before them, in the order of claims and by id, what burdens them.
-Holder fill(TestDatabase& database, Form form, Burden burden, long long rows) {
+Holder fill(TestDatabase& database, ClaimStrategy strategy, Burden burden, long long rows) {
     Session& session = database.session();
     const long long others = burden == Burden::held      ? held_rows
                              : burden == Burden::own     ? own_rows
@@ -78,15 +79,16 @@ Holder fill(TestDatabase& database, Form form, Burden burden, long long rows) {
     const std::string later = "'2100-01-01 00:00:00.000000'";
     if (burden == Burden::delayed)
         session.run(change + "priority = -1, retry_after = " + later + whose);
-    if (burden == Burden::held && form == Form::lease)
+    if (burden == Burden::held && strategy == ClaimStrategy::lease)
         session.run(change + "locked_until = " + later + whose);
     if (burden == Burden::large)
         session.run(
             change + "payload = " +
             (database.postgres() ? "repeat('x', 1000000)" : "hex(zeroblob(500000))"));
     if (database.postgres()) session.run("VACUUM ANALYZE jobs");
-    if (burden != Burden::held || form == Form::lease) return nullptr;
-    return database.postgres() ? hold_in_postgres(database, form) : hold_in_sqlite(database, form);
+    if (burden != Burden::held || strategy == ClaimStrategy::lease) return nullptr;
+    return database.postgres() ? hold_in_postgres(database, strategy)
+                               : hold_in_sqlite(database, strategy);
 }
 
 // The most that this process has had in memory since the last call, in MB.
@@ -112,10 +114,10 @@ void measure(
     if (own && way.server != Server::sqlite) return;
     const long long rows = burden == Burden::large ? large_rows
                            : options.rows > 0      ? options.rows
-                                                   : usual_rows(way.server, way.form);
+                                                   : usual_rows(way.server, way.strategy);
     const auto database = make_database(way.server);
     create_table(*database);
-    const Holder holder = fill(*database, way.form, burden, rows);
+    const Holder holder = fill(*database, way.strategy, burden, rows);
     static_cast<void>(peak_memory());
     measured.rates.push_back(
         speed_of(*database, own ? behind_own_rows(way) : way, workers, rows).rows_a_second);
@@ -139,7 +141,7 @@ void print(const Line& line) {
     };
     fmt::print(
         "| {:<30} | {:>11.0f} | {:>16} | {:>15} | {:>19} | {:>14} |\n",
-        fmt::format("{}, {} workers", queue_of(line.way.server, line.way.form), line.workers),
+        fmt::format("{}, {} workers", queue_of(line.way.server, line.way.strategy), line.workers),
         rate(Burden::none), beside(Burden::held), beside(Burden::own), beside(Burden::delayed),
         fmt::format("{:.0f}, {} MB", rate(Burden::large), line.measured.back().megabytes));
 }
@@ -149,7 +151,7 @@ std::vector<Line> chosen(const Options& options) {
     for (const Way& way : every_way()) {
         const bool known = way.server == Server::postgres || way.server == Server::sqlite;
         if (!known || way.name != "rowq" || missing(way.server) ||
-            !queue_of(way.server, way.form).starts_with(options.only))
+            !queue_of(way.server, way.strategy).starts_with(options.only))
             continue;
         for (const std::size_t workers : options.workers) lines.push_back({way, workers});
     }

@@ -106,11 +106,11 @@ double microseconds_of_claim(Claiming& claiming) {
 }
 
 // Medians in both tables, by claims that take turns.
-std::pair<double, double> measure(const Filled& one, const Filled& other, Form form) {
+std::pair<double, double> measure(const Filled& one, const Filled& other, ClaimStrategy strategy) {
     std::pair<std::vector<double>, std::vector<double>> times;
     for (int i = 0; i < connections; ++i) {
-        Claiming in_one(*one.database, describe(form, roles));
-        Claiming in_other(*other.database, describe(form, roles));
+        Claiming in_one(*one.database, describe(strategy, roles));
+        Claiming in_other(*other.database, describe(strategy, roles));
         for (int claim = 0; claim < claims; ++claim) {
             times.first.push_back(microseconds_of_claim(in_one));
             times.second.push_back(microseconds_of_claim(in_other));
@@ -139,8 +139,9 @@ int main(int argc, char** argv) try {
         const Filled disturbed = fill(table, options->rows);
         const Filled undisturbed = fill(tables.front(), options->rows);
         fmt::print("| {:<22} |", table.name);
-        for (const auto form : {Form::row_lock, Form::lease, Form::advisory}) {
-            const auto [time, usual] = measure(disturbed, undisturbed, form);
+        for (const auto strategy :
+             {ClaimStrategy::row_lock, ClaimStrategy::lease, ClaimStrategy::advisory}) {
+            const auto [time, usual] = measure(disturbed, undisturbed, strategy);
             fmt::print(" {:>9.0f} ({:.2f}) |", time, time / usual);
         }
         fmt::print("\n");

@@ -54,23 +54,23 @@ private:
     std::vector<double> waits_;
 };
 
-std::string measure(Server server, Form form, const Options& options, bool stuck) {
+std::string measure(Server server, ClaimStrategy strategy, const Options& options, bool stuck) {
     const auto database = make_database(server);
     create_table(*database);
-    if (form == Form::lease)
+    if (strategy == ClaimStrategy::lease)
         database->session().run("CREATE INDEX jobs_in_work ON jobs(queue, locked_until)");
     const auto errors = std::make_shared<Errors>();
     rowq::Broker broker(
         server == Server::sqlite ? url_of(*database) : database->url(),
         rowq::BrokerOptions().observer(errors));
-    const auto table = describe(form, {.fifo = true});
+    const auto table = describe(strategy, {.fifo = true});
     Waits waits;
     std::atomic<bool> over = false;
     broker
         .subscribe(
             table, rowq::fifo_all,
             [&](const std::string& pushed, const rowq::Delivery& delivery) {
-                if (delivery.group() != "g0")
+                if (delivery.queue() != "g0")
                     return waits.add(
                         Clock::now().time_since_epoch() - Clock::duration(std::stoll(pushed)));
                 if (stuck) over.wait(false);
@@ -96,7 +96,7 @@ std::string measure(Server server, Form form, const Options& options, bool stuck
 constexpr long long rows_at_once = 20'000;
 
 // Rows a second.
-double rate(Server server, Form form, std::size_t workers, bool in_order) {
+double rate(Server server, ClaimStrategy strategy, std::size_t workers, bool in_order) {
     const auto database = make_database(server);
     create_table(*database);
     auto& session = database->session();
@@ -104,7 +104,7 @@ double rate(Server server, Form form, std::size_t workers, bool in_order) {
     session.run(fmt::format(
         "UPDATE jobs SET queue = {}",
         database->of("'g' || (id % 1000)", "'g' || (id % 1000)", "concat('g', id % 1000)")));
-    if (form == Form::lease && in_order)
+    if (strategy == ClaimStrategy::lease && in_order)
         session.run("CREATE INDEX jobs_in_work ON jobs(queue, locked_until)");
     if (!in_order) session.run("CREATE INDEX jobs_all ON jobs(priority, retry_after, id)");
     session.run(database->of("VACUUM ANALYZE jobs", "ANALYZE", "ANALYZE TABLE jobs"));
@@ -115,9 +115,10 @@ double rate(Server server, Form form, std::size_t workers, bool in_order) {
         if (!watch.row()) broker.request_stop();
     };
     if (in_order)
-        broker.subscribe(describe(form, {.fifo = true}), rowq::fifo_all, handler).workers(workers);
+        broker.subscribe(describe(strategy, {.fifo = true}), rowq::fifo_all, handler)
+            .workers(workers);
     else
-        broker.subscribe(describe(form, {.group = false}), handler).workers(workers);
+        broker.subscribe(describe(strategy, {.queue = false}), handler).workers(workers);
     broker.run();
     if (errors->count > 0) throw std::runtime_error("errors were reported: this measures nothing");
     return watch.rows_a_second();
@@ -126,10 +127,10 @@ double rate(Server server, Form form, std::size_t workers, bool in_order) {
 template <class Show>
 void for_each_queue(const Options& options, Show show) {
     for (const auto server : all_servers()) {
-        for (const auto form : {Form::row_lock, Form::lease}) {
-            const std::string name = to_string(Case{server, form});
+        for (const auto strategy : {ClaimStrategy::row_lock, ClaimStrategy::lease}) {
+            const std::string name = to_string(Case{server, strategy});
             if (missing(server) || !name.starts_with(options.only)) continue;
-            show(server, form, name);
+            show(server, strategy, name);
             std::fflush(stdout);
         }
     }
@@ -141,11 +142,11 @@ void show_rates(const Options& options) {
         "| {:<20} | {:>13} | {:>20} |\n"
         "| ---                  |          ---: |                 ---: |\n",
         rows_at_once, options.rounds, "", "in no order", "each group in order");
-    for_each_queue(options, [&](Server server, Form form, const std::string& name) {
+    for_each_queue(options, [&](Server server, ClaimStrategy strategy, const std::string& name) {
         std::vector<double> free, ordered, ratios;
         for (int round = 0; round < options.rounds; ++round) {
-            free.push_back(rate(server, form, options.workers.front(), false));
-            ordered.push_back(rate(server, form, options.workers.front(), true));
+            free.push_back(rate(server, strategy, options.workers.front(), false));
+            ordered.push_back(rate(server, strategy, options.workers.front(), true));
             ratios.push_back(ordered.back() / free.back());
         }
         fmt::print(
@@ -171,10 +172,11 @@ int main(int argc, char** argv) try {
         "| ---                  |                   ---: |                   ---: |\n",
         options->rows, groups, interval.count(), options->workers.front(), "", "all are well",
         "one is stuck");
-    for_each_queue(*options, [&](Server server, Form form, const std::string& name) {
-        const auto well = measure(server, form, *options, false);
+    for_each_queue(*options, [&](Server server, ClaimStrategy strategy, const std::string& name) {
+        const auto well = measure(server, strategy, *options, false);
         fmt::print(
-            "| {:<20} | {:>22} | {:>22} |\n", name, well, measure(server, form, *options, true));
+            "| {:<20} | {:>22} | {:>22} |\n", name, well,
+            measure(server, strategy, *options, true));
     });
     show_rates(*options);
 } catch (const std::exception& error) {

@@ -24,23 +24,23 @@ namespace {
 
 struct Limit {
     Server server;
-    Form form;
+    ClaimStrategy strategy;
     long long rows; // enough for claims and commits of their usual size
     long target;
     long at_most;
 };
 
 constexpr std::array limits{
-    Limit{Server::postgres, Form::row_lock, 1'000, 20'000, 43'500},
-    Limit{Server::postgres, Form::lease, 10'000, 8'000, 18'000},
-    Limit{Server::postgres, Form::advisory, 1'000, 30'000, 54'500},
+    Limit{Server::postgres, ClaimStrategy::row_lock, 1'000, 20'000, 43'500},
+    Limit{Server::postgres, ClaimStrategy::lease, 10'000, 8'000, 18'000},
+    Limit{Server::postgres, ClaimStrategy::advisory, 1'000, 30'000, 54'500},
 };
 
-long long run(TestDatabase& database, Form form, long long rows) {
+long long run(TestDatabase& database, ClaimStrategy strategy, long long rows) {
     insert_range(database.session(), 1, rows);
     const std::string output = output_of(fmt::format(
         "valgrind --tool=callgrind --callgrind-out-file=/dev/null {} {} {} 1 2>&1",
-        helper_program("measured_worker"), literal(database.url()), to_string(form)));
+        helper_program("measured_worker"), literal(database.url()), to_string(strategy)));
     constexpr std::string_view label = "Collected : ";
     const auto place = output.find(label);
     if (place == std::string::npos)
@@ -49,10 +49,10 @@ long long run(TestDatabase& database, Form form, long long rows) {
 }
 
 // The least of some runs: how threads happen to take turns decides how many rows share a claim or a commit.
-long long instructions(TestDatabase& database, Form form, long long rows) {
+long long instructions(TestDatabase& database, ClaimStrategy strategy, long long rows) {
     constexpr int runs = 4;
     long long least = LLONG_MAX;
-    for (int i = 0; i < runs; ++i) least = std::min(least, run(database, form, rows));
+    for (int i = 0; i < runs; ++i) least = std::min(least, run(database, strategy, rows));
     return least;
 }
 
@@ -60,12 +60,12 @@ long long instructions(TestDatabase& database, Form form, long long rows) {
 bool measure(const Limit& limit) {
     const auto database = make_database(limit.server);
     create_table(*database);
-    const auto few = instructions(*database, limit.form, limit.rows);
-    const auto many = instructions(*database, limit.form, 2 * limit.rows);
+    const auto few = instructions(*database, limit.strategy, limit.rows);
+    const auto many = instructions(*database, limit.strategy, 2 * limit.rows);
     const auto a_row = (many - few) / limit.rows;
     fmt::print(
-        "| {:<20} | {:>9} | {:>7} | {:>7} | {:<6} |\n", queue_of(limit.server, limit.form), a_row,
-        limit.at_most, limit.target, a_row <= limit.target ? "holds" : "missed");
+        "| {:<20} | {:>9} | {:>7} | {:>7} | {:<6} |\n", queue_of(limit.server, limit.strategy),
+        a_row, limit.at_most, limit.target, a_row <= limit.target ? "holds" : "missed");
     return a_row <= limit.at_most;
 }
 
@@ -82,7 +82,7 @@ int main(int argc, char** argv) try {
                "| ---                  |      ---: |    ---: |    ---: | ---    |\n");
     bool all_hold = true;
     for (const Limit& limit : limits)
-        if (queue_of(limit.server, limit.form).starts_with(options->only))
+        if (queue_of(limit.server, limit.strategy).starts_with(options->only))
             all_hold = measure(limit) && all_hold;
     return all_hold ? 0 : 1;
 } catch (const std::exception& error) {

@@ -44,13 +44,13 @@ struct Times {
 // Where the row comes from: a publisher of the same process, or another connection, of whose rows the server tells.
 enum class From { here, elsewhere };
 
-Times measure(Server server, Form form, int rows, From from) {
+Times measure(Server server, ClaimStrategy strategy, int rows, From from) {
     const auto database = make_database(server);
     create_table(*database);
     const auto settled = std::make_shared<Settled>();
     rowq::Broker broker(database->url(), rowq::BrokerOptions().observer(settled));
     Clock::time_point called;
-    const auto table = describe(form);
+    const auto table = describe(strategy);
     broker.subscribe(table, "q", [&](const std::string&) { called = Clock::now(); }).workers(8);
     rowq::Publisher<std::string> publisher(broker, table, "q");
     broker.start();
@@ -88,10 +88,11 @@ std::string summary(std::vector<double> values) {
 void show(Server server, std::string name, int rows, From from = From::here) {
     if (missing(server)) return;
     if (from == From::elsewhere) name = "told: " + name;
-    for (const auto form : {Form::row_lock, Form::lease, Form::advisory}) {
-        const auto times = measure(server, form, rows, from);
+    for (const auto strategy :
+         {ClaimStrategy::row_lock, ClaimStrategy::lease, ClaimStrategy::advisory}) {
+        const auto times = measure(server, strategy, rows, from);
         std::printf(
-            "| %-25s | %20s | %20s |\n", (name + "/" + std::string(to_string(form))).c_str(),
+            "| %-25s | %20s | %20s |\n", (name + "/" + std::string(to_string(strategy))).c_str(),
             summary(times.to_handler).c_str(), summary(times.to_commit).c_str());
     }
 }

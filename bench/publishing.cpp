@@ -75,7 +75,7 @@ std::pair<double, double> round(Server server, long long rows) {
             rates.second = count / seconds([&] { write(database->session(), rows); });
         } else {
             rowq::Broker broker(url_of(*database));
-            rowq::Publisher<std::string> publisher(broker, describe(Form::lease), "q");
+            rowq::Publisher<std::string> publisher(broker, describe(ClaimStrategy::lease), "q");
             const std::vector<std::string> payloads(static_cast<std::size_t>(rows), payload);
             publisher.push(payload); // connects, as the bare way has
             database->session().run("DELETE FROM jobs");

@@ -37,7 +37,7 @@ double rate(Server server, std::size_t subscriptions, long long rows) {
     for (std::size_t i = 0; i < subscriptions; ++i)
         broker
             .subscribe(
-                describe(Form::lease), "q" + std::to_string(i),
+                describe(ClaimStrategy::lease), "q" + std::to_string(i),
                 [&](const std::string&) {
                     if (!watch.row()) broker.request_stop();
                 })
@@ -52,7 +52,7 @@ void measure(Server server, const Options& options) {
     for (int round = 0; round < options.rounds; ++round)
         for (std::size_t i = 0; i < counts.size(); ++i)
             rates.at(i).push_back(rate(server, counts.at(i), options.rows));
-    fmt::print("| {:<16} |", queue_of(server, Form::lease));
+    fmt::print("| {:<16} |", queue_of(server, ClaimStrategy::lease));
     for (const auto& some : rates)
         fmt::print(" {:>13.0f} ({:.2f}) |", median(some), median(some) / median(rates.front()));
     fmt::print("\n");
@@ -72,7 +72,7 @@ int main(int argc, char** argv) try {
         "| ---              |               ---: |                ---: |                ---: |\n",
         options->rows, options->rounds);
     for (const auto server : all_servers())
-        if (!missing(server) && queue_of(server, Form::lease).starts_with(options->only))
+        if (!missing(server) && queue_of(server, ClaimStrategy::lease).starts_with(options->only))
             measure(server, *options);
 } catch (const std::exception& error) {
     fmt::print(stderr, "subscriptions: {}\n", error.what());

@@ -29,7 +29,7 @@ std::vector<Queue> chosen(const Options& options) {
     std::vector<Queue> queues;
     std::map<Server, std::optional<std::string>> reasons;
     for (const Way& way : every_way()) {
-        const std::string name = queue_of(way.server, way.form);
+        const std::string name = queue_of(way.server, way.strategy);
         if (!name.starts_with(options.only)) continue;
         const auto [reason, first] = reasons.try_emplace(way.server, missing(way.server));
         if (first && reason->second) fmt::print(stderr, "left out: {}\n", *reason->second);
@@ -43,7 +43,7 @@ std::vector<Queue> chosen(const Options& options) {
 void measure(Measured& measured, std::size_t workers, const Options& options) {
     auto& [way, speeds] = measured;
     if (!way.by_workers && workers != options.workers.front()) return;
-    const long long rows = options.rows > 0 ? options.rows : usual_rows(way.server, way.form);
+    const long long rows = options.rows > 0 ? options.rows : usual_rows(way.server, way.strategy);
     const auto database = make_database(way.server);
     create_table(*database);
     insert_range(database->session(), 1, rows);

@@ -27,7 +27,7 @@ bool sqlite_syncs() {
 }
 
 // The first `stuck` rows stay in work, by as many workers more, until the others are done.
-template <Form form, std::size_t stuck = 0>
+template <ClaimStrategy strategy, std::size_t stuck = 0>
 void rowq_loop(const std::string& url, std::size_t workers, Stopwatch& watch) {
     const auto errors = std::make_shared<Errors>();
     std::atomic<std::size_t> started{0};
@@ -40,7 +40,7 @@ void rowq_loop(const std::string& url, std::size_t workers, Stopwatch& watch) {
         over = true;
         over.notify_all();
     };
-    broker.subscribe(describe(form), "q", handler).workers(workers + stuck);
+    broker.subscribe(describe(strategy), "q", handler).workers(workers + stuck);
     broker.run();
     if (errors->count > 0) throw std::runtime_error("errors were reported: this measures nothing");
 }
@@ -52,13 +52,13 @@ std::string url_of(const TestDatabase& database) {
     return database.url() + (relaxed ? "?synchronous=off" : "");
 }
 
-std::string queue_of(Server server, Form form) {
+std::string queue_of(Server server, ClaimStrategy strategy) {
     const auto name = server == Server::postgres ? "postgresql" : to_string(server);
-    return std::string(name).append("/").append(to_string(form));
+    return std::string(name).append("/").append(to_string(strategy));
 }
 
-long long usual_rows(Server server, Form form) noexcept {
-    if (form != Form::lease) return 20'000;
+long long usual_rows(Server server, ClaimStrategy strategy) noexcept {
+    if (strategy != ClaimStrategy::lease) return 20'000;
     return server == Server::sqlite ? 100'000 : 50'000;
 }
 
@@ -67,54 +67,55 @@ std::vector<Way> every_way() {
 #if ROWQ_WITH_POSTGRES
     constexpr auto pg = Server::postgres;
     ways.insert(
-        ways.end(), {{pg, Form::row_lock, "rowq", true, rowq_loop<Form::row_lock>},
-                     {pg, Form::row_lock, "raw, four trips", true, postgres_row_lock<4>},
-                     {pg, Form::row_lock, "raw, one trip", true, postgres_row_lock<1>},
-                     {pg, Form::lease, "rowq", true, rowq_loop<Form::lease>},
-                     {pg, Form::lease, "raw, one by one", true, postgres_lease_one_by_one},
-                     {pg, Form::lease, "raw, 500 at a time", false, postgres_lease_500_at_a_time},
-                     {pg, Form::advisory, "rowq", true, rowq_loop<Form::advisory>},
-                     {pg, Form::advisory, "raw", true, postgres_advisory}});
+        ways.end(),
+        {{pg, ClaimStrategy::row_lock, "rowq", true, rowq_loop<ClaimStrategy::row_lock>},
+         {pg, ClaimStrategy::row_lock, "raw, four trips", true, postgres_row_lock<4>},
+         {pg, ClaimStrategy::row_lock, "raw, one trip", true, postgres_row_lock<1>},
+         {pg, ClaimStrategy::lease, "rowq", true, rowq_loop<ClaimStrategy::lease>},
+         {pg, ClaimStrategy::lease, "raw, one by one", true, postgres_lease_one_by_one},
+         {pg, ClaimStrategy::lease, "raw, 500 at a time", false, postgres_lease_500_at_a_time},
+         {pg, ClaimStrategy::advisory, "rowq", true, rowq_loop<ClaimStrategy::advisory>},
+         {pg, ClaimStrategy::advisory, "raw", true, postgres_advisory}});
     if (has_peers()) {
         const auto advisory = ways.end() - 2;
         ways.insert(
-            advisory, {{pg, Form::lease, "graphile-worker", true, graphile_worker},
-                       {pg, Form::lease, "pg-boss", true, pg_boss}});
+            advisory, {{pg, ClaimStrategy::lease, "graphile-worker", true, graphile_worker},
+                       {pg, ClaimStrategy::lease, "pg-boss", true, pg_boss}});
     }
 #endif
 #if ROWQ_WITH_MYSQL
     for (const auto server : {Server::mariadb, Server::mysql}) {
         ways.insert(
             ways.end(),
-            {{server, Form::row_lock, "rowq", true, rowq_loop<Form::row_lock>},
-             {server, Form::row_lock, "raw, four trips", true, mysql_row_lock<4>},
-             {server, Form::row_lock, "raw, one trip", true, mysql_row_lock<1>},
-             {server, Form::lease, "rowq", true, rowq_loop<Form::lease>},
-             {server, Form::lease, "raw, one by one", true, mysql_lease_one_by_one},
-             {server, Form::lease, "raw, 500 at a time", false, mysql_lease_500_at_a_time},
-             {server, Form::advisory, "rowq", true, rowq_loop<Form::advisory>},
-             {server, Form::advisory, "raw", true, mysql_advisory}});
+            {{server, ClaimStrategy::row_lock, "rowq", true, rowq_loop<ClaimStrategy::row_lock>},
+             {server, ClaimStrategy::row_lock, "raw, four trips", true, mysql_row_lock<4>},
+             {server, ClaimStrategy::row_lock, "raw, one trip", true, mysql_row_lock<1>},
+             {server, ClaimStrategy::lease, "rowq", true, rowq_loop<ClaimStrategy::lease>},
+             {server, ClaimStrategy::lease, "raw, one by one", true, mysql_lease_one_by_one},
+             {server, ClaimStrategy::lease, "raw, 500 at a time", false, mysql_lease_500_at_a_time},
+             {server, ClaimStrategy::advisory, "rowq", true, rowq_loop<ClaimStrategy::advisory>},
+             {server, ClaimStrategy::advisory, "raw", true, mysql_advisory}});
     }
 #endif
 #if ROWQ_WITH_SQLITE
     constexpr auto lite = Server::sqlite;
-    const auto add = [&](Form form, auto run) {
-        ways.push_back({lite, form, "rowq", true, run});
-        ways.push_back({lite, form, "raw, 1 a commit", false, sqlite_1_a_commit});
-        ways.push_back({lite, form, "raw, 8 a commit", false, sqlite_8_a_commit});
+    const auto add = [&](ClaimStrategy strategy, auto run) {
+        ways.push_back({lite, strategy, "rowq", true, run});
+        ways.push_back({lite, strategy, "raw, 1 a commit", false, sqlite_1_a_commit});
+        ways.push_back({lite, strategy, "raw, 8 a commit", false, sqlite_8_a_commit});
     };
-    add(Form::row_lock, rowq_loop<Form::row_lock>);
-    add(Form::lease, rowq_loop<Form::lease>);
-    add(Form::advisory, rowq_loop<Form::advisory>);
+    add(ClaimStrategy::row_lock, rowq_loop<ClaimStrategy::row_lock>);
+    add(ClaimStrategy::lease, rowq_loop<ClaimStrategy::lease>);
+    add(ClaimStrategy::advisory, rowq_loop<ClaimStrategy::advisory>);
 #endif
     return ways;
 }
 
 Way behind_own_rows(Way way) noexcept {
     constexpr std::size_t stuck = own_rows;
-    way.run = way.form == Form::row_lock ? rowq_loop<Form::row_lock, stuck>
-              : way.form == Form::lease  ? rowq_loop<Form::lease, stuck>
-                                         : rowq_loop<Form::advisory, stuck>;
+    way.run = way.strategy == ClaimStrategy::row_lock ? rowq_loop<ClaimStrategy::row_lock, stuck>
+              : way.strategy == ClaimStrategy::lease  ? rowq_loop<ClaimStrategy::lease, stuck>
+                                                      : rowq_loop<ClaimStrategy::advisory, stuck>;
     return way;
 }
 

@@ -17,7 +17,7 @@ namespace rowq::bench {
 
 struct Way {
     test::Server server;
-    test::Form form;
+    test::ClaimStrategy strategy;
     std::string_view name;
     bool by_workers; // false: it is the same with any number of them
     void (*run)(const std::string& url, std::size_t workers, Stopwatch& watch);
@@ -36,7 +36,7 @@ public:
 [[nodiscard]] std::string url_of(const test::TestDatabase& database);
 
 // "postgresql/row_lock"
-[[nodiscard]] std::string queue_of(test::Server server, test::Form form);
+[[nodiscard]] std::string queue_of(test::Server server, test::ClaimStrategy strategy);
 
 // By database and form; first rowq, last the loop that it has to keep up with.
 [[nodiscard]] std::vector<Way> every_way();
@@ -46,7 +46,7 @@ inline constexpr int own_rows = 3'000;
 [[nodiscard]] Way behind_own_rows(Way way) noexcept;
 
 // How many rows a table has unless told otherwise: the plans and the speed of claims depend on it.
-[[nodiscard]] long long usual_rows(test::Server server, test::Form form) noexcept;
+[[nodiscard]] long long usual_rows(test::Server server, test::ClaimStrategy strategy) noexcept;
 
 // The databases' versions, and whether their commits wait for the disk.
 [[nodiscard]] std::string settings();

@@ -36,7 +36,7 @@ struct Backlog {
 };
 
 // Returns jobs per second.
-double work_off(TestDatabase& database, Form form, const Backlog& backlog) {
+double work_off(TestDatabase& database, ClaimStrategy strategy, const Backlog& backlog) {
     insert_range(database.session(), 1, backlog.jobs);
     if (backlog.retry_every > 0)
         database.session().run(fmt::format(
@@ -47,7 +47,7 @@ double work_off(TestDatabase& database, Form form, const Backlog& backlog) {
     Stopwatch watch(backlog.jobs);
     const auto errors = std::make_shared<Errors>();
     rowq::Broker broker(url_of(database), rowq::BrokerOptions().observer(errors));
-    auto subscription = broker.subscribe(describe(form), "q", [&](const std::string&) {
+    auto subscription = broker.subscribe(describe(strategy), "q", [&](const std::string&) {
         std::this_thread::sleep_for(backlog.job_length);
         if (!watch.row()) broker.request_stop();
     });
@@ -59,13 +59,13 @@ double work_off(TestDatabase& database, Form form, const Backlog& backlog) {
     return watch.rows_a_second();
 }
 
-double some_second_attempts(TestDatabase& database, Form form, bool adverse) {
-    return work_off(database, form, {.max_attempts = 25, .retry_every = adverse ? 100 : 0});
+double some_second_attempts(TestDatabase& database, ClaimStrategy strategy, bool adverse) {
+    return work_off(database, strategy, {.max_attempts = 25, .retry_every = adverse ? 100 : 0});
 }
 
-double retries_at_startup(TestDatabase& database, Form form, bool adverse) {
+double retries_at_startup(TestDatabase& database, ClaimStrategy strategy, bool adverse) {
     return work_off(
-        database, form,
+        database, strategy,
         {.workers = 64,
          .jobs = 7'000,
          .job_length = 20ms,
@@ -74,13 +74,13 @@ double retries_at_startup(TestDatabase& database, Form form, bool adverse) {
          .retry_attempt = 3});
 }
 
-double low_cap(TestDatabase& database, Form form, bool adverse) {
-    return work_off(database, form, {.max_attempts = adverse ? 2 : 0});
+double low_cap(TestDatabase& database, ClaimStrategy strategy, bool adverse) {
+    return work_off(database, strategy, {.max_attempts = adverse ? 2 : 0});
 }
 
 // Pushes 1,000 jobs a second, and returns the p99 wait of first attempts in milliseconds. The backoff
 // is a tenth of the default, so that failing jobs reach all five attempts early in the run.
-double steady_failures(TestDatabase& database, Form form, bool adverse) {
+double steady_failures(TestDatabase& database, ClaimStrategy strategy, bool adverse) {
     constexpr std::size_t total = 5'000, per_push = 10;
     std::mutex mutex;
     std::vector<double> waits;
@@ -98,12 +98,12 @@ double steady_failures(TestDatabase& database, Form form, bool adverse) {
         if (adverse && std::get<std::int64_t>(delivery.id()) % 20 == 0)
             throw std::runtime_error("always fails");
     };
-    broker.subscribe(describe(form), "q", handler)
+    broker.subscribe(describe(strategy), "q", handler)
         .workers(64)
         .max_attempts(5)
         .dead_letter("failed")
         .backoff(100ms, 30s);
-    rowq::Publisher<std::string> publisher(broker, describe(form), "q");
+    rowq::Publisher<std::string> publisher(broker, describe(strategy), "q");
     const std::jthread producer([&] {
         auto next = SteadyClock::now() + 200ms;
         for (std::size_t pushed = 0; pushed < total; pushed += per_push) {
@@ -119,25 +119,27 @@ double steady_failures(TestDatabase& database, Form form, bool adverse) {
 
 struct Workload {
     std::string_view name;
-    Form form;
+    ClaimStrategy strategy;
     std::string_view description;
     std::string_view target; // for the ratio
-    double (*measure)(TestDatabase&, Form, bool adverse);
+    double (*measure)(TestDatabase&, ClaimStrategy, bool adverse);
 };
 
 constexpr Workload workloads[] = {
-    {"W1", Form::lease, "1 % of jobs on attempt 2 (jobs/s)", ">= 0.85", some_second_attempts},
-    {"W2", Form::lease, "10 % on attempt 3 of 5 at startup (jobs/s)", ">= 0.9", retries_at_startup},
-    {"W2", Form::advisory, "10 % on attempt 3 of 5 at startup (jobs/s)", ">= 0.9",
+    {"W1", ClaimStrategy::lease, "1 % of jobs on attempt 2 (jobs/s)", ">= 0.85",
+     some_second_attempts},
+    {"W2", ClaimStrategy::lease, "10 % on attempt 3 of 5 at startup (jobs/s)", ">= 0.9",
      retries_at_startup},
-    {"W3", Form::lease, "5 % always fail (p99 wait, ms)", "<= 3", steady_failures},
-    {"W4", Form::lease, "max_attempts 2 (jobs/s)", ">= 0.8", low_cap}};
+    {"W2", ClaimStrategy::advisory, "10 % on attempt 3 of 5 at startup (jobs/s)", ">= 0.9",
+     retries_at_startup},
+    {"W3", ClaimStrategy::lease, "5 % always fail (p99 wait, ms)", "<= 3", steady_failures},
+    {"W4", ClaimStrategy::lease, "max_attempts 2 (jobs/s)", ">= 0.8", low_cap}};
 
 void report(const std::string& name, const Workload& workload, Server server, int rounds) {
     const auto measure = [&](bool adverse) {
         const auto database = make_database(server);
         create_table(*database);
-        return workload.measure(*database, workload.form, adverse);
+        return workload.measure(*database, workload.strategy, adverse);
     };
     std::vector<double> reference, adverse, ratios;
     for (int round = 0; round < rounds; ++round) {
@@ -164,7 +166,8 @@ int main(int argc, char** argv) try {
         "| case | condition | without | with | ratio | target |\n|---|---|--:|--:|--:|--:|\n");
     for (const Workload& workload : workloads) {
         for (const Server server : all_servers()) {
-            const auto name = fmt::format("{}/{}", workload.name, queue_of(server, workload.form));
+            const auto name =
+                fmt::format("{}/{}", workload.name, queue_of(server, workload.strategy));
             if (name.find(options->only) != std::string::npos && !missing(server))
                 report(name, workload, server, options->rounds);
         }

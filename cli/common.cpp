@@ -83,7 +83,7 @@ detail::Description describe(const Globals& globals, const std::string& key) {
     }
     detail::sql::InitOptions options;
     options.table = globals.table;
-    options.form = detail::Form::row_lock;
+    options.strategy = detail::ClaimStrategy::row_lock;
     const auto database = open(globals);
     const auto columns = [&] {
         try {
@@ -108,30 +108,30 @@ detail::Description describe(const Globals& globals, const std::string& key) {
     if (!key.empty() && has_lease)
         throw UsageError(fmt::format(
             "--key: {} is in the lease form, whose rows a key does not hold; leave --key out, or create the "
-            "table with rowq init --form advisory",
+            "table with rowq init --claim advisory",
             globals.table));
     if (!key.empty()) {
-        options.form = detail::Form::advisory;
+        options.strategy = detail::ClaimStrategy::advisory;
         options.lock_key = key;
     } else if (has_lease) {
-        options.form = detail::Form::lease;
+        options.strategy = detail::ClaimStrategy::lease;
     }
     return detail::sql::init_description(options);
 }
 
-std::string group_to_use(
+std::string queue_to_use(
     const detail::Description& description, const std::optional<std::string>& given) {
-    if (detail::Table(description).has(detail::Role::group)) return given.value_or("default");
-    if (given) throw UsageError("--group: the table has no group column: leave it out");
+    if (detail::Table(description).has(detail::Role::queue)) return given.value_or("default");
+    if (given) throw UsageError("--queue: the table has no group column: leave it out");
     return {};
 }
 
-Route queue_to_use(
+Route route_to_use(
     const Globals& globals, const std::optional<std::string>& route,
-    const std::optional<std::string>& group) {
+    const std::optional<std::string>& queue) {
     if (!route) {
         const auto description = describe(globals);
-        return {Table<void>(description, {}), group_to_use(description, group)};
+        return {Table<void>(description, {}), queue_to_use(description, queue)};
     }
     if (globals.config.empty())
         throw UsageError("--route: the names stand in a file: name it with --config");
@@ -139,18 +139,18 @@ Route queue_to_use(
     // Only the table that the name leads to has to be there.
     Routes routes;
     for (const auto& known : configured(globals).routes) {
-        const auto table = rowq::table(known.table).id("id").group("group");
+        const auto table = rowq::table(known.table).id("id").queue("queue");
         if (known.is_prefix)
             routes.add_prefix(known.name, table);
         else
-            routes.add(known.name, table, known.group);
+            routes.add(known.name, table, known.queue);
     }
     const auto found = routes.find(*route);
     Globals of_table = globals;
     of_table.table = found.table.description().table.view();
     const auto description = describe(of_table);
-    const bool grouped = detail::Table(description).has(detail::Role::group);
-    return {Table<void>(description, {}), grouped ? found.group : ""};
+    const bool has_queues = detail::Table(description).has(detail::Role::queue);
+    return {Table<void>(description, {}), has_queues ? found.queue : ""};
 }
 
 void print_line(std::string_view line) {

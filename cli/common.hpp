@@ -59,13 +59,13 @@ public:
 
 // The group a command works on: the one given, else "default"; empty where the table has none. Throws UsageError for one that a table
 // without groups cannot have.
-[[nodiscard]] std::string group_to_use(
+[[nodiscard]] std::string queue_to_use(
     const detail::Description& description, const std::optional<std::string>& given);
 
 // The queue that a name stands for by the routes of --config; without a name, that of the global options and the group.
-[[nodiscard]] Route queue_to_use(
+[[nodiscard]] Route route_to_use(
     const Globals& globals, const std::optional<std::string>& route,
-    const std::optional<std::string>& group);
+    const std::optional<std::string>& queue);
 
 // Standard output, checked: throws std::runtime_error when it cannot be written (closed, full).
 void print_line(std::string_view line);

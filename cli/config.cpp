@@ -123,7 +123,7 @@ private:
 
 constexpr std::pair<std::string_view, Role> roles[]{
     {"id", Role::id},
-    {"group", Role::group},
+    {"queue", Role::queue},
     {"priority", Role::priority},
     {"retry_after", Role::retry_after},
     {"attempt", Role::attempt},
@@ -161,11 +161,11 @@ void read_route(Config& config, Entry& entry) {
     if (name.has_value() == prefix.has_value())
         entry.refuse("a route has either a name or a prefix of names");
     if (!table) entry.refuse("a route needs the table that it leads to");
-    const auto group = entry.text("group");
-    if (group && prefix)
+    const auto queue = entry.text("queue");
+    if (queue && prefix)
         entry.refuse("a route by prefix leads to the groups of these names: leave group out");
     config.routes.push_back(
-        {name ? *name : *prefix, prefix.has_value(), *table, group.value_or("")});
+        {name ? *name : *prefix, prefix.has_value(), *table, queue.value_or("")});
 }
 
 void read_subscription(Config& config, Entry& entry) {
@@ -173,7 +173,7 @@ void read_subscription(Config& config, Entry& entry) {
     const auto route = entry.text("route");
     WorkOptions options{
         .exec = entry.text("exec").value_or(""),
-        .group = entry.text("group"),
+        .queue = entry.text("queue"),
         .workers = static_cast<std::size_t>(entry.count("workers", most_workers).value_or(1)),
         .batch = entry.count("batch", most_rows),
         .max_attempts = entry.count("max_attempts", most_rows),
@@ -184,9 +184,9 @@ void read_subscription(Config& config, Entry& entry) {
         .fifo_all = entry.flag("fifo_all")};
     if (options.exec.find_first_not_of(" \t\n") == std::string::npos)
         entry.refuse("a subscription needs the command that it runs: exec = \"..\"");
-    if (route && (table || options.group || options.fifo_all))
+    if (route && (table || options.queue || options.fifo_all))
         entry.refuse("a route says table and group: leave them out");
-    if (options.fifo_all && options.group)
+    if (options.fifo_all && options.queue)
         entry.refuse("fifo_all reads every group: leave group out");
     if (options.max_attempts.has_value() == options.dead_letter.empty())
         entry.refuse(

@@ -15,7 +15,7 @@ namespace rowq::cli {
 // How rowq work serves a queue.
 struct WorkOptions {
     std::string exec; // for sh -c
-    std::optional<std::string> group;
+    std::optional<std::string> queue;
     std::size_t workers = 1;
     std::optional<std::size_t> batch;
     std::optional<int> max_attempts;
@@ -31,7 +31,7 @@ struct Config {
         std::string name;
         bool is_prefix = false;
         std::string table;
-        std::string group; // empty: the name
+        std::string queue; // empty: the name
     };
     struct Subscription {
         std::string table;

@@ -16,7 +16,7 @@ namespace rowq::cli {
 namespace {
 
 struct InitCommand {
-    std::string form = "lease";
+    std::string strategy = "lease";
     std::string key;
     bool trigger = false;
     bool print = false;
@@ -25,10 +25,10 @@ struct InitCommand {
 detail::sql::InitOptions init_options(const Globals& globals, const InitCommand& command) {
     detail::sql::InitOptions options;
     options.table = globals.table;
-    if (command.form == "row-lock") options.form = detail::Form::row_lock;
-    if (command.form == "advisory") options.form = detail::Form::advisory;
-    if (!command.key.empty() && options.form != detail::Form::advisory)
-        throw UsageError("--key: only the advisory form has a key; add --form advisory");
+    if (command.strategy == "row-lock") options.strategy = detail::ClaimStrategy::row_lock;
+    if (command.strategy == "advisory") options.strategy = detail::ClaimStrategy::advisory;
+    if (!command.key.empty() && options.strategy != detail::ClaimStrategy::advisory)
+        throw UsageError("--key: only the advisory form has a key; add --claim advisory");
     options.lock_key = command.key.empty() ? "{id}" : command.key;
     options.announces = command.trigger;
     return options;
@@ -45,7 +45,7 @@ void check_created(detail::db::Database& database, const detail::sql::InitOption
     for (const auto& column : table.columns()) {
         if (!has(column.name)) difference = fmt::format("it has no column {}", column.name);
     }
-    if (options.form != detail::Form::lease && has("locked_until"))
+    if (options.strategy != detail::ClaimStrategy::lease && has("locked_until"))
         difference = "it is in the lease form, since it has a column locked_until";
     for (const auto& part : table.lock_key()) {
         if (part.is_column && !has(part.text))
@@ -95,9 +95,9 @@ void add_init(CLI::App& app, const Globals& globals) {
     auto* init = app.add_subcommand(
         "init", "Create the recommended table and its claim index; safe to repeat");
     init->footer(
-        "Example:\n  rowq init --db postgresql://localhost/app\n  rowq init --form row-lock --print");
+        "Example:\n  rowq init --db postgresql://localhost/app\n  rowq init --claim row-lock --print");
     init->add_option(
-            "--form", command->form,
+            "--claim", command->strategy,
             "How rows are held while in work: lease (default), row-lock or advisory")
         ->check(CLI::IsMember({"lease", "row-lock", "advisory"}));
     init->add_option(

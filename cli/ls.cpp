@@ -31,7 +31,7 @@ void print_rows(
     std::vector<std::vector<std::string>> cells;
     for (const auto& row : rows) {
         if (json) {
-            nlohmann::json object{{"id", nullptr}, {"group", row.group}, {"state", row.state}};
+            nlohmann::json object{{"id", nullptr}, {"queue", row.queue}, {"state", row.state}};
             if (row.id) std::visit([&](const auto& id) { object["id"] = id; }, *row.id);
             if (row.attempt) object["attempt"] = *row.attempt;
             if (row.due) object["due"] = detail::db::format_timestamp(*row.due) + "Z";
@@ -40,14 +40,14 @@ void print_rows(
             continue;
         }
         cells.push_back(
-            {row.id ? to_string(*row.id) : "?", row.group, row.state,
+            {row.id ? to_string(*row.id) : "?", row.queue, row.state,
              row.attempt ? std::to_string(*row.attempt) : "-",
              row.due ? distance(*row.due - now) : "-"});
         if (command.payload)
             cells.back().push_back(detail::shortened(row.payload.value_or(""), longest_preview));
     }
     if (json) return;
-    std::vector<std::string> head{"ID", "GROUP", "STATE", "ATTEMPT", "DUE"};
+    std::vector<std::string> head{"ID", "QUEUE", "STATE", "ATTEMPT", "DUE"};
     if (command.payload) head.emplace_back("PAYLOAD");
     print_table(head, std::move(cells));
 }
@@ -57,7 +57,7 @@ void run(const Globals& globals, const LsCommand& command) {
         throw UsageError(
             "--state dead and --dead-letter come together: which rows, and the name that \"rowq work\" gives their place");
     auto description = describe(globals);
-    if (!command.dead_letter.empty() && !detail::Table(description).has(detail::Role::group))
+    if (!command.dead_letter.empty() && !detail::Table(description).has(detail::Role::queue))
         detail::set_table(description, command.dead_letter);
     const detail::Table table(description);
     const auto database = open(globals);
@@ -75,8 +75,8 @@ void add_ls(CLI::App& app, const Globals& globals) {
         app.add_subcommand("ls", "List rows with state, attempt and due time, in claim order");
     ls->footer("Example:\n  rowq ls --state delayed --limit 50");
     ls->add_option(
-          "--state", command->state, "Only rows that are due, delayed, working, done or dead")
-        ->check(CLI::IsMember({"due", "delayed", "working", "done", "dead"}));
+          "--state", command->state, "Only rows that are due, delayed, running, done or dead")
+        ->check(CLI::IsMember({"due", "delayed", "running", "done", "dead"}));
     ls->add_option(
         "--dead-letter", command->dead_letter,
         "With --state dead: the group (or, in a table without groups, the table) that \"rowq work\" moves them to");

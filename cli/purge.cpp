@@ -14,7 +14,7 @@ namespace {
 
 struct PurgeCommand {
     std::string older_than;
-    std::optional<std::string> group;
+    std::optional<std::string> queue;
     std::int64_t limit = detail::ops::no_limit;
 };
 
@@ -27,11 +27,11 @@ void run(const Globals& globals, const PurgeCommand& command) {
             "{} keeps no finished rows to purge: without processed_at they are deleted at once; if it has such a "
             "column, name it in a file for --config",
             globals.table));
-    if (command.group) static_cast<void>(group_to_use(description, command.group));
+    if (command.queue) static_cast<void>(queue_to_use(description, command.queue));
     const auto database = open(globals);
     count_rows(globals, "deleted", [&](const auto& progress) {
         return detail::ops::purge(
-            *database, table, {now(database) - age, command.group, command.limit}, progress);
+            *database, table, {now(database) - age, command.queue, command.limit}, progress);
     });
 }
 
@@ -48,7 +48,7 @@ void add_purge(CLI::App& app, const Globals& globals) {
             "--older-than", command->older_than,
             "How long ago they were finished, by the database's clock: 500ms, 30s, 5m, 2h")
         ->required();
-    purge->add_option("--group", command->group, "Only rows of this group. Default: all groups");
+    purge->add_option("--queue", command->queue, "Only rows of this group. Default: all groups");
     purge->add_option("--limit", command->limit, "Rows at most. Default: all")
         ->check(CLI::Range(1, 1'000'000'000));
     purge->callback([&globals, command] { run(globals, *command); });

@@ -22,7 +22,7 @@ namespace rowq::cli {
 namespace {
 
 struct PushCommand {
-    std::optional<std::string> group;
+    std::optional<std::string> queue;
     std::optional<std::string> route;
     std::optional<std::int64_t> priority;
     std::string delay;
@@ -99,11 +99,11 @@ PushOptions push_options(const PushCommand& command) {
 
 void run(const Globals& globals, const PushCommand& command) {
     const auto options = push_options(command);
-    const auto queue = queue_to_use(globals, command.route, command.group);
+    const auto route = route_to_use(globals, command.route, command.queue);
     auto lines = command.lines ? spool_standard_input(command) : LineSpool();
     const auto payload = command.lines ? std::string() : single_payload(command);
     Broker broker(existing(globals.db), BrokerOptions().clock(database_clock));
-    detail::PublisherCore publisher(broker, queue.table.description(), queue.group, false);
+    detail::PublisherCore publisher(broker, route.table.description(), route.queue, false);
     if (command.lines) std::shared_ptr(detail::database_of(broker))->shrink_cache();
     LineSpool output; // printed only after the commit
     publisher.push_streamed(
@@ -126,14 +126,14 @@ void add_push(CLI::App& app, const Globals& globals) {
     const auto command = std::make_shared<PushCommand>();
     auto* push = app.add_subcommand("push", "Enqueue a payload, or standard input; prints the ids");
     push->footer(
-        "Example:\n  rowq push '{\"to\": \"ada@example.org\"}' --delay 5m\n  ls *.jpg | rowq push --lines --group images");
+        "Example:\n  rowq push '{\"to\": \"ada@example.org\"}' --delay 5m\n  ls *.jpg | rowq push --lines --queue images");
     push->add_option(
         "PAYLOAD", command->payload, "What the worker gets; - or nothing: standard input");
-    auto* group = push->add_option("--group", command->group, "Default: default");
+    auto* queue = push->add_option("--queue", command->queue, "Default: default");
     push->add_option(
             "--route", command->route,
             "In place of a table and group: a name with a route in --config")
-        ->excludes(group);
+        ->excludes(queue);
     push->add_option(
             "--priority", command->priority, "An integer; smaller is claimed first. Default: 0")
         ->check([](const std::string& text) {

@@ -19,22 +19,22 @@ struct RedriveCommand {
     std::int64_t limit = detail::ops::no_limit;
 };
 
-void check_places(const Globals& globals, const RedriveCommand& command, bool has_groups) {
-    if (has_groups && command.to.empty())
+void check_places(const Globals& globals, const RedriveCommand& command, bool has_queues) {
+    if (has_queues && command.to.empty())
         throw UsageError(
             "--to: which group do the rows go back to? They do not tell where they came from");
-    if (!has_groups && !command.to.empty())
+    if (!has_queues && !command.to.empty())
         throw UsageError(fmt::format(
             "--to: the table has no groups, so rows go from the table {} to {}: leave --to out",
             command.from, globals.table));
-    if (command.from == (has_groups ? command.to : globals.table))
+    if (command.from == (has_queues ? command.to : globals.table))
         throw UsageError(fmt::format(
             "--from: {} is where the rows are to go: name their dead letter", command.from));
 }
 
 void run(const Globals& globals, const RedriveCommand& command) {
     const detail::Table table(describe(globals));
-    check_places(globals, command, table.has(detail::Role::group));
+    check_places(globals, command, table.has(detail::Role::queue));
     const detail::ops::Redrive redrive{
         command.from, command.to, {command.ids.begin(), command.ids.end()}, command.limit};
     const auto database = open(globals);

@@ -67,7 +67,7 @@ Outcome Runner::run_batch(
         const Json row{
             {"id", id},
             {"attempt", delivery.attempt()},
-            {"group", delivery.group()},
+            {"queue", delivery.queue()},
             {"headers", headers},
             {"payload", payloads[i]}};
         lines.append(row.dump(-1, ' ', false, Json::error_handler_t::replace)).append("\n");
@@ -81,7 +81,7 @@ Command Runner::command(std::string input, const Delivery& first) const {
     return {
         options_.text,
         std::move(input),
-        {{"ROWQ_GROUP", first.group()}},
+        {{"ROWQ_QUEUE", first.queue()}},
         options_.timeout,
         options_.output_to_errors};
 }

@@ -16,43 +16,43 @@ namespace rowq::cli {
 
 namespace {
 
-using Groups = std::vector<detail::ops::GroupStats>;
+using Queues = std::vector<detail::ops::QueueStats>;
 
-std::int64_t waiting(const detail::ops::GroupStats& group) {
-    return group.due + group.delayed + group.working.value_or(0);
+std::int64_t waiting(const detail::ops::QueueStats& queue) {
+    return queue.due + queue.delayed + queue.running.value_or(0);
 }
 
 // `before`: the same a second ago, for how fast the queue grows; null on the first look.
-void print_groups(
-    const Groups& groups, const std::map<std::string, std::int64_t>* before, bool json,
+void print_queues(
+    const Queues& queues, const std::map<std::string, std::int64_t>* before, bool json,
     Timestamp now) {
     std::vector<std::vector<std::string>> cells;
-    for (const auto& group : groups) {
-        const std::string working = group.working ? std::to_string(*group.working) : "-";
-        const auto age = group.oldest_due ? now - *group.oldest_due : std::chrono::microseconds{0};
+    for (const auto& queue : queues) {
+        const std::string running = queue.running ? std::to_string(*queue.running) : "-";
+        const auto age = queue.oldest_due ? now - *queue.oldest_due : std::chrono::microseconds{0};
         std::string rate = "-";
-        if (before != nullptr && before->contains(group.group))
-            rate = fmt::format("{:+}", waiting(group) - before->at(group.group));
+        if (before != nullptr && before->contains(queue.queue))
+            rate = fmt::format("{:+}", waiting(queue) - before->at(queue.queue));
         if (json) {
             nlohmann::json object{
-                {"group", group.group},
-                {"due", group.due},
-                {"delayed", group.delayed},
-                {"done", group.done}};
-            if (group.working) object["working"] = *group.working;
-            if (group.oldest_due)
+                {"queue", queue.queue},
+                {"due", queue.due},
+                {"delayed", queue.delayed},
+                {"done", queue.done}};
+            if (queue.running) object["running"] = *queue.running;
+            if (queue.oldest_due)
                 object["oldest_due_seconds"] = std::chrono::duration<double>(age).count();
             print_json(object);
             continue;
         }
         cells.push_back(
-            {group.group.empty() ? "-" : group.group, std::to_string(group.due),
-             std::to_string(group.delayed), working, std::to_string(group.done),
-             group.oldest_due ? distance(-age) : "-"});
+            {queue.queue.empty() ? "-" : queue.queue, std::to_string(queue.due),
+             std::to_string(queue.delayed), running, std::to_string(queue.done),
+             queue.oldest_due ? distance(-age) : "-"});
         if (before != nullptr) cells.back().push_back(rate);
     }
     if (json) return;
-    std::vector<std::string> head{"GROUP", "DUE", "DELAYED", "WORKING", "DONE", "OLDEST DUE"};
+    std::vector<std::string> head{"QUEUE", "DUE", "DELAYED", "RUNNING", "DONE", "OLDEST DUE"};
     if (before != nullptr) head.emplace_back("CHANGE/S");
     print_table(head, std::move(cells));
 }
@@ -64,12 +64,12 @@ void run(const Globals& globals, bool watch) {
     std::map<std::string, std::int64_t> before;
     for (bool first = true;; first = false) {
         const auto now = cli::now(database);
-        const auto groups = reader.read(now);
-        print_groups(groups, watch && !first ? &before : nullptr, globals.json, now);
+        const auto queues = reader.read(now);
+        print_queues(queues, watch && !first ? &before : nullptr, globals.json, now);
         flush_output();
         if (!watch) return;
         before.clear();
-        for (const auto& group : groups) before[group.group] = waiting(group);
+        for (const auto& queue : queues) before[queue.queue] = waiting(queue);
         std::this_thread::sleep_for(std::chrono::seconds(1));
     }
 }

@@ -33,7 +33,7 @@ struct WorkCommand {
 
 // A queue and what is to be done with its rows.
 struct Service {
-    Route queue;
+    Route route;
     WorkOptions options;
 };
 
@@ -53,12 +53,12 @@ Service from_command_line(const Globals& globals, const WorkCommand& command) {
     if (options.max_attempts.has_value() == options.dead_letter.empty())
         throw UsageError(
             "--max-attempts and --dead-letter come together: after how many runs, and where the row goes then");
-    if (options.fifo_all && options.group)
-        throw UsageError("--fifo-all reads every group: leave --group out, or use --fifo");
+    if (options.fifo_all && options.queue)
+        throw UsageError("--fifo-all reads every group: leave --queue out, or use --fifo");
     auto description = describe(globals, command.key.value_or(""));
     if (command.fifo || options.fifo_all) in_order(description);
-    auto group = options.fifo_all ? "" : group_to_use(description, options.group);
-    return {{Table<void>(description, {}), std::move(group)}, options};
+    auto queue = options.fifo_all ? "" : queue_to_use(description, options.queue);
+    return {{Table<void>(description, {}), std::move(queue)}, options};
 }
 
 std::vector<Service> from_file(const Globals& globals) {
@@ -75,7 +75,7 @@ std::vector<Service> from_file(const Globals& globals) {
             in_order(description);
             services.push_back({{Table<void>(description, {}), {}}, one.options});
         } else {
-            services.push_back({queue_to_use(of_table, one.route, one.options.group), one.options});
+            services.push_back({route_to_use(of_table, one.route, one.options.queue), one.options});
         }
     }
     if (services.empty())
@@ -87,9 +87,9 @@ std::vector<Service> from_file(const Globals& globals) {
 template <class Handler, class Codec>
 Subscription subscribe(
     Broker& broker, const Service& service, const Handler& handler, const Codec& codec) {
-    const auto& queue = service.queue;
-    return service.options.fifo_all ? broker.subscribe(queue.table, fifo_all, handler, codec)
-                                    : broker.subscribe(queue, handler, codec);
+    const auto& route = service.route;
+    return service.options.fifo_all ? broker.subscribe(route.table, fifo_all, handler, codec)
+                                    : broker.subscribe(route, handler, codec);
 }
 
 Subscription subscribe(Broker& broker, const Service& service, const Runner& runner) {
@@ -164,12 +164,12 @@ void add_work(CLI::App& app, const Globals& globals) {
     const auto command = std::make_shared<WorkCommand>();
     auto* work = app.add_subcommand("work", "Run a command for each row, until stopped");
     work->footer(
-        "The command gets the payload on standard input and ROWQ_ID, ROWQ_ATTEMPT, ROWQ_GROUP and ROWQ_HEADERS in its\n"
+        "The command gets the payload on standard input and ROWQ_ID, ROWQ_ATTEMPT, ROWQ_QUEUE and ROWQ_HEADERS in its\n"
         "environment. Exit 0: done. 65: dropped. 75: retried at once. Anything else, or a signal: retried with back-off.\n"
         "With --batch the command runs once for many rows: one JSON object a line on standard input, with id, attempt, group,\n"
         "headers and payload. Its exit status holds for all of them.\n"
         "Without --exec, the subscriptions of the file that --config names are served, all at once.\n"
-        "Example:\n  rowq work --exec './resize.sh' --group images --workers 4 --max-attempts 5 --dead-letter failed");
+        "Example:\n  rowq work --exec './resize.sh' --queue images --workers 4 --max-attempts 5 --dead-letter failed");
     auto& options = command->options;
     auto* exec = work->add_option("--exec", options.exec, "The command, run by sh -c");
     const auto add = [work, exec](const char* name, auto& value, const char* text) {
@@ -180,7 +180,7 @@ void add_work(CLI::App& app, const Globals& globals) {
             name, [name, &value](const std::string& given) { value = duration(name, given); },
             text);
     };
-    add("--group", options.group, "The group to read. Default: default");
+    add("--queue", options.queue, "The group to read. Default: default");
     add("--workers", options.workers, "Commands at once. Default: 1")->check(CLI::Range(1, 10'000));
     add("--batch", options.batch, "Rows a command gets at once, at most")
         ->check(CLI::Range(1, 1'000'000));

@@ -28,7 +28,7 @@ std::string_view outcome_name(Outcome outcome) {
 bool concerns_a_delivery(Event::Kind kind) {
     return kind == Event::Kind::started || kind == Event::Kind::settled ||
            kind == Event::Kind::lost || kind == Event::Kind::failed ||
-           kind == Event::Kind::undecodable || kind == Event::Kind::given_back;
+           kind == Event::Kind::undecodable || kind == Event::Kind::released;
 }
 
 } // namespace

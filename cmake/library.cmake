@@ -23,6 +23,7 @@ set_target_properties(rowq PROPERTIES POSITION_INDEPENDENT_CODE ON UNITY_BUILD_M
 foreach(source ${rowq_sources})   # a unity build joins a room's files, so that names of one room never meet another's
     cmake_path(GET source PARENT_PATH room)
     cmake_path(RELATIVE_PATH room BASE_DIRECTORY ${PROJECT_SOURCE_DIR}/src)
+    string(REGEX REPLACE "^claim/.*" "claim" room ${room})   # too small for a unit each
     string(MAKE_C_IDENTIFIER ${room} room)
     set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${room})
 endforeach()

@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 
 constexpr auto jobs = rowq::table("jobs")
                           .id("id", rowq::generated)
-                          .group("queue")
+                          .queue("queue")
                           .retry_after("due", rowq::generated)
                           .attempt("attempt", rowq::generated)
                           .payload("payload");

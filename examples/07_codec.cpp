@@ -32,7 +32,7 @@ struct PointCodec {
 
 constexpr auto jobs = rowq::table("jobs")
                           .id("id", rowq::generated)
-                          .group("queue")
+                          .queue("queue")
                           .attempt("attempt", rowq::generated)
                           .payload("payload");
 

@@ -32,6 +32,6 @@ int main() {
         support::expect(false, "a column plays one role");
     } catch (const rowq::Error& error) {
         std::cout << to_string(error.code()) << ": " << error.what() << '\n';
-        support::expect(error.code() == rowq::ErrorCode::declaration, "a column plays one role");
+        support::expect(error.code() == rowq::ErrorCode::invalid_config, "a column plays one role");
     }
 }

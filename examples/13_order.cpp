@@ -5,7 +5,7 @@
 
 constexpr auto events = rowq::table("events")
                             .id("id", rowq::generated)
-                            .group("customer")
+                            .queue("customer")
                             .fifo()
                             .locked_until("locked_until")
                             .payload("event");

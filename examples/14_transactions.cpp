@@ -13,7 +13,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Transfer, to, cents)
 
 constexpr auto jobs = rowq::table("jobs")
                           .id("id", rowq::generated)
-                          .group("queue")
+                          .queue("queue")
                           .attempt("attempt", rowq::generated)
                           .payload("payload");
 

@@ -9,7 +9,7 @@
 
 constexpr auto jobs = rowq::table("jobs")
                           .id("id", rowq::generated)
-                          .group("queue")
+                          .queue("queue")
                           .locked_until("locked_until")
                           .payload("payload");
 

@@ -13,7 +13,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Email, to)
 
 constexpr auto emails = rowq::table("emails")
                             .id("id", rowq::generated)
-                            .group("queue")
+                            .queue("queue")
                             .retry_after("retry_after", rowq::generated)
                             .payload("payload");
 

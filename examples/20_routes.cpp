@@ -6,9 +6,9 @@
 #include <string>
 
 constexpr auto mails =
-    rowq::table("mails").id("id", rowq::generated).group("queue").payload("payload");
+    rowq::table("mails").id("id", rowq::generated).queue("queue").payload("payload");
 constexpr auto events =
-    rowq::table("events").id("id", rowq::generated).group("name").payload("payload");
+    rowq::table("events").id("id", rowq::generated).queue("name").payload("payload");
 
 int main() {
     support::sql("CREATE TABLE mails (id INTEGER PRIMARY KEY, queue TEXT, payload TEXT);"

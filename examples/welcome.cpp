@@ -12,7 +12,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Email, to, subject)
 
 constexpr auto email_jobs = rowq::table("email_jobs") // your table, your DDL
                                 .id("job_id", rowq::generated)
-                                .group("queue")
+                                .queue("queue")
                                 .retry_after("retry_after", rowq::generated)
                                 .attempt("attempt", rowq::generated)
                                 .locked_until("locked_until") // this column selects the lease form

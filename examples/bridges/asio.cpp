@@ -42,7 +42,7 @@ int main() {
         co_return answer == "well!" ? rowq::ack() : rowq::retry();
     };
     broker.subscribe(jobs, rowq::on_executor(context.get_executor(), handler))
-        .max_in_work(1'000)
+        .max_in_flight(1'000)
         .drain();
 
     auto guard = asio::make_work_guard(context);

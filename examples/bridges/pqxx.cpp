@@ -8,7 +8,7 @@
 #include <string>
 
 constexpr auto jobs =
-    rowq::table("pqxx_jobs").id("id", rowq::generated).group("queue").payload("payload");
+    rowq::table("pqxx_jobs").id("id", rowq::generated).queue("queue").payload("payload");
 
 int main(int, char** arguments) {
     const std::string url = arguments[1];

@@ -6,7 +6,7 @@
 #include <string>
 
 constexpr auto jobs =
-    rowq::table("jobs").id("id", rowq::generated).group("queue").payload("payload");
+    rowq::table("jobs").id("id", rowq::generated).queue("queue").payload("payload");
 
 int main() {
     soci::session db("sqlite3", "db=example.db timeout=10");

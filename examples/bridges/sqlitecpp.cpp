@@ -8,7 +8,7 @@
 #include <string>
 
 constexpr auto jobs =
-    rowq::table("jobs").id("id", rowq::generated).group("queue").payload("payload");
+    rowq::table("jobs").id("id", rowq::generated).queue("queue").payload("payload");
 
 int main() {
     SQLite::Database db("example.db", SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE, 10'000);

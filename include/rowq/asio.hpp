@@ -85,7 +85,7 @@ template <class F, class Job>
 /// (T, const Delivery&), by value or const reference; both live until the coroutine has ended. It runs on `executor`, and its row is settled when it ends;
 /// an exception follows Subscription::on_failure. Where the coroutine is destroyed first, the row returns.
 ///
-/// Take the lease form, in which a row in work holds no connection, and say by Subscription::max_in_work how many may be in work at once. The executor's
+/// Take the lease form, in which a row in work holds no connection, and say by Subscription::max_in_flight how many may be in work at once. The executor's
 /// threads must run until the broker has stopped. Needs standalone Asio.
 template <class F>
 [[nodiscard]] auto on_executor(asio::any_io_executor executor, F handler) {

@@ -85,7 +85,7 @@ class Announcer;
 [[nodiscard]] std::shared_ptr<const Clock> clock_of(Broker& broker);
 [[nodiscard]] std::weak_ptr<query::Announcer> announcer_of(Broker& broker);
 // Broker::wake() on every broker of the process.
-void wake_process(std::string_view table, std::string_view group);
+void wake_process(std::string_view table, std::string_view queue);
 } // namespace detail
 
 /// Owns the connections to one database and runs its subscriptions. Members may be called from any thread, except that subscribe() and
@@ -115,9 +115,9 @@ public:
     /// closed: the broker has started.
     template <class Row, class... Members, class F, class C = std::nullptr_t>
     Subscription subscribe(
-        const Table<Row, Members...>& table, std::string group, F handler, C codec = {}) {
+        const Table<Row, Members...>& table, std::string queue, F handler, C codec = {}) {
         return add(
-            table.description(), std::move(group), table.row_mode,
+            table.description(), std::move(queue), table.row_mode,
             detail::make_handler(table, std::move(handler), std::move(codec)));
     }
 
@@ -144,7 +144,7 @@ public:
     template <class F, class C = std::nullptr_t>
     Subscription subscribe(const Route& route, F handler, C codec = {}) {
         return add(
-            route.table.description(), route.group, false,
+            route.table.description(), route.queue, false,
             detail::make_handler(route.table, std::move(handler), std::move(codec)));
     }
 
@@ -170,7 +170,7 @@ public:
 
     /// Lets this broker's subscriptions of a table and group look for work now. An empty group: all of the table.
     /// @param table as the subscription's description names it.
-    void wake(std::string_view table, std::string_view group = {});
+    void wake(std::string_view table, std::string_view queue = {});
 
     /// How many deadlocks and serialization failures rowq's own statements have met so far, after which they were sent again. Where the number grows as
     /// fast as rows are settled, others lock the same rows in another order, or a lower isolation level would do. Those that a handler's statements meet return its row.
@@ -181,7 +181,7 @@ public:
 
 private:
     Subscription add(
-        const detail::Description& table, std::string group, bool row_mode,
+        const detail::Description& table, std::string queue, bool row_mode,
         detail::Handler handler);
     Subscription add_all_groups(
         const detail::Description& table, bool row_mode, detail::Handler handler);

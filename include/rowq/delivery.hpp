@@ -42,7 +42,7 @@ public:
     [[nodiscard]] int attempt() const noexcept { return state_->content.attempt; }
 
     /// The group, or empty where the table is one queue.
-    [[nodiscard]] const std::string& group() const noexcept { return state_->content.group; }
+    [[nodiscard]] const std::string& queue() const noexcept { return state_->content.queue; }
 
     /// The partition key as text; empty where the row has none.
     [[nodiscard]] const std::optional<std::string>& partition_key() const noexcept {
@@ -78,9 +78,9 @@ public:
     /// under way; the other forms settle before they return.
     /// @param verdict is told once, by whichever thread: null when the database has committed, else what settle() would throw. Other settlements wait
     /// for it: it must be quick, not throw, and settle nothing itself. Observers are told in any case.
-    void settle_async(Outcome outcome, std::function<void(const Error*)> verdict = {}) {
+    void settle_async(Outcome outcome, std::function<void(const Error*)> on_settled = {}) {
         const auto state = std::move(state_);
-        state->settle_async(outcome, std::move(verdict));
+        state->settle_async(outcome, std::move(on_settled));
     }
 
     /// Settles a delivery taken by value as if its handler had thrown `error`: by Subscription::on_failure, and observers are told. Returns as

@@ -15,7 +15,7 @@ namespace rowq {
 enum class ErrorCode {
     connect,            ///< no connection: wrong address, refused, timed out, wrong password
     schema,             ///< a table, column or type is not as described
-    declaration,        ///< a description or an option that cannot work
+    invalid_config,     ///< a description or an option that cannot work
     dialect,            ///< this build has no driver for the database
     server_too_old,     ///< below the version that is needed; the message names both
     already_subscribed, ///< a second subscription for the same queue in one broker
@@ -35,12 +35,12 @@ enum class ErrorCode {
 [[nodiscard]] std::string_view to_string(ErrorCode code) noexcept;
 
 /// What the database's refusal means, whatever its own code for it.
-enum class Refusal {
+enum class ErrorCause {
     other,    ///< none of these, or no refusal
     conflict, ///< another transaction came first and all was rolled back; rowq has tried again already
-    locked,    ///< another session holds the row, and the wait for it was over
-    duplicate, ///< there is one already: a row with this key, a table of this name
-    no_right,  ///< the user may not do this
+    lock_not_available, ///< another session holds the row, and the wait for it was over
+    duplicate,          ///< there is one already: a row with this key, a table of this name
+    permission_denied,  ///< the user may not do this
     timeout,   ///< no answer within the broker's `statement_timeout`: the statement was given up
     read_only, ///< the server accepts no writes, as during a failover; rowq reconnects
 };
@@ -60,7 +60,7 @@ public:
         bool retryable = false;       ///< the same statement may succeed if sent again
         bool connection_lost = false;
         bool outcome_unknown = false;
-        Refusal refusal = Refusal::other;
+        ErrorCause cause = ErrorCause::other;
     };
 
     /// @param text one line in rowq's own words; table, subscription, row and the server's text are added to it.
@@ -77,7 +77,7 @@ public:
     [[nodiscard]] const std::string& server_text() const noexcept { return details_->server_text; }
 
     /// What the refusal means on every database.
-    [[nodiscard]] Refusal refusal() const noexcept { return details_->refusal; }
+    [[nodiscard]] ErrorCause cause() const noexcept { return details_->cause; }
 
     /// Sending it again may succeed: a serialization failure, a deadlock, a lock not had in time, a full pool or disk, a server that is away.
     [[nodiscard]] bool retryable() const noexcept { return details_->retryable; }

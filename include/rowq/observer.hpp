@@ -31,8 +31,8 @@ struct Event {
         failed,      ///< the handler threw, or the cap is passed; text says it; outcome follows
         undecodable, ///< row (null: count rows, by id) does not decode; text why; outcome follows
         error,       ///< a claim, renewal or settlement failed; error says how; the broker goes on
-        waiting,     ///< nothing is due; the next look is after the poll interval or a wake-up
-        given_back,  ///< row returned unstarted, or its delivery was dropped unsettled
+        idle,        ///< nothing is due; the next look is after the poll interval or a wake-up
+        released,    ///< row returned unstarted, or its delivery was dropped unsettled
         stopping, ///< no new claims from here on; rows that were under way may still be told as started or given back
         stopped, ///< count deliveries had to be released unfinished
     };

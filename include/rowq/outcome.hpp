@@ -49,7 +49,7 @@ template <class Rep, class Period>
 }
 
 /// Never going to be done: the row moves to the subscription's dead letter now. Without one declared, the settlement fails with
-/// `declaration` and the row is treated as after retry().
+/// `invalid_config` and the row is treated as after retry().
 [[nodiscard]] constexpr Outcome dead_letter() noexcept {
     return Outcome{Outcome::Kind::dead_letter};
 }

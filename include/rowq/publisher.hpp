@@ -53,7 +53,7 @@ namespace detail {
 
 class PublisherCore {
 public:
-    PublisherCore(Broker& broker, const Description& table, std::string group, bool row_mode);
+    PublisherCore(Broker& broker, const Description& table, std::string queue, bool row_mode);
     PublisherCore(PublisherCore&&) noexcept;
     PublisherCore& operator=(PublisherCore&&) noexcept;
     ~PublisherCore();
@@ -94,8 +94,8 @@ public:
     /// has none.
     template <class Row, class... Members>
     Publisher(
-        Broker& broker, const Table<Row, Members...>& table, std::string group = {}, C codec = {})
-        : core_(broker, table.description(), std::move(group), table.row_mode) {
+        Broker& broker, const Table<Row, Members...>& table, std::string queue = {}, C codec = {})
+        : core_(broker, table.description(), std::move(queue), table.row_mode) {
         constexpr bool row_fits = std::is_void_v<Row> || std::is_same_v<T, Row>;
         static_assert(row_fits, "a publisher of a row-mode table takes its row type");
         if constexpr (!row_fits) {
@@ -113,7 +113,7 @@ public:
 
     /// Into the queue that a name stands for: `Publisher<Order>{broker, routes.find("orders.created")}`.
     Publisher(Broker& broker, const Route& route, C codec = {})
-        : Publisher(broker, route.table, route.group, std::move(codec)) {}
+        : Publisher(broker, route.table, route.queue, std::move(codec)) {}
 
     /// Writes one row and returns its id once it is committed.
     /// @throws Error publish (refused; nothing was written), header (not a JSON object), declaration (an option without its column), schema,
@@ -148,7 +148,7 @@ public:
     /// @param session a PGconn*, MYSQL* or sqlite3* with <rowq/native/..> included; another library's object with its header of <rowq/bridges/..>.
     /// Used by nobody else meanwhile, and waited for as long as it waits itself.
     /// @throws Error declaration: a session of another kind of database than the broker's, or one that is amid something else. conflict as
-    /// refusal(): on MySQL and MariaDB the server has rolled your transaction back. The others as above.
+    /// cause(): on MySQL and MariaDB the server has rolled your transaction back. The others as above.
     template <detail::OwnSession Session>
     Id push(Session&& session, const T& job, const PushOptions& options = {}) {
         return std::move(push_many(session, std::span(&job, 1), options).front());

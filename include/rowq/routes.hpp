@@ -12,7 +12,7 @@ namespace rowq {
 /// A queue: a table, and in a table with groups one of them. Broker::subscribe() and Publisher take it in place of the two.
 struct Route {
     Table<void> table;
-    std::string group;
+    std::string queue;
 };
 
 /// Which queue a name stands for. Add everything first; from then on safe to read from any thread.
@@ -20,7 +20,7 @@ class Routes {
 public:
     /// One name. @param group where the table has groups; default: the name.
     /// @throws Error declaration: the name has a queue already.
-    Routes& add(std::string name, const Table<void>& table, std::string group = {});
+    Routes& add(std::string name, const Table<void>& table, std::string queue = {});
 
     /// All names that begin so, an empty prefix for every name. The group is the whole name. The longest prefix that fits comes first, and a
     /// name of its own before all of them.

@@ -1,9 +1,9 @@
 // The options of one subscription.
 #pragma once
 
+#include <rowq/custom_sql.hpp>
 #include <rowq/delivery.hpp>
 #include <rowq/outcome.hpp>
-#include <rowq/own_sql.hpp>
 
 #include <chrono>
 #include <functional>
@@ -17,9 +17,9 @@ namespace rowq {
 namespace detail {
 struct SubscriptionOptions {
     std::size_t workers = 1;
-    std::optional<std::size_t> max_in_work;
+    std::optional<std::size_t> max_in_flight;
     std::optional<std::size_t> batch;
-    bool settle_each = false;
+    bool sync_settle = false;
     std::optional<std::chrono::milliseconds> lease;
     std::optional<int> max_attempts;
     std::string dead_letter;
@@ -27,15 +27,15 @@ struct SubscriptionOptions {
     std::chrono::milliseconds first_backoff{1'000};
     std::chrono::milliseconds longest_backoff{300'000};
     std::function<Outcome(const std::exception&, const Delivery&)> on_failure;
-    std::optional<Outcome> on_undecodable;
+    std::optional<Outcome> on_decode_error;
     bool drain = false;
     bool ordered_by_key = false;
-    OwnSql own;
+    CustomSql own;
 };
 } // namespace detail
 
 /// Sets the options of a subscription before its broker starts; returned by Broker::subscribe(). A light handle: copy freely. Not to be
-/// used after Broker::start(). Values that cannot work are refused at start with Error `declaration`.
+/// used after Broker::start(). Values that cannot work are refused at start with Error `invalid_config`.
 class Subscription {
 public:
     /// @internal
@@ -49,7 +49,9 @@ public:
     /// How many deliveries may be claimed and not yet settled or destroyed at once; those that handlers took by value and keep count. At least
     /// as many as workers. Default: as many as workers; where handlers are short, also some that are claimed ahead: up to 1,000 in the lease form, up to 100 in the
     /// others on SQLite. Row lock and advisory lock forms on PostgreSQL: each takes a connection.
-    Subscription& max_in_work(std::size_t count) { return options_->max_in_work = count, *this; }
+    Subscription& max_in_flight(std::size_t count) {
+        return options_->max_in_flight = count, *this;
+    }
 
     /// Handlers of batches: how many rows a call gets at most; what one claim finds is a batch. Fifo queues, and row locks above read_committed: one row. Advisory
     /// lock form on PostgreSQL, MySQL and MariaDB: each row takes a connection, so a batch has up to 10, or what BrokerOptions::pool_size leaves it. Default: 100. At least 1.
@@ -57,7 +59,7 @@ public:
 
     /// A worker begins its next row only once the outcome of the last is committed, in every form, so that a crash repeats at most one finished row a
     /// worker. Costs a commit's time a row. Default: off; forms that claim ahead commit outcomes together while their workers go on.
-    Subscription& settle_each(bool on = true) { return options_->settle_each = on, *this; }
+    Subscription& sync_settle(bool on = true) { return options_->sync_settle = on, *this; }
 
     /// Lease form: how long a claim lasts unless renewed. At least 1 s. Default: BrokerOptions::lease (30 s).
     Subscription& lease(std::chrono::milliseconds length) {
@@ -98,8 +100,8 @@ public:
     /// What follows when a row does not decode. Default: dead letter where declared, else a delayed retry where the table has
     /// `retry_after`, else the job is reported and skipped for the longest backoff(). No default
     /// deletes it.
-    Subscription& on_undecodable(Outcome outcome) {
-        return options_->on_undecodable = outcome, *this;
+    Subscription& on_decode_error(Outcome outcome) {
+        return options_->on_decode_error = outcome, *this;
     }
 
     /// Ends Broker::run() once the queue is empty: no row of the group is unfinished, rows delayed or in work elsewhere included. With
@@ -112,7 +114,7 @@ public:
     Subscription& ordered_by_key(bool on = true) { return options_->ordered_by_key = on, *this; }
 
     /// Statements of your own in place of some of rowq's. Default: none.
-    Subscription& sql(OwnSql own) { return options_->own = std::move(own), *this; }
+    Subscription& sql(CustomSql own) { return options_->own = std::move(own), *this; }
 
 private:
     std::shared_ptr<detail::SubscriptionOptions> options_;

@@ -30,7 +30,7 @@ namespace detail {
     std::string_view table, std::string_view column, const char* rule) {
     std::string text;
     if (!column.empty()) text.append("column \"").append(column).append("\": ");
-    throw Error(ErrorCode::declaration, text + rule).at(table, "");
+    throw Error(ErrorCode::invalid_config, text + rule).at(table, "");
 }
 
 // Never returns. A constant that breaks a rule stops the compiler at a comparison that no constant can hold: its message shows
@@ -103,13 +103,13 @@ constexpr bool keeps_order(const Description& d) {
 
 constexpr void set_fifo(Description& d) {
     const std::string_view table = d.table.view();
-    bool grouped = false;
+    bool has_queues = false;
     for (std::size_t i = 0; i < d.count; ++i) {
-        grouped |= d.columns[i].role == Role::group;
+        has_queues |= d.columns[i].role == Role::queue;
         if (d.columns[i].role == Role::partition_key)
             refuse(table, "", "fifo", fifo_with_partition_key);
     }
-    if (!grouped)
+    if (!has_queues)
         refuse(table, "", "fifo", "fifo orders the rows of a group: name its column first");
     if (d.lock_key.size > 0) refuse(table, "", "fifo", fifo_with_key);
     if (!keeps_order(d)) refuse(table, "", "fifo", fifo_isolation);
@@ -164,7 +164,7 @@ constexpr void check_member() {
 /// A table description, in *payload mode* (Row = void: the handler takes the decoded payload) or in *row mode* (the handler takes
 /// a Row, filled from its data columns). Built by rowq::table() and the members below, each of which returns a new description.
 /// A value without pointers: copy it, keep it as a constant or build it at run time from any text. A rule that is broken stops the
-/// compiler in a constant, with a message that shows what was given and the rule, and throws Error `declaration` with the same text at
+/// compiler in a constant, with a message that shows what was given and the rule, and throws Error `invalid_config` with the same text at
 /// run time. Safe to read from any thread.
 template <class Row, class... Members>
 class Table {
@@ -177,12 +177,12 @@ public:
         : description_(description), members_(members) {}
 
     /// A subscription reads the rows whose column holds its name. Without: the table is one queue.
-    [[nodiscard]] constexpr Table group(std::string_view column) const {
-        return with(detail::Role::group, column, false);
+    [[nodiscard]] constexpr Table queue(std::string_view column) const {
+        return with(detail::Role::queue, column, false);
     }
     /// @copydoc group
-    [[nodiscard]] constexpr Table group(std::string_view column, Generated) const {
-        return with(detail::Role::group, column, true);
+    [[nodiscard]] constexpr Table queue(std::string_view column, Generated) const {
+        return with(detail::Role::queue, column, true);
     }
 
     /// At most one row of a group in work, strictly in claim order, across all brokers and hosts whose description says so. The head is the

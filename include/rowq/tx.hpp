@@ -100,7 +100,7 @@ public:
     /// Runs one statement and waits for its answer.
     /// @param sql with the database's own placeholders: $1 (PostgreSQL), ?1 or ? (SQLite, MySQL, MariaDB).
     /// @param values for them in their order: bool, numbers, text, Bytes, Timestamp, nullptr for NULL, std::optional of these.
-    /// @throws Error database, schema: refused; a conflict (refusal()) that leaves the handler has its row run again at once, with no attempt
+    /// @throws Error database, schema: refused; a conflict (cause()) that leaves the handler has its row run again at once, with no attempt
     /// spent. lock_lost, lease_lost: the row is no longer this delivery's. transaction_held: the handler has returned.
     template <class... Values>
     Rows run(std::string sql, const Values&... values) {

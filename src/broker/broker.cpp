@@ -37,15 +37,15 @@ void Broker::request_stop() noexcept {
     if (core_->process().is_current()) core_->request_stop();
 }
 std::uint64_t Broker::conflicts() const noexcept { return core_->database()->conflicts(); }
-void Broker::wake(std::string_view table, std::string_view group) {
-    if (core_->process().is_current()) core_->wake(table, group);
+void Broker::wake(std::string_view table, std::string_view queue) {
+    if (core_->process().is_current()) core_->wake(table, queue);
 }
 
 Subscription Broker::add(
-    const detail::Description& table, std::string group, bool row_mode, detail::Handler handler) {
+    const detail::Description& table, std::string queue, bool row_mode, detail::Handler handler) {
     auto options = std::make_shared<detail::SubscriptionOptions>();
     owned_core(*core_).add(
-        {detail::Table(table), std::move(group), row_mode, std::move(handler), options});
+        {detail::Table(table), std::move(queue), row_mode, std::move(handler), options});
     return Subscription(std::move(options));
 }
 
@@ -64,8 +64,8 @@ std::weak_ptr<db::Database> database_of(Broker& broker) {
 }
 std::shared_ptr<const Clock> clock_of(Broker& broker) { return broker.core().clock(); }
 std::weak_ptr<query::Announcer> announcer_of(Broker& broker) { return broker.core().announcer(); }
-void wake_process(std::string_view table, std::string_view group) {
-    BrokerCore::wake_all(table, group);
+void wake_process(std::string_view table, std::string_view queue) {
+    BrokerCore::wake_all(table, queue);
 }
 } // namespace detail
 

@@ -56,12 +56,12 @@ BrokerOptions checked(BrokerOptions options) {
     using namespace std::chrono_literals;
     if (options.pool_size_ == 1)
         throw Error(
-            ErrorCode::declaration,
+            ErrorCode::invalid_config,
             "a pool has at least 2 connections: one for claims, one for settlements");
     if (options.connect_timeout_ < 1ms || options.statement_timeout_ < 1ms)
-        throw Error(ErrorCode::declaration, "time-outs are at least 1 ms");
+        throw Error(ErrorCode::invalid_config, "time-outs are at least 1 ms");
     if (options.grace_ < 0ms)
-        throw Error(ErrorCode::declaration, "a grace period cannot be negative");
+        throw Error(ErrorCode::invalid_config, "a grace period cannot be negative");
     options.observer(
         options.observer_ ? std::make_shared<ScopedObserver>(options.observer_) : log_observer());
     if (!options.clock_) options.clock_ = std::make_shared<const Clock>();
@@ -135,18 +135,19 @@ void BrokerCore::add(consume::SubscriptionConfig config) {
         refuse(ErrorCode::closed, "the broker has started: subscribe before start()");
     if (config.table.all_groups() && !config.table.fifo())
         refuse(
-            ErrorCode::declaration,
+            ErrorCode::invalid_config,
             "fifo_all reads groups in their order: add fifo() to the table's description");
-    if (config.table.has(Role::group) && config.group.empty() && !config.table.all_groups())
-        refuse(ErrorCode::declaration, "the table has groups: name the one to read");
-    if (!config.table.has(Role::group) && !config.group.empty())
+    if (config.table.has(Role::queue) && config.queue.empty() && !config.table.all_groups())
+        refuse(ErrorCode::invalid_config, "the table has groups: name the one to read");
+    if (!config.table.has(Role::queue) && !config.queue.empty())
         refuse(
-            ErrorCode::declaration, "the table has no group column, so there is no group to name");
+            ErrorCode::invalid_config,
+            "the table has no group column, so there is no group to name");
     if (!config.row_mode && !config.table.has(Role::payload))
         refuse(
-            ErrorCode::declaration,
+            ErrorCode::invalid_config,
             "the handler takes a payload, but the table's description has no payload column");
-    if (queues_.contains({table, config.group}))
+    if (queues_.contains({table, config.queue}))
         refuse(
             ErrorCode::already_subscribed,
             "this broker reads the queue already: raise workers() instead");
@@ -154,7 +155,7 @@ void BrokerCore::add(consume::SubscriptionConfig config) {
     if (!settler_) settler_ = std::make_unique<claim::Settler>(*database_);
     if (!keeper_) keeper_ = std::make_unique<claim::Keeper>(*options_.clock_);
     const auto& added = subscriptions_.emplace_back(std::move(config));
-    queues_[{added.table.name(), added.group}] = nullptr;
+    queues_[{added.table.name(), added.queue}] = nullptr;
 }
 
 // The pool size at which no worker has to wait for a connection.
@@ -164,16 +165,17 @@ std::size_t BrokerCore::connections() const noexcept {
     std::size_t held = 0;                          // while handlers run
     std::size_t shared = 0;
     for (const auto& config : subscriptions_) {
-        const Form form = config.table.form();
-        if (database_->holds() != nullptr || (form == Form::lease && !config.handler.writes)) {
+        const ClaimStrategy strategy = config.table.strategy();
+        if (database_->holds() != nullptr ||
+            (strategy == ClaimStrategy::lease && !config.handler.writes)) {
             shared += for_claims;
-        } else if (form == Form::advisory && config.handler.call_batch) {
+        } else if (strategy == ClaimStrategy::advisory && config.handler.call_batch) {
             held +=
                 config.max_running() *
                 std::min(config.options->batch.value_or(max_advisory_batch), max_advisory_batch);
         } else {
             held += config.reads_one_fifo_group() ? 1 : config.max_running();
-            if (form == Form::lease) held += for_claims;
+            if (strategy == ClaimStrategy::lease) held += for_claims;
         }
     }
     return spare_connections + held + std::min(shared, most_shared);
@@ -184,7 +186,7 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(const consume::SubscriptionC
     auto opened = claim::open_queue(
         *database_, *options_.clock_, sql::dialect_for(database_->kind()),
         {.table = config.table,
-         .group = config.group,
+         .group = config.queue,
          .row_mode = config.row_mode,
          .writes = config.handler.writes,
          .batches = bool(config.handler.call_batch),
@@ -215,7 +217,7 @@ void BrokerCore::start() {
     for (const auto& config : subscriptions_) opened.push_back(open(config));
     consumers_ = std::move(opened);
     for (const auto& consumer : consumers_)
-        queues_[{consumer->config().table.name(), consumer->config().group}] = consumer.get();
+        queues_[{consumer->config().table.name(), consumer->config().queue}] = consumer.get();
     started_ = true;
     try {
         listen(); // before the first claim, so that no row enters unseen between the two
@@ -309,7 +311,7 @@ void BrokerCore::stop_and_wait() {
         });
     if (in_handler)
         throw Error(
-            ErrorCode::declaration,
+            ErrorCode::invalid_config,
             "a handler cannot call stop(), which waits for handlers: call request_stop(), or stop() from another thread");
     const std::lock_guard stopping(stop_mutex_);
     {

@@ -85,7 +85,7 @@ void IdlePoller::poll_tables(bool database_changed) {
 
 void IdlePoller::poll_table(const std::vector<Request>& requests) {
     std::vector<Id> names;
-    for (const auto& request : requests) names.emplace_back(request.consumer->config().group);
+    for (const auto& request : requests) names.emplace_back(request.consumer->config().queue);
     const auto& queue = requests.front().consumer->queue();
     std::vector<bool> due(requests.size());
     try {
@@ -102,7 +102,7 @@ void IdlePoller::poll_table(const std::vector<Request>& requests) {
     } catch (...) {
         const auto& reporter = requests.front().consumer->reporter();
         const Error error = reporter.to_error(std::current_exception(), "poll");
-        if (error.refusal() != Refusal::locked) reporter.report_error(error);
+        if (error.cause() != ErrorCause::lock_not_available) reporter.report_error(error);
         for (const auto& request : requests) request.consumer->poll_failed();
         return;
     }

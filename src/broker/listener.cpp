@@ -28,7 +28,7 @@ constexpr auto failover_check_interval = 1'000ms;
 Error listener_on_read_only_server() {
     Error::Details details;
     details.retryable = true;
-    details.refusal = Refusal::read_only;
+    details.cause = ErrorCause::read_only;
     return {
         ErrorCode::listen, "the server is read-only; reconnecting until the URL leads to a primary",
         std::move(details)};
@@ -90,7 +90,7 @@ void Listener::run(std::unique_ptr<db::Connection> session, const std::stop_toke
             if (++missed_probes_ == 2) reports_.deaf(deafness);
         } catch (const Error& error) {
             if (pause_ == first_pause) reports_.lost(error); // and could not be replaced at once
-            if (error.refusal() == Refusal::read_only)
+            if (error.cause() == ErrorCause::read_only)
                 pause_ = std::min(pause_, failover_check_interval);
         }
         session.reset();

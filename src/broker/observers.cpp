@@ -13,8 +13,8 @@ namespace rowq {
 
 std::string_view to_string(Event::Kind kind) noexcept {
     static constexpr std::array<std::string_view, 13> names{
-        "opened", "warning",     "claimed", "started", "settled",    "renewed", "lost",
-        "failed", "undecodable", "error",   "waiting", "given_back", "stopping"};
+        "opened", "warning",     "claimed", "started", "settled",  "renewed", "lost",
+        "failed", "undecodable", "error",   "idle",    "released", "stopping"};
     const auto index = static_cast<std::size_t>(kind);
     return index < names.size() ? names[index] : "stopped";
 }

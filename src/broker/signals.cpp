@@ -79,7 +79,7 @@ SignalGuard::SignalGuard(int descriptor) {
         std::find_if(listeners.begin(), listeners.end(), [](const auto& l) { return l == 0; });
     if (free == listeners.end())
         throw Error(
-            ErrorCode::declaration, "more than 16 brokers run at once: use start() and stop()");
+            ErrorCode::invalid_config, "more than 16 brokers run at once: use start() and stop()");
     *free = descriptor + 1;
     slot_ = static_cast<int>(free - listeners.begin());
     if (!first) return;

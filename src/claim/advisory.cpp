@@ -302,7 +302,7 @@ Claimed AdvisoryClaims::claim_from(
     }
     if (!row) return claimed;
     begun.found(place_of(*row));
-    row->content.group = queue_.group;
+    row->content.queue = queue_.group;
     auto held =
         std::make_unique<HeldByKey>(std::move(row->content), std::move(session), reports_.lost);
     bool waits = false;
@@ -376,7 +376,7 @@ db::Ran AdvisoryClaims::settle_on(
     };
     if (!session.in_transaction()) return run(settling);
     auto settled = ack_with_writes(queue_, session, settling, held.content.id, lock_wait);
-    if (settled.error && settled.error->refusal() == Refusal::conflict)
+    if (settled.error && settled.error->cause() == ErrorCause::conflict)
         static_cast<void>(run(return_calls(held.content.id)));
     return settled;
 }

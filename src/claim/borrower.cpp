@@ -59,7 +59,7 @@ bool settle_with_writes(
             held.loan->commit();
         } catch (const Error& error) {
             conflict =
-                error.refusal() == Refusal::conflict || error.refusal() == Refusal::read_only;
+                error.cause() == ErrorCause::conflict || error.cause() == ErrorCause::read_only;
             if (error.row()) throw;
             throw settlement_error(queue, error, Outcome::Kind::ack, held.content.id);
         }

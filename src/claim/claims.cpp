@@ -29,17 +29,17 @@ namespace {
 std::unique_ptr<Claims> claims_of_form(
     const Queue& queue, Watcher& watcher, Settler& settler, Keeper& keeper, Reports reports) {
     const bool sessions_lock = queue.database.holds() == nullptr;
-    switch (queue.table.form()) {
-    case Form::lease: return lease_claims(queue, settler, keeper, std::move(reports));
-    case Form::advisory:
+    switch (queue.table.strategy()) {
+    case ClaimStrategy::lease: return lease_claims(queue, settler, keeper, std::move(reports));
+    case ClaimStrategy::advisory:
         return sessions_lock ? advisory_claims(queue, watcher, std::move(reports))
                              : holding_claims(queue, settler, reports);
-    case Form::row_lock:
+    case ClaimStrategy::row_lock:
         if (!sessions_lock) return holding_claims(queue, settler, reports);
         return queue.batch > 1 ? row_lock_batches(queue, watcher, std::move(reports))
                                : row_lock_claims(queue, watcher, std::move(reports));
     }
-    throw Error(ErrorCode::declaration, "no claims for this form");
+    throw Error(ErrorCode::invalid_config, "no claims for this form");
 }
 
 } // namespace

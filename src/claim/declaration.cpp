@@ -16,13 +16,13 @@ namespace {
 
 void check_order_by_key(const Request& request) {
     const auto wrong = [&](std::string_view text) {
-        refuse(request, ErrorCode::declaration, text);
+        refuse(request, ErrorCode::invalid_config, text);
     };
     const auto& table = request.table;
     if (!table.keyed())
         wrong(
             "ordered_by_key() orders rows by their partition key: name its column in the table's description");
-    if (table.form() == Form::advisory)
+    if (table.strategy() == ClaimStrategy::advisory)
         wrong(
             "a lock key and ordered_by_key() exclude each other: put the column of the partition key into the lock "
             "key, which keeps its rows apart");
@@ -35,20 +35,20 @@ void check_order_by_key(const Request& request) {
 void check_declaration(const Request& request) {
     const auto& options = request.options;
     const auto wrong = [&](std::string_view text) {
-        refuse(request, ErrorCode::declaration, text);
+        refuse(request, ErrorCode::invalid_config, text);
     };
     if (options.workers < 1) wrong("a subscription needs at least one worker");
-    if (options.max_in_work.value_or(options.workers) < options.workers)
-        wrong("max_in_work is at least the number of workers");
+    if (options.max_in_flight.value_or(options.workers) < options.workers)
+        wrong("max_in_flight is at least the number of workers");
     if (options.batch && !request.batches)
         wrong("batch() is for handlers that take std::span<const T>; this one takes single rows");
     if (options.batch && *options.batch < 1) wrong("a batch has at least one row");
-    if (options.max_in_work && request.batches)
-        wrong("max_in_work is for single rows: of batches, each worker has one");
+    if (options.max_in_flight && request.batches)
+        wrong("max_in_flight is for single rows: of batches, each worker has one");
     if (options.poll_interval < 1ms) wrong("the poll interval is at least 1 ms");
     if (options.first_backoff < 0ms || options.longest_backoff < options.first_backoff)
         wrong("a back-off starts at 0 ms or more and ends no lower than it starts");
-    if (options.lease && request.table.form() != Form::lease)
+    if (options.lease && request.table.strategy() != ClaimStrategy::lease)
         wrong("a lease length is given, but the table has no locked_until column");
     if (request.lease < 1s) wrong("a lease is at least 1 s");
     if (options.max_attempts && *options.max_attempts < 1) wrong("max_attempts is at least 1");
@@ -58,19 +58,19 @@ void check_declaration(const Request& request) {
         wrong("a dead letter needs a cap: say after how many attempts with max_attempts()");
     if (options.max_attempts && !request.table.has(Role::attempt))
         wrong("max_attempts needs an attempt column in the table's description");
-    if (options.dead_letter.empty() && options.on_undecodable &&
-        options.on_undecodable->kind() == Outcome::Kind::dead_letter)
+    if (options.dead_letter.empty() && options.on_decode_error &&
+        options.on_decode_error->kind() == Outcome::Kind::dead_letter)
         wrong("rows that do not decode are to become dead letters, but no dead letter is declared");
     if (!options.dead_letter.empty() &&
         options.dead_letter ==
-            (request.table.has(Role::group) ? request.group : request.table.name()))
+            (request.table.has(Role::queue) ? request.group : request.table.name()))
         wrong("the dead letter is the queue itself");
     if (options.ordered_by_key) check_order_by_key(request);
     if (options.own.lock.empty() != options.own.unlock.empty())
         wrong("lock and unlock of your own come together");
-    if (!options.own.lock.empty() && request.table.form() != Form::advisory)
+    if (!options.own.lock.empty() && request.table.strategy() != ClaimStrategy::advisory)
         wrong("lock and unlock of your own are for tables with a lock_key");
-    if (!options.own.renew.empty() && request.table.form() != Form::lease)
+    if (!options.own.renew.empty() && request.table.strategy() != ClaimStrategy::lease)
         wrong("a renewal of your own is for tables with a locked_until column");
 }
 

@@ -25,7 +25,7 @@ struct Request {
 // Throws an Error that names the queue.
 [[noreturn]] void refuse(const Request& request, ErrorCode code, std::string_view text);
 
-// What can be said without a database. Throws `declaration`.
+// What can be said without a database. Throws `invalid_config`.
 void check_declaration(const Request& request);
 
 } // namespace rowq::detail::claim

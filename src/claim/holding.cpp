@@ -218,7 +218,7 @@ Position HoldingClaims::hold(
 void HoldingClaims::keep(HeldCandidates& held, db::Few<std::unique_ptr<Held>, 1>& rows) const {
     for (auto& [row, holding, due, kept] : held) {
         if (!due) continue;
-        if (!queue_.group.empty()) row.content.group = queue_.group;
+        if (!queue_.group.empty()) row.content.queue = queue_.group;
         rows.push_back(
             std::make_unique<HeldByHold>(std::move(row.content), queue_, std::move(holding)));
     }
@@ -235,13 +235,14 @@ std::string folded(std::string_view group) {
 }
 
 std::uint64_t HoldingClaims::number_of(const ClaimedRow& candidate) const {
-    if (queue_.table.form() == Form::advisory) return hold_number({"key:", candidate.key});
+    if (queue_.table.strategy() == ClaimStrategy::advisory)
+        return hold_number({"key:", candidate.key});
     if (queue_.table.ordered_by_key())
         return hold_number(
             {"key:", table_, "\n", folded(queue_.group), "\n",
              folded(candidate.content.partition_key.value_or(""))});
     if (queue_.table.fifo()) {
-        const auto& group = queue_.group.empty() ? candidate.content.group : queue_.group;
+        const auto& group = queue_.group.empty() ? candidate.content.queue : queue_.group;
         return hold_number({"group:", table_, "\n", folded(group)});
     }
     return hold_number({"row:", table_, "\n", rowq::to_string(candidate.content.id)});
@@ -312,7 +313,7 @@ void HoldingClaims::look_again(std::span<HeldCandidate> held, const Ask& ask) co
         place = std::find_if(place, held.end(), is_it);
         if (place == held.end()) place = std::find_if(held.begin(), held.end(), is_it);
         if (place == held.end() || place->row.key != row.key ||
-            place->row.content.group != row.content.group ||
+            place->row.content.queue != row.content.queue ||
             (queue_.table.ordered_by_key() &&
              place->row.content.partition_key != row.content.partition_key))
             continue;

@@ -222,14 +222,14 @@ std::map<Id, Timestamp> Keeper::Line::send_own(const Round& round, Timestamp exp
     try {
         return renew_by_own(round, expiry);
     } catch (const Error& error) {
-        if (error.refusal() != Refusal::locked || round.size() == 1) throw;
+        if (error.cause() != ErrorCause::lock_not_available || round.size() == 1) throw;
     }
     std::map<Id, Timestamp> tokens;
     for (const auto& renewal : round) {
         try {
             tokens.merge(renew_by_own({renewal}, expiry));
         } catch (const Error& error) {
-            if (error.refusal() == Refusal::locked) {
+            if (error.cause() == ErrorCause::lock_not_available) {
                 tokens.emplace(renewal.id, renewal.token);
                 continue;
             }
@@ -333,7 +333,8 @@ void Keeper::Line::failed(Lock& lock, const Round& round, const Error& error, Ti
     for (const auto& renewal : round) book_.failed(renewal.number, maybe);
     end_round();
     lock.unlock();
-    if (error.refusal() == Refusal::locked) return; // should a lease end by it, that is told
+    if (error.cause() == ErrorCause::lock_not_available)
+        return; // should a lease end by it, that is told
     reports_.error(queue_.located(
         Error(error.code(), "renewing leases failed: " + error.text(), error.details())));
 }

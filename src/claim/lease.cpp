@@ -305,7 +305,7 @@ Claimed LeaseClaims::keep(std::vector<ClaimedRow> rows, bool full) {
     Claimed claimed;
     claimed.full = full;
     for (auto& row : rows) {
-        if (!queue_.group.empty()) row.content.group = queue_.group;
+        if (!queue_.group.empty()) row.content.queue = queue_.group;
         auto held = std::make_unique<HeldByLease>(std::move(row.content), queue_, leases_);
         held->first_end = row.token.value();
         held->number = leases_.keep(held->content.id, held->first_end, held->signal);

@@ -27,28 +27,28 @@ void check_isolation(db::Database& database, const Request& request, const sql::
     const auto why = level ? dialect.lacks(*level) : "";
     if (!why.empty())
         refuse(
-            request, ErrorCode::declaration,
+            request, ErrorCode::invalid_config,
             fmt::format("the isolation level {} cannot be had: {}", to_string(*level), why));
-    if (request.writes && request.table.form() == Form::lease &&
+    if (request.writes && request.table.strategy() == ClaimStrategy::lease &&
         level > Isolation::read_committed && database.holds() == nullptr)
         refuse(
-            request, ErrorCode::declaration,
+            request, ErrorCode::invalid_config,
             "a lease is renewed beside the transaction that its handler writes in, and above read_committed the "
             "two conflict: declare read_committed, or use the row lock form");
 }
 
 // By what the server says of itself: MariaDB answers to mysql:// too.
 void check_server(const Request& request, const db::Server& server) {
-    if (server.shares_sessions && request.table.form() == Form::advisory)
+    if (server.shares_sessions && request.table.strategy() == ClaimStrategy::advisory)
         refuse(
-            request, ErrorCode::declaration,
+            request, ErrorCode::invalid_config,
             "advisory locks belong to a session, and the proxy in front of the server hands sessions on between "
             "transactions: connect to the server itself, have the proxy pool whole sessions (PgBouncer: pool_mode = "
             "session), or use the row lock or the lease form");
     const bool in_order = request.table.fifo() || request.options.ordered_by_key;
-    if (!server.locks_names && (in_order || request.table.form() == Form::advisory))
+    if (!server.locks_names && (in_order || request.table.strategy() == ClaimStrategy::advisory))
         refuse(
-            request, ErrorCode::declaration,
+            request, ErrorCode::invalid_config,
             fmt::format(
                 "{} needs advisory locks, which this server lacks by its PostgresDialect: use the row lock or the "
                 "lease form, without an order",
@@ -60,7 +60,7 @@ void check_server(const Request& request, const db::Server& server) {
         request, ErrorCode::server_too_old,
         fmt::format(
             "{} {} is too old: the {} form needs {}.{} or newer", dialect.name(), server.version,
-            to_string(request.table.form()), oldest.major, oldest.minor));
+            to_string(request.table.strategy()), oldest.major, oldest.minor));
 }
 
 db::Result ask(db::Database& database, const sql::Statement& statement, const Request& request) {
@@ -75,7 +75,7 @@ db::Result ask_columns(
         return ask(database, dialect.catalog_columns(request.table), request);
     } catch (const Error& error) {
         const auto grant = dialect.grant_to_look(request.table);
-        if (error.refusal() != Refusal::no_right || grant.empty()) throw;
+        if (error.cause() != ErrorCause::permission_denied || grant.empty()) throw;
         refuse(
             request, ErrorCode::schema,
             fmt::format(
@@ -230,7 +230,7 @@ void check_statements(db::Database& database, const Request& request, const Queu
         try {
             database.prepare(std::array{statement->query()});
         } catch (const Error& error) {
-            if (error.refusal() == Refusal::no_right) {
+            if (error.cause() == ErrorCause::permission_denied) {
                 const auto& text = error.details().server_text;
                 if (std::ranges::find(denied, text) == denied.end()) denied.push_back(text);
                 continue;
@@ -260,7 +260,8 @@ Table isolated(
     db::Database& database, const sql::Dialect& dialect, const Request& request, Table table) {
     if (!request.writes) return table;
     const auto statement = dialect.default_isolation();
-    if (table.isolation() || table.form() != Form::row_lock || table.fifo() || statement.empty())
+    if (table.isolation() || table.strategy() != ClaimStrategy::row_lock || table.fifo() ||
+        statement.empty())
         return table;
     const auto words = texts_of(database, statement, request);
     if (words == std::vector<std::string>{"repeatable read"})
@@ -274,7 +275,7 @@ void check_rights(
     db::Database& database, const sql::Dialect& dialect, const Request& request,
     const sql::Catalog& catalog) {
     database.check_writable();
-    if (database.holds() != nullptr && request.table.form() != Form::lease)
+    if (database.holds() != nullptr && request.table.strategy() != ClaimStrategy::lease)
         static_cast<void>(database.holds()->try_hold(0)); // makes the folder that holds need
     const auto grants = texts_of(
         database, dialect.missing_rights(request.table, catalog, moves_to(request)), request);
@@ -285,7 +286,7 @@ void check_rights(
 void check_clock(
     db::Database& database, const Clock& clock, const sql::Dialect& dialect,
     const Request& request) {
-    const bool lease = request.table.form() == Form::lease;
+    const bool lease = request.table.strategy() == ClaimStrategy::lease;
     const auto statement = dialect.server_clock();
     const auto before = clock.now(); // asked in every form: one that follows the server begins here
     if ((!lease && !request.table.has(Role::retry_after)) || statement.empty()) return;
@@ -297,7 +298,7 @@ void check_clock(
     if (*server >= before - limit && *server <= after + limit) return;
     const auto skew = std::chrono::duration_cast<std::chrono::milliseconds>(before - *server);
     refuse(
-        request, ErrorCode::declaration,
+        request, ErrorCode::invalid_config,
         fmt::format(
             "this host's clock is {} ms {} the database's, {}: set the clocks right (NTP){} take the database's "
             "(BrokerOptions::clock)",
@@ -310,7 +311,7 @@ void check_clock(
 std::vector<std::string> time_limits(
     db::Database& database, const sql::Dialect& dialect, const Request& request) {
     std::vector<std::string> found;
-    const auto statement = dialect.time_limits(request.table.form());
+    const auto statement = dialect.time_limits(request.table.strategy());
     if (statement.empty()) return found;
     const auto result = ask(database, statement, request);
     for (std::size_t row = 0; row < result.rows(); ++row) {

@@ -11,7 +11,7 @@ namespace rowq::detail::claim {
 
 std::string moves_to(const Request& request) {
     const bool by_own = !request.options.own.dead_letter.empty();
-    return by_own && !request.table.moves_dead_letters_to_group() ? ""
+    return by_own && !request.table.moves_dead_letters_to_queue() ? ""
                                                                   : request.options.dead_letter;
 }
 
@@ -21,7 +21,7 @@ void replace_by_own(
     using Kind = Outcome::Kind;
     using sql::Parameter;
     static constexpr std::array known{
-        sql::NamedParameter{"id", Parameter::id}, sql::NamedParameter{"group", Parameter::group},
+        sql::NamedParameter{"id", Parameter::id}, sql::NamedParameter{"queue", Parameter::group},
         sql::NamedParameter{"now", Parameter::now},
         sql::NamedParameter{"due_at", Parameter::due_at},
         sql::NamedParameter{"destination", Parameter::destination}};
@@ -53,7 +53,7 @@ const Prepared* own_settlement(
 }
 
 bool confirms_token(const Queue& queue, const Settlement& settlement) noexcept {
-    return queue.table.form() == Form::lease &&
+    return queue.table.strategy() == ClaimStrategy::lease &&
            own_settlement(queue.statements, settlement) != nullptr;
 }
 
@@ -61,7 +61,7 @@ bool settle_by_own(
     const Queue& queue, const Content& content, const Settlement& settlement, Timestamp token,
     const Ask& ask) {
     auto inputs = queue.inputs();
-    if (queue.group.empty()) inputs.group = content.group;
+    if (queue.group.empty()) inputs.group = content.queue;
     inputs.id = content.id;
     inputs.token = token;
     inputs.due_at = settlement.due_at;

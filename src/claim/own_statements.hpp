@@ -14,7 +14,7 @@ namespace rowq::detail::claim {
 // The dead letter as far as rowq's own statements are to know it.
 [[nodiscard]] std::string moves_to(const Request& request);
 
-// Throws `declaration` for a parameter that there is not.
+// Throws `invalid_config` for a parameter that there is not.
 void replace_by_own(
     QueueStatements& statements, const Request& request, const Table& table,
     const sql::Catalog& catalog, const sql::Dialect& dialect);

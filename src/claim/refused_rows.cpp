@@ -51,7 +51,7 @@ bool has_sqlstate_class(const Error& error, std::span<const std::string_view> cl
 
 bool has_general_cause(const Error& error) {
     return error.connection_lost() || error.retryable() ||
-           (error.refusal() != Refusal::other && error.refusal() != Refusal::duplicate);
+           (error.cause() != ErrorCause::other && error.cause() != ErrorCause::duplicate);
 }
 
 // Of its result codes, while a statement runs: content such as malformed JSON; constraints and triggers.

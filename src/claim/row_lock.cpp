@@ -84,7 +84,7 @@ std::optional<Claimed> RowLockClaims::settle_and_claim(Finished finished, std::s
     });
     finished.owner->settled(refused);
     if (refused) return std::nullopt;
-    const bool conflict = claimed.error && claimed.error->refusal() == Refusal::conflict;
+    const bool conflict = claimed.error && claimed.error->cause() == ErrorCause::conflict;
     if (claimed.error && !conflict) throw Error(*claimed.error);
     RowLocks::Taken taken;
     if (!conflict) taken.rows = locks_.read(claimed.results, begun);
@@ -107,7 +107,7 @@ void RowLockClaims::settle_now(Held& held, const Settlement& settlement) {
     auto settled = commits_writes
                        ? ack_with_writes(queue_, *session, calls, held.content.id, &warning)
                        : session->try_run({calls, {.commit = true, .lock_wait = &warning}});
-    if (settled.error && settled.error->refusal() == Refusal::conflict &&
+    if (settled.error && settled.error->cause() == ErrorCause::conflict &&
         queue_.table.keeps_apart() && !commits_writes)
         settled = settle_again(*session, static_cast<HeldBySession&>(held), calls, warning);
     check_settled(queue_, *session, settled, settlement.kind, held.content.id);
@@ -132,7 +132,7 @@ db::Ran RowLockClaims::settle_again(
             return session.run(settling, {.commit = true, .lock_wait = &warning});
         });
         if (session.in_transaction()) session.rollback();
-        if (!settled.error || settled.error->refusal() != Refusal::conflict || attempt == tries)
+        if (!settled.error || settled.error->cause() != ErrorCause::conflict || attempt == tries)
             return settled;
     }
 }

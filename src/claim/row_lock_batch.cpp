@@ -22,7 +22,7 @@ class HeldInBatch final : public Held {
 public:
     HeldInBatch(Content&& c, SharedSession s) : Held(std::move(c)), session(std::move(s)) {}
     void open_transaction() override {
-        throw Error(ErrorCode::declaration, "a handler of batches has no transaction");
+        throw Error(ErrorCode::invalid_config, "a handler of batches has no transaction");
     }
     void let_go() noexcept override { session->discard(); }
     SharedSession session;

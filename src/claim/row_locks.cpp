@@ -129,7 +129,7 @@ RowLocks::Rows RowLocks::read(db::Results& results, Begun& begun, bool everywher
             results.front().rows() > 0 ? db::as_text(results.front().at(0, 0)) : std::nullopt);
     for (std::size_t i = 0; i < found.rows(); ++i) {
         auto row = read_claimed(queue_.statements.claim.statement(), found, i);
-        if (!queue_.group.empty()) row.content.group = queue_.group;
+        if (!queue_.group.empty()) row.content.queue = queue_.group;
         rows.push_back(std::move(row));
     }
     if (!rows.empty()) begun.found(place_of(rows.back()));

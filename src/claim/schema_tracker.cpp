@@ -89,7 +89,7 @@ void SchemaTracker::poll_missing_indexes(const Queue& queue) {
 }
 
 void SchemaTracker::refresh_columns(const Queue& queue) {
-    if (dead_letter_.empty() || queue.table.moves_dead_letters_to_group()) return;
+    if (dead_letter_.empty() || queue.table.moves_dead_letters_to_queue()) return;
     const std::lock_guard lock(mutex_);
     if (Time::clock::now() < next_column_read_) return;
     const auto rows = try_read_catalog(queue, queue.dialect.catalog_columns(queue.table));

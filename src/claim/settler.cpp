@@ -48,7 +48,7 @@ void Settler::Line::enqueue(Arrival outcome) {
     Item item{std::move(outcome.finished), this, std::move(outcome.tokens), outcome.lease};
     item.alone = confirms_token(queue_, item.settlement);
     item.slow = item.settlement.kind == Outcome::Kind::dead_letter &&
-                (item.alone || !queue_.table.moves_dead_letters_to_group());
+                (item.alone || !queue_.table.moves_dead_letters_to_queue());
     ++open_;
     if (item.slow)
         settler_.schedule(std::move(item));
@@ -203,7 +203,7 @@ void Settler::settle_due(std::span<Item> due, Round& round) {
         const auto group = due.first(static_cast<std::size_t>(end - due.begin()));
         due = due.subspan(group.size());
         if (group[0].alone)
-            settle_each(group, round);
+            sync_settle(group, round);
         else
             settle(group, round);
     }
@@ -215,11 +215,11 @@ void Settler::settle(std::span<Item> items, Round& round) {
     if (waits_too_long(*items[0].line, round)) return postpone(items, round);
     const auto refused = commit(items, round);
     if (!refused) return;
-    if (refused->refusal() == Refusal::locked) {
+    if (refused->cause() == ErrorCause::lock_not_available) {
         const auto free = pass_locked(items, std::make_shared<const Error>(*refused), round);
         if (free.size() < items.size()) return free.empty() ? void() : settle(free, round);
         // Something other than the jobs' rows is locked. Single attempts show which jobs need it.
-        if (items[0].line->abandoned_) return settle_each(items, round);
+        if (items[0].line->abandoned_) return sync_settle(items, round);
         for (auto& item : items) {
             item.alone = item.slow = true;
             retry_blocked(item, 0ms, round);
@@ -232,7 +232,7 @@ void Settler::settle(std::span<Item> items, Round& round) {
 
 // Skips jobs whose rows are still locked, unless they are exposed. A round allows only a few lock
 // waits, so the least recently tried go first.
-void Settler::settle_each(std::span<Item> items, Round& round) {
+void Settler::sync_settle(std::span<Item> items, Round& round) {
     const auto known = std::stable_partition(items.begin(), items.end(), [](const Item& item) {
         return !item.locked || is_exposed(item);
     });
@@ -253,7 +253,7 @@ std::optional<Error> Settler::commit(std::span<Item> items, Round& round) {
         committed = commit_together(items, round.lane.gathered);
     } catch (...) {
         auto error = database_error();
-        const bool locked = error.refusal() == Refusal::locked;
+        const bool locked = error.cause() == ErrorCause::lock_not_available;
         if (locked) ++round.waits[items[0].line->queue_.table.name()].rows;
         if (!is_away(error) || locked) {
             for (auto& item : items) {
@@ -322,7 +322,7 @@ void Settler::settle_alone(Item& item, Round& round) {
         secure_leases({&item, 1});
         if (commit_alone(item)) return tell(item, nullptr);
     } catch (const Error& error) {
-        if (error.refusal() == Refusal::locked) ++round.waits[queue.table.name()].rows;
+        if (error.cause() == ErrorCause::lock_not_available) ++round.waits[queue.table.name()].rows;
         return failed(item, error, round);
     } catch (...) {
         return tell(item, std::current_exception());
@@ -365,7 +365,7 @@ std::exception_ptr Settler::verdict(const Item& item, const Error& unchanged) {
 void Settler::failed(Item& item, const Error& error, Round& round) {
     const auto& queue = item.line->queue_;
     const auto end = *std::max_element(item.tokens.begin(), item.tokens.end());
-    const bool locked = error.refusal() == Refusal::locked;
+    const bool locked = error.cause() == ErrorCause::lock_not_available;
     item.unknown = item.unknown || error.outcome_unknown();
     if ((!locked && (!is_away(error) || queue.clock.now() >= end)) || item.line->abandoned_) {
         auto details = error.details();

@@ -25,7 +25,8 @@ std::span<Settler::Item> Settler::pass_locked(
     try {
         are = are_locked(items);
     } catch (const Error& error) {
-        if (error.refusal() != Refusal::locked) return items; // the next commit finds out
+        if (error.cause() != ErrorCause::lock_not_available)
+            return items; // the next commit finds out
         round.waits[line.queue_.table.name()].table = true;
         postpone(items, round);
         return {};

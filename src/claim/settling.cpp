@@ -80,7 +80,7 @@ SettlementCalls settlement_calls(
     std::optional<Timestamp> token) {
     if (settlement.kind == Outcome::Kind::dead_letter) queue.schema->refresh_columns(queue);
     Inputs inputs = queue.inputs();
-    if (queue.group.empty()) inputs.group = content.group;
+    if (queue.group.empty()) inputs.group = content.queue;
     inputs.id = content.id;
     inputs.due_at = settlement.due_at;
     // A release undoes the claim exactly, so the evidence of a crash stays for the next claim.
@@ -113,7 +113,7 @@ std::vector<db::Call> look_at(const Queue& queue, const Id& id) {
 Error unchanged_error(
     const Queue& queue, Outcome::Kind kind, const Id& id, db::Results looked,
     std::span<const Timestamp> tokens) {
-    const bool lease = queue.table.form() == Form::lease;
+    const bool lease = queue.table.strategy() == ClaimStrategy::lease;
     const auto error = [&](ErrorCode code, std::string_view why) {
         const std::string text = std::string(event_name(kind)).append(" changed nothing: ");
         return queue.located(Error(code, text + std::string(why)), id);

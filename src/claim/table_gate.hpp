@@ -18,7 +18,7 @@ public:
     auto pass(const Work& work) {
         if (!ask()) {
             Error::Details details;
-            details.refusal = Refusal::locked;
+            details.cause = ErrorCause::lock_not_available;
             throw Error(ErrorCode::database, "the table is locked", std::move(details));
         }
         const auto begun = Time::clock::now();
@@ -27,7 +27,7 @@ public:
             told_free();
             return result;
         } catch (const Error& error) {
-            if (error.refusal() == Refusal::locked)
+            if (error.cause() == ErrorCause::lock_not_available)
                 told_locked(begun);
             else
                 told_free();

@@ -53,13 +53,14 @@ std::optional<Completer::Chained> Completer::complete(std::span<Execution> execu
 // A finished job on its last attempt would be dead-lettered if the next job crashed the process
 // before the commit. The wait is short because a foreign lock may block the settlement.
 void Completer::wait_for_commit(const Job& job) const {
-    if (options_.settle_each)
+    if (options_.sync_settle)
         job.wait_until_settled(Time::clock::now() + queue_.lease);
     else if (options_.max_attempts && job.attempt() >= *options_.max_attempts)
         job.wait_until_settled(Time::clock::now() + std::chrono::seconds(1));
 }
 
-void Completer::settle_owned(Job& job, Outcome outcome, Caller caller, Job::Verdict callback) {
+void Completer::settle_owned(
+    Job& job, Outcome outcome, Caller caller, Job::SettledCallback callback) {
     Decision decision;
     try {
         if (caller == Caller::waits) queue_.database.check_may_wait();
@@ -77,7 +78,8 @@ void Completer::fail_owned(Job& job, const std::exception& error) noexcept try {
     drop(job); // out of memory, or shutdown has released the job
 }
 
-void Completer::settle(Job& job, const Decision& decision, Caller caller, Job::Verdict callback) {
+void Completer::settle(
+    Job& job, const Decision& decision, Caller caller, Job::SettledCallback callback) {
     auto held = job.take(decision, std::move(callback));
     if (!held) throw report_revoked(job);
     const bool flush_now = listener_.on_settling(job, caller).flush_now;
@@ -159,8 +161,8 @@ void Completer::send_batch(std::vector<claim::Finished> batch, bool flush_now) {
 }
 
 Error Completer::report_revoked(const Job& job) const {
-    const auto code =
-        queue_.table.form() == Form::lease ? ErrorCode::lease_lost : ErrorCode::lock_lost;
+    const auto code = queue_.table.strategy() == ClaimStrategy::lease ? ErrorCode::lease_lost
+                                                                      : ErrorCode::lock_lost;
     auto error = queue_.located(
         Error(code, "the job was released when the broker stopped; nothing was changed"), job.id());
     reporter_.report_error(error, job.attempt());
@@ -185,8 +187,7 @@ Feedback Completer::report_success(const Job& job) const {
     const auto reason = job.decision().reason;
     if (reason == Decision::Reason::no_dead_letter) return Feedback::none; // reported as an error
     reporter_.report(
-        {.kind = outcome ? Event::Kind::settled : Event::Kind::given_back, .outcome = outcome},
-        &job);
+        {.kind = outcome ? Event::Kind::settled : Event::Kind::released, .outcome = outcome}, &job);
     if (outcome == ack() || outcome == rowq::drop()) return Feedback::acked;
     if (reason == Decision::Reason::conflict) return Feedback::conflict;
     if (reason == Decision::Reason::failover) return Feedback::failover;
@@ -196,13 +197,13 @@ Feedback Completer::report_success(const Job& job) const {
 Feedback Completer::report_failure(const Job& job, const Error& error) const {
     const Decision& decision = job.decision();
     const bool lost = error.code() == ErrorCode::lease_lost || error.code() == ErrorCode::lock_lost;
-    const bool conflict = error.refusal() == Refusal::conflict;
+    const bool conflict = error.cause() == ErrorCause::conflict;
     if (conflict && job.has_transaction())
         reporter_.warn(error.text() + "; the job is released and keeps its attempt", &job);
     else if (decision.outcome || !lost) // releasing a lost job has nothing left to do
         reporter_.report_error(error, job.attempt());
 
-    if (error.refusal() == Refusal::read_only) return Feedback::failover;
+    if (error.cause() == ErrorCause::read_only) return Feedback::failover;
     if (error.code() == ErrorCode::batch_rolled_back) return Feedback::batch_rolled_back;
     if (conflict || decision.reason == Decision::Reason::conflict) return Feedback::conflict;
     return lost || !decision.outcome ? Feedback::none : Feedback::failure;

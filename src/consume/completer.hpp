@@ -56,7 +56,7 @@ public:
 
     // For deliveries that the application owns. settle_owned() throws lease_lost or lock_lost if
     // shutdown has already released the job.
-    void settle_owned(Job& job, Outcome outcome, Caller caller, Job::Verdict callback = {});
+    void settle_owned(Job& job, Outcome outcome, Caller caller, Job::SettledCallback callback = {});
     void fail_owned(Job& job, const std::exception& error) noexcept;
     void drop(Job& job) noexcept;
 
@@ -70,7 +70,7 @@ public:
     void on_settled(Job& job, const std::exception_ptr& failure) noexcept;
 
 private:
-    void settle(Job& job, const Decision& decision, Caller caller, Job::Verdict callback);
+    void settle(Job& job, const Decision& decision, Caller caller, Job::SettledCallback callback);
     [[nodiscard]] static claim::Finished prepare(
         Job& job, std::unique_ptr<claim::Held> held) noexcept;
     void send(claim::Finished settlement, bool flush_now) noexcept;

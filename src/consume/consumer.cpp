@@ -21,20 +21,21 @@ constexpr auto min_shared_poll_interval = 500ms;
 SchedulerConfig scheduler_config(
     const SubscriptionConfig& config, const claim::Queue& queue, const claim::Claims& claims) {
     const auto& options = *config.options;
-    const Form form = queue.table.form();
+    const ClaimStrategy strategy = queue.table.strategy();
     return {
         .workers = options.workers,
-        .max_in_flight = options.max_in_work,
+        .max_in_flight = options.max_in_flight,
         .batch_size = queue.batch,
         .max_prefetch = claims.most_ahead(),
         .max_concurrent_claims = claims.runs_ahead() ? 1 : options.workers,
         .single_fifo_group = config.reads_one_fifo_group(),
         .has_partition_keys = queue.table.keyed(),
-        .batch_shares_transaction = form == Form::row_lock && !claims.runs_ahead(),
+        .batch_shares_transaction = strategy == ClaimStrategy::row_lock && !claims.runs_ahead(),
         .drains = options.drain,
         .poll_interval = options.poll_interval,
         .poison =
-            {.max_attempts = form == Form::row_lock ? std::nullopt : options.max_attempts,
+            {.max_attempts =
+                 strategy == ClaimStrategy::row_lock ? std::nullopt : options.max_attempts,
              .has_crash_marker = queue.table.has_crash_marker(),
              .window = 1min + 2 * queue.lease},
         .seed = std::random_device{}()};
@@ -194,13 +195,14 @@ Consumer::ClaimReply Consumer::send_claim(std::size_t limit, claim::Finished* se
     return result;
 } catch (...) {
     const Error error = reporter_.to_error(std::current_exception(), "claim");
-    if (error.refusal() == Refusal::locked && queue_.gate->locked()) { // as during a migration
+    if (error.cause() == ErrorCause::lock_not_available &&
+        queue_.gate->locked()) { // as during a migration
         warn_about_table_lock();
         return Scheduler::ClaimFailure::table_locked;
     }
     if (!shutdown_.stop_requested()) reporter_.report_error(error);
-    return error.refusal() == Refusal::read_only ? Scheduler::ClaimFailure::read_only
-                                                 : Scheduler::ClaimFailure::error;
+    return error.cause() == ErrorCause::read_only ? Scheduler::ClaimFailure::read_only
+                                                  : Scheduler::ClaimFailure::error;
 }
 
 void Consumer::finish_claim(Lock& lock, const Scheduler::Claim& claim, ClaimReply reply) {
@@ -223,7 +225,7 @@ void Consumer::finish_claim(Lock& lock, const Scheduler::Claim& claim, ClaimRepl
 
 // Follows an empty claim. idle: nothing else was in flight.
 void Consumer::inspect_queue(bool idle, WakeEpoch epoch) try {
-    if (idle) reporter_.report({.kind = Event::Kind::waiting});
+    if (idle) reporter_.report({.kind = Event::Kind::idle});
     inspector_.report_invalid_ids_once();
     if (!idle || !config_.options->drain || !inspector_.is_empty()) return;
     inspector_.report_all_invalid_ids();
@@ -264,7 +266,7 @@ Consumer::Advice Consumer::on_settling(Job& job, Completer::Caller caller) {
     scheduler_.job_settling(job, keeps_place(job.decision(), queue_.table), now);
     Advice advice;
     advice.flush_now = caller != Completer::Caller::continues &&
-                       (config_.options->settle_each || !scheduler_.pacer().has_backlog());
+                       (config_.options->sync_settle || !scheduler_.pacer().has_backlog());
     if (caller != Completer::Caller::worker || scheduler_.isolating(now))
         dispatch(now);
     else if (job.decision().outcome)
@@ -276,7 +278,7 @@ Consumer::Advice Consumer::on_settling(Job& job, Completer::Caller caller) {
 void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) noexcept {
     const Decision& decision = job.decision();
     if (committed && decision.outcome == dead_letter()) {
-        if (config_.table.moves_dead_letters_to_group())
+        if (config_.table.moves_dead_letters_to_queue())
             context_.wake(config_.table.name(), queue_.dead_letter);
         else
             context_.wake(queue_.dead_letter, "");
@@ -287,7 +289,7 @@ void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) n
     // A released job that an earlier handler is still running is left to other processes.
     const bool due_again = decision.outcome ? committed && keeps_place(decision, queue_.table)
                                             : !scheduler_.jobs().find_started(job.id());
-    if (due_again || queue_.table.all_groups()) wake_locked(job.content.group, true);
+    if (due_again || queue_.table.all_groups()) wake_locked(job.content.queue, true);
     dispatch(now);
     unlock_and_release(lock);
 }

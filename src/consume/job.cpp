@@ -19,10 +19,10 @@ Job::Job(std::unique_ptr<claim::Held> held, const Table& table, std::weak_ptr<Co
       held_(std::move(held)) {
     // The settlement needs these parts of the content that was moved out.
     held_->content.id = content.id;
-    if (table.all_groups()) held_->content.group = content.group;
+    if (table.all_groups()) held_->content.queue = content.queue;
 }
 
-std::unique_ptr<claim::Held> Job::take(const Decision& decision, Verdict callback) {
+std::unique_ptr<claim::Held> Job::take(const Decision& decision, SettledCallback callback) {
     const std::lock_guard lock(mutex_);
     if (!held_) return nullptr;
     if (transaction_) transaction_->close();
@@ -87,7 +87,7 @@ void Job::settle(Outcome outcome) {
     if (error_) throw Error(*error_);
 }
 
-void Job::settle_async(Outcome outcome, Verdict callback) {
+void Job::settle_async(Outcome outcome, SettledCallback callback) {
     try {
         process_.check("delivery");
         const auto completer = live_completer();
@@ -142,7 +142,7 @@ Error Job::closed_error() const {
     return Error(
                ErrorCode::closed,
                "the broker has stopped and released this job; nothing was changed")
-        .at(table_, content.group.empty() ? table_ : content.group, id());
+        .at(table_, content.queue.empty() ? table_ : content.queue, id());
 }
 
 } // namespace rowq::detail::consume

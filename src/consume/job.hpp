@@ -50,7 +50,7 @@ public:
     // Transfers the claim, and with it the right to settle, to the first caller. Later callers get
     // null and change nothing. callback: called with the result of the settlement.
     [[nodiscard]] std::unique_ptr<claim::Held> take(
-        const Decision& decision, Verdict callback = {});
+        const Decision& decision, SettledCallback callback = {});
     [[nodiscard]] const Decision& decision() const noexcept { return decision_; } // after take()
 
     [[nodiscard]] claim::Signal& signal() const noexcept { return *signal_; }
@@ -88,7 +88,7 @@ public:
     bool wait_until_settled(std::chrono::steady_clock::time_point deadline) const;
 
     void settle(Outcome outcome) override;
-    void settle_async(Outcome outcome, Verdict callback) override;
+    void settle_async(Outcome outcome, SettledCallback callback) override;
     void fail(const std::exception& error) override;
     void give_up() noexcept override;
     [[nodiscard]] std::stop_token stop_token() const override { return signal_->stop_token(); }
@@ -116,7 +116,7 @@ private:
     std::unique_ptr<claim::Held> held_;
     std::shared_ptr<db::OpenTransaction> transaction_;
     Decision decision_;
-    Verdict callback_;
+    SettledCallback callback_;
     bool attempt_was_raised_ = false;
     bool has_result_ = false;
     std::optional<Error> error_;

@@ -38,12 +38,12 @@ public:
     explicit DeliveryView(const Job& job) : DeliveryState(Content{}), job_(job) {
         content.id = job.id();
         content.attempt = job.attempt();
-        content.group = job.content.group;
+        content.queue = job.content.queue;
         content.partition_key = job.partition_key();
         content.headers = job.content.headers;
     }
     void settle(Outcome) override {}
-    void settle_async(Outcome, Verdict) override {}
+    void settle_async(Outcome, SettledCallback) override {}
     void fail(const std::exception&) override {}
     void give_up() noexcept override {}
     [[nodiscard]] std::stop_token stop_token() const override { return job_.stop_token(); }
@@ -65,7 +65,7 @@ OutcomePolicy::OutcomePolicy(
       shutdown_(std::move(shutdown)) {}
 
 std::optional<Decision> OutcomePolicy::before_run(Job& job) {
-    const bool leased = queue_.table.form() == Form::lease;
+    const bool leased = queue_.table.strategy() == ClaimStrategy::lease;
     if (job.signal().stop_requested() || (leased && job.expired(queue_.clock.now())))
         return Decision{};
     if (const auto pending = redeliveries_.take_pending_outcome(job)) {
@@ -98,7 +98,7 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
 // strategies have counted it already, so the attempt of this claim is refunded.
 Decision OutcomePolicy::without_running(const Job& job, Outcome outcome) {
     const bool retries = outcome == retry() || outcome.kind() == Outcome::Kind::retry_after;
-    if (!retries || queue_.table.form() == Form::row_lock)
+    if (!retries || queue_.table.strategy() == ClaimStrategy::row_lock)
         return after_outcome(job, outcome, false);
     return {outcome, Reason::postponed, queue_.clock.now() + outcome.delay()};
 }
@@ -149,7 +149,7 @@ std::optional<Error> OutcomePolicy::check(const Job& job, Outcome outcome) const
     if (outcome != dead_letter() || !options_.dead_letter.empty()) return std::nullopt;
     return queue_.located(
         Error(
-            ErrorCode::declaration,
+            ErrorCode::invalid_config,
             "the outcome is dead_letter(), but the subscription has no dead letter, so the job "
             "is retried; set Subscription::dead_letter()"),
         job.id());
@@ -179,17 +179,17 @@ std::optional<Decision> OutcomePolicy::after_exception(
         return after_decode_error(job, error);
 
     const auto* database_error = dynamic_cast<const Error*>(&error);
-    const auto cause = database_error != nullptr ? database_error->refusal() : Refusal::other;
+    const auto cause = database_error != nullptr ? database_error->cause() : ErrorCause::other;
     const auto release = [&](Reason reason) {
         reporter_.warn(log_text(error) + "; the job is released and keeps its attempt", &job);
         return Decision{std::nullopt, reason};
     };
-    if (cause == Refusal::conflict && job.has_transaction()) return release(Reason::conflict);
+    if (cause == ErrorCause::conflict && job.has_transaction()) return release(Reason::conflict);
     if (database_error != nullptr && redeliveries_.is_failover(job, *database_error))
         return release(Reason::failover);
     if (dynamic_cast<const NotBegun*>(&error) != nullptr) return release(Reason::no_resources);
     auto decision = after_handler_failure(job, error, interrupted);
-    if (cause == Refusal::timeout) decision.reason = Reason::timed_out;
+    if (cause == ErrorCause::timeout) decision.reason = Reason::timed_out;
     return decision;
 }
 

@@ -29,7 +29,7 @@ std::size_t fingerprint_of(const Content& content) {
     std::size_t result = std::visit(hash, content.payload);
     const auto mix = [&](std::size_t part) { result = result * 1'000'003 + part; };
     mix(hash(content.headers));
-    mix(hash(content.group));
+    mix(hash(content.queue));
     mix(hash(content.partition_key));
     for (const auto& value : content.row) mix(std::visit(hash, value));
     return result;

@@ -75,7 +75,7 @@ bool RedeliveryGuard::record_locked(
             failure->code() == ErrorCode::lease_lost && !job.attempt_was_raised();
         if (!counted_by_claim)
             count_attempt(
-                job, job.has_transaction() && failure->refusal() == Refusal::conflict, now);
+                job, job.has_transaction() && failure->cause() == ErrorCause::conflict, now);
         if (is_caused_by_job(*failure, decision)) tracker_.record_rejection(job.id(), now);
         return true;
     }
@@ -111,7 +111,7 @@ void RedeliveryGuard::skip(const Job& job, std::chrono::milliseconds duration) {
 
 bool RedeliveryGuard::is_failover(const Job& job, const Error& error) const {
     const auto* pool = queue_.database.pool();
-    return error.refusal() == Refusal::read_only && pool != nullptr &&
+    return error.cause() == ErrorCause::read_only && pool != nullptr &&
            pool->last_read_only() >= job.claimed_at();
 }
 
@@ -119,7 +119,7 @@ std::optional<PendingOutcomes::Entry> RedeliveryGuard::take_pending_outcome(cons
     if (pending_outcomes_.empty()) return std::nullopt;
     // Jobs that have not come back by then were taken by other brokers.
     std::chrono::milliseconds retention = std::chrono::seconds(30);
-    if (queue_.table.form() == Form::lease) retention += queue_.lease;
+    if (queue_.table.strategy() == ClaimStrategy::lease) retention += queue_.lease;
     if (queue_.database.pool()->last_read_only() + retention < Time::clock::now())
         pending_outcomes_.clear();
     const auto pending = pending_outcomes_.take(job.id(), job.fingerprint());

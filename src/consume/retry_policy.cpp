@@ -22,7 +22,7 @@ Outcome after_failure(
 
 std::optional<Outcome> after_undecodable(
     const Table& table, const SubscriptionOptions& options, int attempt, double jitter) noexcept {
-    if (options.on_undecodable) return *options.on_undecodable;
+    if (options.on_decode_error) return *options.on_decode_error;
     if (!options.dead_letter.empty()) return dead_letter();
     if (table.has(Role::retry_after)) return after_failure(table, options, attempt, jitter);
     return std::nullopt;

@@ -13,20 +13,20 @@ namespace rowq::detail::consume {
 
 struct SubscriptionConfig {
     Table table;
-    std::string group;
+    std::string queue;
     bool row_mode = false;
     Handler handler;
     std::shared_ptr<SubscriptionOptions> options; // rowq::Subscription sets them until start()
 
     // How messages refer to the subscription.
     [[nodiscard]] const std::string& name() const noexcept {
-        return group.empty() ? table.name() : group;
+        return queue.empty() ? table.name() : queue;
     }
     [[nodiscard]] bool reads_one_fifo_group() const noexcept {
         return table.fifo() && !table.all_groups();
     }
     [[nodiscard]] std::size_t max_running() const noexcept {
-        return options->max_in_work.value_or(options->workers);
+        return options->max_in_flight.value_or(options->workers);
     }
 };
 

@@ -152,7 +152,7 @@ public:
 protected:
     // Drivers pass each statement error through this, so that the pool learns of a demoted server.
     [[nodiscard]] Error observed(Error error) const {
-        if (error.refusal() == Refusal::read_only && on_read_only_) on_read_only_();
+        if (error.cause() == ErrorCause::read_only && on_read_only_) on_read_only_();
         return error;
     }
 

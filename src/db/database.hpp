@@ -81,7 +81,7 @@ public:
     // Throws `database` where it was opened to be read only.
     virtual void check_writable() const {}
 
-    // Throws `declaration` where this thread has a loan that keeps others from writing: it must not wait for them.
+    // Throws `invalid_config` where this thread has a loan that keeps others from writing: it must not wait for them.
     virtual void check_may_wait() const {}
 
     // True if a loan of this process blocks all other writers, or did so within the given time.
@@ -99,7 +99,7 @@ public:
     // What others commit from now on. Null where the server has a way to tell (`listen`), or nobody has. Throws `listen` where it cannot be had.
     [[nodiscard]] virtual std::unique_ptr<Changes> changes() { return nullptr; }
 
-    // A session of the user's own, by its client library's handle. Throws `declaration` where it cannot be written through as it stands.
+    // A session of the user's own, by its client library's handle. Throws `invalid_config` where it cannot be written through as it stands.
     [[nodiscard]] virtual std::unique_ptr<UserSession> borrow(void* handle) = 0;
 
     // Holds on rows and keys for a database without locks; null where sessions lock.

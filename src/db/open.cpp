@@ -61,7 +61,7 @@ std::unique_ptr<Database> sqlite(
 std::unique_ptr<Database> open_database(std::string_view url, const Options& options) {
     if (options.dialect && scheme_of(url) != Scheme::postgres)
         throw Error(
-            ErrorCode::declaration,
+            ErrorCode::invalid_config,
             "a PostgresDialect is for postgresql:// addresses: leave it out for this one");
     switch (scheme_of(url)) {
     case Scheme::postgres: return postgres(url, options);

@@ -28,7 +28,7 @@ public:
     [[nodiscard]] Answer run(std::string sql, std::vector<Value> parameters) override;
     [[nodiscard]] NativeSession native() override;
 
-    // library: whose sessions the work is meant for. Throws `declaration` where this is another's.
+    // library: whose sessions the work is meant for. Throws `invalid_config` where this is another's.
     using Work = std::function<Results(Transaction&)>;
     Results run(std::string_view library, const Work& work);
 

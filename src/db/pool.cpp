@@ -139,7 +139,7 @@ void Pool::Shared::failed(const Error& error) {
     if (pause > 0ms && now < next_attempt) return; // one outage, seen by several at once
     pause =
         pause == 0ms ? first_pause : std::min<std::chrono::milliseconds>(pause * 2, longest_pause);
-    if (error.refusal() == Refusal::read_only) {
+    if (error.cause() == ErrorCause::read_only) {
         last_read_only = now;
         pause = std::min(pause, read_only_reconnect_interval);
     }

@@ -20,7 +20,7 @@ auto retrying_told(Work work, Met met) {
         try {
             return work();
         } catch (const Error& error) {
-            if (error.refusal() != Refusal::conflict || attempt == tries) throw;
+            if (error.cause() != ErrorCause::conflict || attempt == tries) throw;
         }
         met();
         rest_before_try(attempt);

@@ -59,7 +59,7 @@ Results SessionDatabase::transact(const Work& work, Limits limits) {
             return work(transaction);
         } catch (const Error& error) {
             // The pool replaces the connection, and the URL may lead to a new primary.
-            if (!again && error.refusal() == Refusal::read_only) continue;
+            if (!again && error.cause() == ErrorCause::read_only) continue;
             // Ended between our look at the socket and the first message: nothing has happened yet.
             if (again || !error.connection_lost() || error.outcome_unknown()) throw;
         }

@@ -26,10 +26,11 @@ constexpr std::string_view forget_place = "RELEASE SAVEPOINT rowq_push";
 void check_library(std::string_view given, std::string_view needed) {
     if (given != needed)
         throw Error(
-            ErrorCode::declaration, fmt::format(
-                                        "the session is one of {}, but the publisher's broker has "
-                                        "a database of {}",
-                                        given, needed));
+            ErrorCode::invalid_config,
+            fmt::format(
+                "the session is one of {}, but the publisher's broker has "
+                "a database of {}",
+                given, needed));
 }
 
 Results UserSession::run(std::span<const Call> calls, Frame frame) {

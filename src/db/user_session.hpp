@@ -9,7 +9,7 @@
 
 namespace rowq::detail::db {
 
-// Throws `declaration` unless a session of the client library `given` can be used where one of `needed` is meant.
+// Throws `invalid_config` unless a session of the client library `given` can be used where one of `needed` is meant.
 void check_library(std::string_view given, std::string_view needed);
 
 // Everything but the rows is left as it was found: settings, modes, names. The session is not ours to close, so its waits end as its user has set them.

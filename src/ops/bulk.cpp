@@ -167,8 +167,8 @@ std::int64_t purge(
     return located(table, [&] {
         query::Inputs inputs;
         inputs.now = purge.finished_until;
-        inputs.group = purge.group.value_or("");
-        auto statements = sql::dialect_for(database.kind()).purge(table, purge.group.has_value());
+        inputs.group = purge.queue.value_or("");
+        auto statements = sql::dialect_for(database.kind()).purge(table, purge.queue.has_value());
         return Walk(database, std::move(statements), std::move(inputs), progress)
             .over_all(purge.limit);
     });
@@ -184,7 +184,7 @@ std::int64_t redrive(
         inputs.group = redrive.from;
         inputs.destination = redrive.to;
         sql::BulkStatements statements;
-        if (table.has(Role::group)) {
+        if (table.has(Role::queue)) {
             statements = dialect.redrive(table);
         } else {
             const auto from = table.named(redrive.from);
@@ -195,7 +195,7 @@ std::int64_t redrive(
         try {
             return redrive.ids.empty() ? walk.over_all(redrive.limit) : walk.over(redrive.ids);
         } catch (const Error& error) {
-            if (error.refusal() != Refusal::duplicate) throw;
+            if (error.cause() != ErrorCause::duplicate) throw;
             throw Error(
                 error.code(),
                 fmt::format(

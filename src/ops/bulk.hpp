@@ -22,7 +22,7 @@ using Progress = std::function<void(std::int64_t)>;
 
 struct Purge {
     Timestamp finished_until;
-    std::optional<std::string> group; // empty: all
+    std::optional<std::string> queue; // empty: all
     std::int64_t limit = no_limit;
 };
 

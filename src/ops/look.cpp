@@ -18,7 +18,7 @@ db::Result ask(
     const Selection& selection = {}) {
     query::Inputs inputs;
     inputs.now = now;
-    inputs.group = selection.group;
+    inputs.group = selection.queue;
     inputs.limit = selection.limit;
     try {
         return query::ask(database, statement, inputs);
@@ -38,9 +38,9 @@ const sql::Dialect& dialect_for(db::Database& database) {
 StatsReader::StatsReader(db::Database& database, const Table& table)
     : database_(database), table_(table), statement_(dialect_for(database).stats(table)) {}
 
-std::vector<GroupStats> StatsReader::read(Timestamp now) {
+std::vector<QueueStats> StatsReader::read(Timestamp now) {
     const auto result = ask(database_, table_, statement_, now);
-    std::vector<GroupStats> groups;
+    std::vector<QueueStats> groups;
     for (std::size_t i = 0; i < result.rows(); ++i) {
         groups.push_back(
             {db::as_text(result.at(i, 0)).value_or(""), number(result.at(i, 1)),
@@ -85,7 +85,7 @@ void init(db::Database& database, const sql::InitOptions& options) {
             }
             return;
         } catch (const Error& error) {
-            const bool collided = error.refusal() == Refusal::duplicate || error.retryable();
+            const bool collided = error.cause() == ErrorCause::duplicate || error.retryable();
             if (!collided || attempt == 20) throw error.at(options.table, "");
         }
         std::this_thread::sleep_for(20ms);

@@ -16,19 +16,19 @@
 
 namespace rowq::detail::ops {
 
-struct GroupStats {
-    std::string group; // empty: the table is one queue
+struct QueueStats {
+    std::string queue; // empty: the table is one queue
     std::int64_t due = 0;
     std::int64_t delayed = 0;
-    std::optional<std::int64_t> working; // empty: the form leaves no trace in the rows
+    std::optional<std::int64_t> running; // empty: the form leaves no trace in the rows
     std::int64_t done = 0;
     std::optional<Timestamp> oldest_due;
 };
 
 struct ListedRow {
     std::optional<Id> id; // empty: not one that can be read
-    std::string group;
-    std::string state; // due, delayed, working, done, dead
+    std::string queue;
+    std::string state; // due, delayed, running, done, dead
     std::optional<std::int64_t> attempt;
     std::optional<Timestamp> due;
     std::optional<std::string> payload;
@@ -38,7 +38,7 @@ struct ListedRow {
 class StatsReader {
 public:
     StatsReader(db::Database& database, const Table& table);
-    [[nodiscard]] std::vector<GroupStats> read(Timestamp now);
+    [[nodiscard]] std::vector<QueueStats> read(Timestamp now);
 
 private:
     db::Database& database_;
@@ -48,7 +48,7 @@ private:
 
 struct Selection {
     std::string state;      // one of ListedRow's, or empty for all
-    std::string group;      // with "dead": the one they are in, where the table has groups
+    std::string queue;      // with "dead": the one they are in, where the table has groups
     std::int64_t limit = 0; // rows at most
 };
 

@@ -88,18 +88,20 @@ struct PublisherCore::State {
 };
 
 void PublisherCore::State::check_declaration() const {
-    if (table.has(Role::group) && group.empty())
-        throw located(ErrorCode::declaration, "the table has groups: name the one to publish into");
-    if (!table.has(Role::group) && !group.empty())
+    if (table.has(Role::queue) && group.empty())
         throw located(
-            ErrorCode::declaration, "the table has no group column, so there is no group to name");
+            ErrorCode::invalid_config, "the table has groups: name the one to publish into");
+    if (!table.has(Role::queue) && !group.empty())
+        throw located(
+            ErrorCode::invalid_config,
+            "the table has no group column, so there is no group to name");
     if (!row_mode && !table.has(Role::payload))
         throw located(
-            ErrorCode::declaration,
+            ErrorCode::invalid_config,
             "the table's description has no payload column to publish into");
     if (!row_mode && !table.find(Role::id)->generated)
         throw located(
-            ErrorCode::declaration,
+            ErrorCode::invalid_config,
             "a publisher has no id to give: mark the id column as generated, or use row mode");
 }
 
@@ -119,7 +121,7 @@ void PublisherCore::State::check(const PushOptions& options) const {
     const auto need = [&](bool given, Role role) {
         if (given && !table.has(role))
             throw located(
-                ErrorCode::declaration,
+                ErrorCode::invalid_config,
                 fmt::format(
                     "a row is pushed with {}, but the table's description has no such column",
                     to_string(role)));
@@ -130,18 +132,19 @@ void PublisherCore::State::check(const PushOptions& options) const {
     need(options.partition_key.has_value(), Role::partition_key);
     if (options.partition_key && row_mode)
         throw located(
-            ErrorCode::declaration,
+            ErrorCode::invalid_config,
             "a row is pushed with a partition key, but in row mode its member holds that");
     if (options.headers) check_headers(options.headers->text());
     if (options.delay && options.due_at)
         throw located(
-            ErrorCode::declaration,
+            ErrorCode::invalid_config,
             "a row is pushed with a delay and with an instant: one of them says when it is due");
     const auto due = options.due_at.value_or(Timestamp{});
     if (options.delay.value_or(std::chrono::microseconds{0}) > longest_delay || due < Timestamp{} ||
         due - longest_delay > clock->now())
         throw located(
-            ErrorCode::declaration, "a row is due in 100 years at the latest, and not before 1970");
+            ErrorCode::invalid_config,
+            "a row is due in 100 years at the latest, and not before 1970");
 }
 
 // The members that are written, in the order of the description; generated columns are left to the database.
@@ -359,7 +362,7 @@ std::vector<Id> PublisherCore::push(
     auto ids = state_->write(rows, [&](auto& database, const auto& work) {
         db::check_library(session.library, db::library_of(database.kind()));
         if (session.handle == nullptr)
-            throw Error(ErrorCode::declaration, "the session is a null pointer");
+            throw Error(ErrorCode::invalid_config, "the session is a null pointer");
         committed = db::write_through(*database.borrow(session.handle), work);
     });
     if (committed && !ids.empty()) wake_process(state_->table.name(), state_->group);

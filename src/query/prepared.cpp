@@ -112,7 +112,7 @@ void read_output(ClaimedRow& row, sql::Output output, Value& value) {
         if (!std::holds_alternative<Null>(value)) row.lock = std::move(value);
         break;
     case sql::Output::key: row.key = db::as_text(value).value_or(""); break;
-    case sql::Output::group: row.content.group = db::as_text(value).value_or(""); break;
+    case sql::Output::group: row.content.queue = db::as_text(value).value_or(""); break;
     case sql::Output::partition_key: row.content.partition_key = db::as_text(value); break;
     case sql::Output::awaited: row.awaited = db::as_text(value).value_or(""); break;
     case sql::Output::seen: row.seen = db::as_integer(value).value_or(0); break;

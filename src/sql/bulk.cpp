@@ -83,7 +83,7 @@ BulkStatements Dialect::purge(const Table& table, bool of_group) const {
     auto statements = bulk.choose([&](Writer& text) {
         text << " AND " << quote(table.column(Role::processed_at)) << " <= " << Parameter::now;
         if (of_group)
-            text << " AND " << quote(table.column(Role::group)) << " = " << Parameter::group;
+            text << " AND " << quote(table.column(Role::queue)) << " = " << Parameter::group;
     });
     statements.change.push_back(bulk.remove());
     return statements;
@@ -93,7 +93,7 @@ BulkStatements Dialect::redrive(const Table& table) const {
     const Bulk bulk(*this, table);
     auto statements = choose_dead(*this, table, bulk);
     Writer text(*this);
-    text << "UPDATE " << quote_table(table.name()) << " SET " << quote(table.column(Role::group))
+    text << "UPDATE " << quote_table(table.name()) << " SET " << quote(table.column(Role::queue))
          << " = " << Parameter::destination;
     for (const Role role : {Role::attempt, Role::retry_after, Role::locked_until}) {
         if (!table.has(role)) continue;

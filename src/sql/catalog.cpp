@@ -84,7 +84,7 @@ IndexChoice choose_index(
     const std::vector<Role>& order, const std::function<bool(const CatalogIndex&)>& eligible) {
     std::vector<std::string> wanted;
     if (const auto* queue = table.queue_column()) wanted.push_back(*queue);
-    if (table.has(Role::group)) wanted.push_back(table.column(Role::group));
+    if (table.has(Role::queue)) wanted.push_back(table.column(Role::queue));
     const std::size_t prefix = wanted.size();
     for (const Role role : order) {
         if (table.has(role)) wanted.push_back(table.column(role));

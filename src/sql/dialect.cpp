@@ -15,7 +15,7 @@ std::string Dialect::quote_table(std::string_view name) const {
     if (dot == std::string_view::npos) return quote(name);
     if (name.find('.', dot + 1) != std::string_view::npos)
         throw Error(
-            ErrorCode::declaration,
+            ErrorCode::invalid_config,
             "the table's name \"" + std::string(name) +
                 "\" has more than two parts: schema.table is the longest form");
     return quote(name.substr(0, dot)) + '.' + quote(name.substr(dot + 1));
@@ -32,7 +32,7 @@ std::vector<std::string> Dialect::index_advice(const Table& table, const Catalog
         texts.push_back(
             "claims scan finished rows in index \"" + claims.index->name +
             "\" and slow down as these accumulate; add: " + claim_index_ddl(table));
-    if (!table.fifo() || table.form() != Form::lease) return texts;
+    if (!table.fifo() || table.strategy() != ClaimStrategy::lease) return texts;
     const auto leases = choose_lease_index(*this, table, catalog);
     // MySQL reads no index range in a correlated subquery, which a search of all groups needs.
     const bool reads_whole_group = table.all_groups() && !index_features().partial;
@@ -64,7 +64,7 @@ std::optional<Parameter> written(
     switch (column.role) {
     case Role::id:
         return row_mode && !column.generated ? std::optional(Parameter::id) : std::nullopt;
-    case Role::group: return Parameter::group;
+    case Role::queue: return Parameter::group;
     case Role::priority: return given(shape.priority, Parameter::priority);
     case Role::retry_after: return given(shape.due_at, Parameter::due_at);
     case Role::attempt: return given(false, Parameter::attempt);
@@ -75,7 +75,7 @@ std::optional<Parameter> written(
     case Role::locked_until:
     case Role::processed_at: return std::nullopt;
     }
-    throw Error(ErrorCode::declaration, "no value is known for a column of this role");
+    throw Error(ErrorCode::invalid_config, "no value is known for a column of this role");
 }
 
 } // namespace
@@ -117,18 +117,18 @@ Statement Dialect::insert(const Table& table, const InsertShape& shape, std::siz
 
 namespace {
 
-enum class State : std::uint8_t { done, working, delayed, due, dead, any };
+enum class State : std::uint8_t { done, running, delayed, due, dead, any };
 
 State state_named(std::string_view name) {
     if (name.empty()) return State::any;
     if (name == "done") return State::done;
-    if (name == "working") return State::working;
+    if (name == "running") return State::running;
     if (name == "delayed") return State::delayed;
     if (name == "due") return State::due;
     if (name == "dead") return State::dead;
     throw Error(
-        ErrorCode::declaration, "there is no state \"" + std::string(name) +
-                                    "\": the states are due, delayed, working, done and dead");
+        ErrorCode::invalid_config, "there is no state \"" + std::string(name) +
+                                       "\": the states are due, delayed, running, done and dead");
 }
 
 // What puts a row into a state; each row is in exactly one, and dead beside it where its group or table is a dead letter.
@@ -140,7 +140,7 @@ public:
     [[nodiscard]] bool told(State state) const {
         switch (state) {
         case State::done: return table_.has(Role::processed_at);
-        case State::working: return table_.has(Role::locked_until);
+        case State::running: return table_.has(Role::locked_until);
         case State::delayed: return table_.has(Role::retry_after);
         case State::due:
         case State::dead:
@@ -161,10 +161,10 @@ public:
             condition(Role::processed_at) << (state == State::done ? " IS NOT NULL" : " IS NULL");
         if (state == State::done) return;
         if (state == State::dead) {
-            if (table_.has(Role::group)) condition(Role::group) << " = " << Parameter::group;
+            if (table_.has(Role::queue)) condition(Role::queue) << " = " << Parameter::group;
             return;
         }
-        if (state == State::working) {
+        if (state == State::running) {
             condition(Role::locked_until) << " > " << Parameter::now;
             return;
         }
@@ -188,7 +188,7 @@ public:
     void name(Writer& text) const {
         bool cases = false;
         for (const auto& [each, name] :
-             {std::pair(State::done, "'done'"), std::pair(State::working, "'working'"),
+             {std::pair(State::done, "'done'"), std::pair(State::running, "'running'"),
               std::pair(State::delayed, "'delayed'")}) {
             if (!told(each)) continue;
             conditions(text, each, cases ? " WHEN " : "CASE WHEN ");
@@ -224,13 +224,13 @@ private:
 Statement Dialect::stats(const Table& table) const {
     const States states(*this, table);
     Writer text(*this);
-    text << "SELECT " << (table.has(Role::group) ? quote(table.column(Role::group)) : "''");
+    text << "SELECT " << (table.has(Role::queue) ? quote(table.column(Role::queue)) : "''");
     text << ", ";
     states.count(text, State::due, "0");
     text << ", ";
     states.count(text, State::delayed, "0");
     text << ", ";
-    states.count(text, State::working, "NULL");
+    states.count(text, State::running, "NULL");
     text << ", ";
     states.count(text, State::done, "0");
     if (table.has(Role::retry_after)) {
@@ -240,7 +240,7 @@ Statement Dialect::stats(const Table& table) const {
         text << ", NULL";
     }
     text << " FROM " << quote_table(table.name());
-    if (table.has(Role::group)) text << " GROUP BY 1 ORDER BY 1";
+    if (table.has(Role::queue)) text << " GROUP BY 1 ORDER BY 1";
     return text.done();
 }
 
@@ -250,7 +250,7 @@ Statement Dialect::list(const Table& table, std::string_view state) const {
         return table.has(role) ? quote(table.column(role)) : std::string("NULL");
     };
     Writer text(*this);
-    text << "SELECT " << quote(table.column(Role::id)) << ", " << column_or_null(Role::group)
+    text << "SELECT " << quote(table.column(Role::id)) << ", " << column_or_null(Role::queue)
          << ", ";
     const State wanted = state_named(state);
     if (wanted == State::dead)
@@ -280,14 +280,14 @@ const Dialect& dialect_for(db::Kind kind) {
 Description init_description(const InitOptions& options) {
     auto table = rowq::table(options.table)
                      .id("id", generated)
-                     .group("queue")
+                     .queue("queue")
                      .priority("priority", generated)
                      .retry_after("retry_after", generated)
                      .attempt("attempt", generated)
                      .headers("headers", generated)
                      .payload("payload");
-    if (options.form == Form::lease) table = table.locked_until("locked_until");
-    if (options.form == Form::advisory) table = table.lock_key(options.lock_key);
+    if (options.strategy == ClaimStrategy::lease) table = table.locked_until("locked_until");
+    if (options.strategy == ClaimStrategy::advisory) table = table.lock_key(options.lock_key);
     return table.description();
 }
 

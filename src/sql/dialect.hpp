@@ -41,7 +41,7 @@ struct WrittenColumn {
 // The recommended table, for people who start from nothing.
 struct InitOptions {
     std::string table = "rowq_jobs";
-    Form form = Form::lease;
+    ClaimStrategy strategy = ClaimStrategy::lease;
     std::string lock_key = {}; // advisory lock form only
     bool announces = false;    // rows that plain SQL writes; where there is Dialect::announce()
 };
@@ -102,7 +102,7 @@ public:
     // The oldest server that knows all of the statements.
     [[nodiscard]] virtual Version oldest_server() const noexcept = 0;
 
-    // A name as the server takes it: quoted, case kept. Throws `declaration` for one longer than the server's limit.
+    // A name as the server takes it: quoted, case kept. Throws `invalid_config` for one longer than the server's limit.
     [[nodiscard]] virtual std::string quote(std::string_view name) const = 0;
     // The same for "table" and "schema.table"; three parts are refused.
     [[nodiscard]] std::string quote_table(std::string_view name) const;
@@ -147,7 +147,7 @@ public:
     [[nodiscard]] virtual Statement listen(std::string_view /*channel*/) const { return {}; }
 
     // Rows of name and value: settings under which the server ends sessions that hold a row or key for long. Empty where there are none.
-    [[nodiscard]] virtual Statement time_limits(Form form) const = 0;
+    [[nodiscard]] virtual Statement time_limits(ClaimStrategy strategy) const = 0;
 
     // The GRANT without which the server does not even look for the table. Empty where it always looks.
     [[nodiscard]] virtual std::string grant_to_look(const Table& table) const = 0;
@@ -197,8 +197,8 @@ public:
     // the oldest due row (NULL without retry_after).
     [[nodiscard]] Statement stats(const Table& table) const;
 
-    // Rows in claim order: id, group, state ('due', 'delayed', 'working', 'done'), attempt, instant due, payload; NULL where the role does not
-    // play. state: one of these, or empty for all; 'dead' for all but the done ones of a dead letter, told in that word; throws `declaration`
+    // Rows in claim order: id, group, state ('due', 'delayed', 'running', 'done'), attempt, instant due, payload; NULL where the role does not
+    // play. state: one of these, or empty for all; 'dead' for all but the done ones of a dead letter, told in that word; throws `invalid_config`
     // for another.
     [[nodiscard]] Statement list(const Table& table, std::string_view state) const;
 

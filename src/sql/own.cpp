@@ -76,9 +76,9 @@ std::size_t token_length(const Syntax& syntax, std::string_view text) {
     std::vector<std::string> names;
     for (const auto& each : known) names.push_back("{" + std::string(each.name) + "}");
     throw Error(
-        ErrorCode::declaration, "a statement of your own names {" + std::string(name) +
-                                    "}; it may name " +
-                                    (names.empty() ? "no parameter" : joined(names, ", ")));
+        ErrorCode::invalid_config, "a statement of your own names {" + std::string(name) +
+                                       "}; it may name " +
+                                       (names.empty() ? "no parameter" : joined(names, ", ")));
 }
 
 // Calls `parameter` for each name in braces, and `plain` for all between.

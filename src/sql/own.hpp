@@ -22,7 +22,7 @@ namespace rowq::detail::sql {
 // Returns a custom `where` in a form that is safe to embed; empty if it holds only comments.
 [[nodiscard]] std::string own_condition(const Dialect& dialect, std::string_view text);
 
-// "UPDATE .. WHERE id = {id}". Braces within quotes and comments stay as they are. Throws `declaration` for a name that is none of `known`.
+// "UPDATE .. WHERE id = {id}". Braces within quotes and comments stay as they are. Throws `invalid_config` for a name that is none of `known`.
 struct NamedParameter {
     std::string_view name;
     Parameter parameter;

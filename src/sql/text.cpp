@@ -33,14 +33,14 @@ std::string enclosed(std::string_view text, char mark) {
 std::string literal(std::string_view text) { return enclosed(text, '\''); }
 
 std::string quoted(std::string_view name, std::size_t longest, std::string_view server, char mark) {
-    if (name.empty()) throw Error(ErrorCode::declaration, "a name is empty");
+    if (name.empty()) throw Error(ErrorCode::invalid_config, "a name is empty");
     if (name.find('\0') != std::string_view::npos)
-        throw Error(ErrorCode::declaration, "a name cannot hold a zero byte");
+        throw Error(ErrorCode::invalid_config, "a name cannot hold a zero byte");
     if (name.size() > longest) {
         std::string text("the name \"");
         text.append(name).append("\" is longer than ").append(std::to_string(longest));
         text.append(" bytes, the most that ").append(server).append(" takes");
-        throw Error(ErrorCode::declaration, text);
+        throw Error(ErrorCode::invalid_config, text);
     }
     return enclosed(name, mark);
 }
@@ -84,7 +84,7 @@ Pieces::Pieces(const Dialect& dialect, const Table& table, const Catalog& catalo
     if (const auto* id = catalog.find(table.column(Role::id)))
         id_list_suffix_ = dialect.list_suffix(id->type);
     claims_ = choose_claim_index(dialect, table, catalog);
-    if (table.fifo() && table.form() == Form::lease)
+    if (table.fifo() && table.strategy() == ClaimStrategy::lease)
         leases_ = choose_lease_index(dialect, table, catalog);
     if (!table.has(Role::retry_after)) return;
     const auto* column = catalog.find(table.column(Role::retry_after));
@@ -130,23 +130,23 @@ Pieces Pieces::of_subscription(std::string_view dead_letter) const {
 Pieces Pieces::for_ordered_scan() const {
     Pieces pieces = *this;
     pieces.group_as_range_ = dialect_.index_features().prefers_primary_key &&
-                             table_.has(Role::group) && ordering().size() == 1 &&
+                             table_.has(Role::queue) && ordering().size() == 1 &&
                              claims_.index != nullptr && !claims_.index->predicate.empty();
     return pieces;
 }
 
 // By group first where an expression names it: MySQL sorts all rows of the group otherwise.
 std::string Pieces::scan_order() const {
-    return (group_as_range_ || !group_.empty() ? column(Role::group) + ", " : "") + claim_order();
+    return (group_as_range_ || !group_.empty() ? column(Role::queue) + ", " : "") + claim_order();
 }
 
 void Pieces::in_groups(Writer& text, std::string_view& glue) const {
-    if (!table_.has(Role::group)) return;
+    if (!table_.has(Role::queue)) return;
     if (table_.queue_column() != nullptr) {
         in_queue(text, glue);
         glue = " AND ";
     }
-    text << glue << column(Role::group);
+    text << glue << column(Role::queue);
     glue = " AND ";
     const auto group_after = [&](std::string_view word) -> Writer& {
         return group_.empty() ? text << word << Parameter::group : text << word << group_;
@@ -294,7 +294,7 @@ std::vector<ResultColumn> Pieces::results(int counted) const {
 
 void Pieces::where_row(Writer& text) const {
     text << " WHERE " << column(Role::id) << " = " << Parameter::id;
-    if (table_.form() == Form::lease)
+    if (table_.strategy() == ClaimStrategy::lease)
         text << " AND " << column(Role::locked_until) << dialect_.token_equals()
              << Parameter::token;
     if (table_.keeps_apart()) text << dialect_.kept_row();
@@ -312,7 +312,7 @@ MovedColumns Pieces::moved(const Catalog& catalog) const {
         const std::string name = dialect_.quote(column.name);
         std::string value = name;
         if (plays(column.name, Role::locked_until)) value = "NULL";
-        if (plays(column.name, Role::attempt) && table_.form() == Form::row_lock)
+        if (plays(column.name, Role::attempt) && table_.strategy() == ClaimStrategy::row_lock)
             value = counted_attempt();
         moved.names.push_back(name);
         moved.values.push_back(std::move(value));
@@ -325,7 +325,7 @@ IndexParts Pieces::index_on(
     std::string ending, const std::string& order, std::string predicate) const {
     std::vector<std::string> columns;
     if (const auto* queue = table_.queue_column()) columns.push_back(dialect_.quote(*queue));
-    if (table_.has(Role::group)) columns.push_back(column(Role::group));
+    if (table_.has(Role::queue)) columns.push_back(column(Role::queue));
     if (table_.has(Role::processed_at)) {
         ending += table_.all_groups() ? "_all_pending" : "_pending";
         if (!dialect_.index_features().partial)
@@ -345,7 +345,7 @@ IndexParts Pieces::claim_index() const {
 Statement Pieces::look(std::optional<ResultColumn> further) const {
     std::vector<ResultColumn> columns{{column(Role::id), Output::id}};
     if (further) columns.push_back(std::move(*further));
-    if (table_.form() == Form::lease)
+    if (table_.strategy() == ClaimStrategy::lease)
         columns.push_back({column(Role::locked_until), Output::token});
     Writer text(dialect_);
     text << "SELECT " << expressions(columns) << " FROM " << table() << " WHERE "

@@ -17,7 +17,7 @@ namespace rowq::detail::sql {
 [[nodiscard]] std::string literal(std::string_view text); // 'it''s'
 [[nodiscard]] std::string joined(const std::vector<std::string>& parts, std::string_view between);
 
-// "na""me", or in other marks. Throws `declaration` for a name that is empty, holds a zero byte or is longer than the server takes.
+// "na""me", or in other marks. Throws `invalid_config` for a name that is empty, holds a zero byte or is longer than the server takes.
 [[nodiscard]] std::string quoted(
     std::string_view name, std::size_t longest, std::string_view server, char mark = '"');
 
@@ -191,7 +191,7 @@ public:
     [[nodiscard]] Statement retry_after() const;
     [[nodiscard]] Statement give_back() const;
     [[nodiscard]] Statement give_back_later() const;
-    [[nodiscard]] Statement dead_letter_to_group() const;
+    [[nodiscard]] Statement dead_letter_to_queue() const;
     // Copies the row there, then deletes it here: one transaction.
     // Whether the table has as many columns as it had: a move would lose what was added since.
     [[nodiscard]] std::string same_columns(const Catalog& catalog) const;

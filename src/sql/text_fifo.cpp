@@ -30,21 +30,21 @@ void Pieces::head(Writer& text, std::string_view readable) const {
 }
 
 void Pieces::none_in_work(Writer& text, std::string_view glue) const {
-    if (table_.form() != Form::lease) return;
+    if (table_.strategy() != ClaimStrategy::lease) return;
     text << glue << "NOT EXISTS (SELECT 1 FROM " << leased_rows();
     unfinished_rows(text, " WHERE ");
     text << " AND " << column(Role::locked_until) << " > " << Parameter::lease_cutoff << ")";
 }
 
 void Pieces::none_leased(Writer& text, std::string_view glue) const {
-    if (table_.form() != Form::lease) return;
+    if (table_.strategy() != ClaimStrategy::lease) return;
     text << glue << "NOT EXISTS (SELECT 1 FROM " << leased_rows();
     unfinished_rows(text, " WHERE ");
     text << " AND " << column(Role::locked_until) << " IS NOT NULL)";
 }
 
 ResultColumn Pieces::group_result() const {
-    return {column(Role::group), table_.ordered_by_key() ? Output::partition_key : Output::group};
+    return {column(Role::queue), table_.ordered_by_key() ? Output::partition_key : Output::group};
 }
 
 IndexParts Pieces::in_work_index() const {

@@ -6,8 +6,10 @@
 namespace rowq::detail::sql {
 
 std::string Pieces::set_returned() const {
-    if (table_.form() == Form::lease) return column(Role::locked_until) + " = NULL";
-    return table_.form() == Form::row_lock && table_.has(Role::attempt) ? next_attempt() : "";
+    if (table_.strategy() == ClaimStrategy::lease) return column(Role::locked_until) + " = NULL";
+    return table_.strategy() == ClaimStrategy::row_lock && table_.has(Role::attempt)
+               ? next_attempt()
+               : "";
 }
 
 // first: "column = " or nothing, with its value.
@@ -29,7 +31,8 @@ Statement Pieces::ack() const {
     if (table_.has(Role::processed_at)) {
         text << "UPDATE " << table() << " SET " << column(Role::processed_at) << " = "
              << Parameter::now;
-        if (table_.form() == Form::lease) text << ", " << column(Role::locked_until) << " = NULL";
+        if (table_.strategy() == ClaimStrategy::lease)
+            text << ", " << column(Role::locked_until) << " = NULL";
     } else {
         text << "DELETE FROM " << table();
     }
@@ -48,20 +51,21 @@ Statement Pieces::retry_after() const {
 
 Statement Pieces::give_back_later() const {
     if (!table_.has(Role::retry_after) || !table_.has(Role::attempt) ||
-        table_.form() == Form::row_lock)
+        table_.strategy() == ClaimStrategy::row_lock)
         return {};
     const std::string attempt = column(Role::attempt);
     Writer text(dialect_);
     text << "UPDATE " << table() << " SET " << column(Role::retry_after) << " = "
          << Parameter::due_at << ", " << attempt << " = " << attempt << " - 1";
-    if (table_.form() == Form::lease) text << ", " << column(Role::locked_until) << " = NULL";
+    if (table_.strategy() == ClaimStrategy::lease)
+        text << ", " << column(Role::locked_until) << " = NULL";
     where_row(text);
     return text.done();
 }
 
 Statement Pieces::give_back() const {
-    const bool lease = table_.form() == Form::lease;
-    const bool refunds = table_.form() != Form::row_lock && table_.has(Role::attempt);
+    const bool lease = table_.strategy() == ClaimStrategy::lease;
+    const bool refunds = table_.strategy() != ClaimStrategy::row_lock && table_.has(Role::attempt);
     if (!lease && !refunds) return {};
     Writer text(dialect_);
     text << "UPDATE " << table() << " SET ";
@@ -75,9 +79,9 @@ Statement Pieces::give_back() const {
     return text.done();
 }
 
-Statement Pieces::dead_letter_to_group() const {
+Statement Pieces::dead_letter_to_queue() const {
     const auto* queue = table_.queue_column();
-    const std::string& group = queue != nullptr ? *queue : table_.column(Role::group);
+    const std::string& group = queue != nullptr ? *queue : table_.column(Role::queue);
     return update(dialect_.quote(group) + " = ", Parameter::destination);
 }
 

@@ -7,18 +7,18 @@
 
 namespace rowq::detail {
 
-std::string_view to_string(Form form) noexcept {
-    switch (form) {
-    case Form::row_lock: return "row lock";
-    case Form::lease: return "lease";
-    case Form::advisory: return "advisory lock";
+std::string_view to_string(ClaimStrategy strategy) noexcept {
+    switch (strategy) {
+    case ClaimStrategy::row_lock: return "row lock";
+    case ClaimStrategy::lease: return "lease";
+    case ClaimStrategy::advisory: return "advisory lock";
     }
     return "";
 }
 
 std::string_view to_string(Role role) noexcept {
     static constexpr std::array<std::string_view, 11> names{
-        "id",           "group",         "priority", "retry_after", "attempt", "locked_until",
+        "id",           "queue",         "priority", "retry_after", "attempt", "locked_until",
         "processed_at", "partition_key", "headers",  "payload",     "data"};
     return names.at(static_cast<std::size_t>(role));
 }
@@ -29,7 +29,7 @@ Table::Table(const Description& description)
         const auto& column = description.columns[i];
         columns_.push_back({std::string(column.name.view()), column.role, column.generated});
         if (in_row(column.role)) row_columns_.push_back(columns_.back().name);
-        if (column.role == Role::group) named_column_ = columns_.back().name;
+        if (column.role == Role::queue) named_column_ = columns_.back().name;
     }
     std::string_view key = description.lock_key.view();
     while (!key.empty()) {
@@ -58,9 +58,9 @@ std::string_view Table::relation() const noexcept {
                                     : std::string_view(name_).substr(dot + 1);
 }
 
-Form Table::form() const noexcept {
-    if (has(Role::locked_until)) return Form::lease;
-    return lock_key_.empty() ? Form::row_lock : Form::advisory;
+ClaimStrategy Table::strategy() const noexcept {
+    if (has(Role::locked_until)) return ClaimStrategy::lease;
+    return lock_key_.empty() ? ClaimStrategy::row_lock : ClaimStrategy::advisory;
 }
 
 const TableColumn* Table::find(Role role) const noexcept {
@@ -74,7 +74,7 @@ const std::string& Table::column(Role role) const {
     const auto* found = find(role);
     if (found == nullptr)
         throw Error(
-            ErrorCode::declaration,
+            ErrorCode::invalid_config,
             std::string("no column plays the role ").append(to_string(role)))
             .at(name_, "");
     return found->name;
@@ -93,9 +93,9 @@ void Table::fetch_apart() {
 }
 
 void Table::order_by_key() {
-    std::erase_if(columns_, [](const auto& column) { return column.role == Role::group; });
+    std::erase_if(columns_, [](const auto& column) { return column.role == Role::queue; });
     for (auto& column : columns_) {
-        if (column.role == Role::partition_key) column.role = Role::group;
+        if (column.role == Role::partition_key) column.role = Role::queue;
     }
     fifo_ = all_groups_ = ordered_by_key_ = true;
 }

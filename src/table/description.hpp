@@ -13,9 +13,9 @@
 namespace rowq::detail {
 
 // How a row is held while it is in work.
-enum class Form : std::uint8_t { row_lock, lease, advisory };
+enum class ClaimStrategy : std::uint8_t { row_lock, lease, advisory };
 [[nodiscard]] std::string_view to_string(
-    Form form) noexcept; // "row lock", "lease", "advisory lock"
+    ClaimStrategy strategy) noexcept; // "row lock", "lease", "advisory lock"
 [[nodiscard]] std::string_view to_string(Role role) noexcept; // "retry_after"
 
 // Row mode: whether a column of that role is bound to a member.
@@ -45,21 +45,21 @@ public:
     [[nodiscard]] Table named(std::string name) const;        // another table with the same columns
     [[nodiscard]] std::string_view schema() const noexcept;   // empty: none given
     [[nodiscard]] std::string_view relation() const noexcept; // without the schema
-    [[nodiscard]] Form form() const noexcept;
+    [[nodiscard]] ClaimStrategy strategy() const noexcept;
     [[nodiscard]] bool fifo() const noexcept { return fifo_; } // the groups are
 
     // Empty: none is declared.
     [[nodiscard]] std::optional<Isolation> isolation() const noexcept { return isolation_; }
     // Whether the transaction that holds a row in work is kept apart from others further than READ COMMITTED does.
     [[nodiscard]] bool keeps_apart() const noexcept {
-        return form() == Form::row_lock && isolation_ > Isolation::read_committed;
+        return strategy() == ClaimStrategy::row_lock && isolation_ > Isolation::read_committed;
     }
     void isolate(Isolation level) noexcept { isolation_ = level; }
 
     // Whether a claim can see that a job's previous lease expired, which is evidence of a crash. FIFO
     // claims cannot, because they clear expired leases first.
     [[nodiscard]] bool has_crash_marker() const noexcept {
-        return form() == Form::lease && has(Role::attempt) && !fifo();
+        return strategy() == ClaimStrategy::lease && has(Role::attempt) && !fifo();
     }
 
     // Rows of one partition key run one at a time.
@@ -75,8 +75,8 @@ public:
         return ordered_by_key_ && !named_column_.empty() ? &named_column_ : nullptr;
     }
     // Else to another table.
-    [[nodiscard]] bool moves_dead_letters_to_group() const noexcept {
-        return ordered_by_key_ ? queue_column() != nullptr : has(Role::group);
+    [[nodiscard]] bool moves_dead_letters_to_queue() const noexcept {
+        return ordered_by_key_ ? queue_column() != nullptr : has(Role::queue);
     }
 
     // Whether a subscription reads them all.

@@ -40,7 +40,7 @@ std::string full_text(std::string_view text, const Error::Details& details) {
 std::string_view to_string(ErrorCode code) noexcept {
     static constexpr std::array<std::string_view, 16> names{
         "connect",          "schema",
-        "declaration",      "dialect",
+        "invalid_config",   "dialect",
         "server_too_old",   "already_subscribed",
         "database",         "lease_lost",
         "lock_lost",        "batch_rolled_back",

@@ -11,22 +11,23 @@ namespace rowq {
 
 namespace {
 
-Route queue_of(const Table<void>& table, std::string_view group) {
-    const bool grouped = detail::Table(table.description()).has(detail::Role::group);
-    return {table, grouped ? std::string(group) : std::string()};
+Route queue_of(const Table<void>& table, std::string_view queue) {
+    const bool has_queues = detail::Table(table.description()).has(detail::Role::route);
+    return {table, has_queues ? std::string(queue) : std::string()};
 }
 
 [[noreturn]] void refuse_second(const char* what, std::string_view name) {
     throw Error(
-        ErrorCode::declaration, std::string("the ").append(what).append(" \"").append(name).append(
-                                    "\" has a route already"));
+        ErrorCode::invalid_config,
+        std::string("the ").append(what).append(" \"").append(name).append(
+            "\" has a route already"));
 }
 
 } // namespace
 
-Routes& Routes::add(std::string name, const Table<void>& table, std::string group) {
-    auto queue = group.empty() ? queue_of(table, name) : Route{table, std::move(group)};
-    const auto [route, is_new] = names_.try_emplace(std::move(name), std::move(queue));
+Routes& Routes::add(std::string name, const Table<void>& table, std::string queue) {
+    auto route = queue.empty() ? queue_of(table, name) : Route{table, std::move(queue)};
+    const auto [route, is_new] = names_.try_emplace(std::move(name), std::move(route));
     if (!is_new) refuse_second("name", route->first);
     return *this;
 }

@@ -92,7 +92,7 @@ namespace {
 BrokerOptions checked(BrokerOptions options) {
     if (options.follows_database_)
         throw Error(
-            ErrorCode::declaration,
+            ErrorCode::invalid_config,
             "a TestBroker moves its clock itself, which the database's cannot be: leave clock(database_clock) out");
     return options;
 }

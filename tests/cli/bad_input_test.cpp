@@ -1,5 +1,5 @@
 // What the program says, and with which status, when it is asked for what cannot be: one line, nothing lost.
-#include "cli/program.hpp"
+#include "cli/cli.hpp"
 #include "support/databases.hpp"
 #include "support/required.hpp"
 #include "support/small_disk.hpp"
@@ -98,7 +98,7 @@ TEST_P(BadInput, tables_that_do_not_fit) {
         time + ", attempt INTEGER, headers TEXT, payload TEXT)");
     refused("rowq work --exec true --table wrong", 1, "retry_after");
     refused("rowq init --table other", 1, "column");
-    refused("rowq init --form row-lock", 1, "lease form");
+    refused("rowq init --claim row-lock", 1, "lease form");
     refused("rowq work --exec true --key '{id}'", 2, "lease form");
 }
 
@@ -121,11 +121,11 @@ TEST_P(BadInput, configuration_files) {
     refused("rowq ls --config .", 1, "");
     folder.write(
         "flat.toml", "[[table]]\nname = \"rowq_jobs\"\nid = \"id\"\npayload = \"payload\"\n");
-    refused("rowq push x --config flat.toml --group g", 2, "--group");
+    refused("rowq push x --config flat.toml --queue g", 2, "--queue");
     refused("rowq redrive --config flat.toml --from dead --to g", 2, "--to");
     refused("rowq redrive --config flat.toml --from rowq_jobs", 2, "--from");
     refused("rowq redrive --config flat.toml --from dead", 1, "there is no table dead");
-    refused("rowq work --exec true --config flat.toml --group g", 2, "--group");
+    refused("rowq work --exec true --config flat.toml --queue g", 2, "--queue");
     for (const std::string id :
          {"{ column = \"id\", generated = \"no\" }", "{ column = \"id\", genrated = true }"}) {
         folder.write("column.toml", "[[table]]\nname = \"rowq_jobs\"\nid = " + id + "\n");
@@ -140,15 +140,15 @@ TEST_P(BadInput, configured_subscriptions_and_routes) {
     };
     refused_at("[subscription]\nexec = 'true'\n", "1:1: write it as [[subscription]]");
     refused_at("[[subscriptions]]\n", "1:1: unknown key \"subscriptions\"");
-    refused_at("[[subscription]]\ngroup = 'a'\n", "1:1: a subscription needs the command");
+    refused_at("[[subscription]]\nqueue = 'a'\n", "1:1: a subscription needs the command");
     const std::string one = "[[subscription]]\nexec = 'true'\n";
     refused_at(one + "workers = 0\n", "3:11: workers is from 1 to 10000");
     refused_at(one + "workers = 'many'\n", "3:11: workers is a whole number");
     refused_at(one + "lease = 'soon'\n", "3:9: lease");
     refused_at(one + "colour = 'red'\n", "3:10: unknown key \"colour\" of subscription");
     refused_at(one + "max_attempts = 3\n", "1:1: max_attempts and dead_letter come together");
-    refused_at(one + "route = 'a'\ngroup = 'b'\n", "1:1: a route says table and group");
-    refused_at(one + "fifo_all = true\ngroup = 'b'\n", "1:1: fifo_all reads every group");
+    refused_at(one + "route = 'a'\nqueue = 'b'\n", "1:1: a route says table and group");
+    refused_at(one + "fifo_all = true\nqueue = 'b'\n", "1:1: fifo_all reads every group");
     refused_at("[[route]]\ntable = 'a'\n", "1:1: a route has either a name or a prefix");
     refused_at("[[route]]\nname = 'a'\n", "1:1: a route needs the table");
 }
@@ -170,7 +170,7 @@ TEST_P(BadInput, options) {
     refused("rowq work --exec true --dead-letter failed", 2, "--max-attempts");
     refused("rowq work --exec ''", 2, "--exec");
     refused("rowq ls --limit 0", 2, "--limit");
-    refused("rowq init --table keyed --form advisory --key '{nope}'", 1, "nope");
+    refused("rowq init --table keyed --claim advisory --key '{nope}'", 1, "nope");
     refused("rowq work --exec true --key ''", 2, "--key");
     refused("rowq ls --state sleeping", 2, "--state");
     refused("rowq ls --state dead", 2, "--dead-letter");
@@ -182,7 +182,7 @@ TEST_P(BadInput, options) {
     refused("rowq purge", 2, "--older-than");
     refused("rowq purge --older-than soon", 2, "--older-than");
     refused("rowq purge --older-than 1h", 2, "processed_at");
-    refused("rowq init --form best", 2, "--form");
+    refused("rowq init --claim best", 2, "--claim");
     refused("rowq init --key x", 2, "--key");
 }
 
@@ -218,9 +218,9 @@ TEST_P(BadInput, options_with_nothing_behind_the_equals_sign) {
             refused(line, 2, option + "= has nothing behind the equals sign");
         }
     }
-    refused("rowq push --group= hello", 2, "--group=");
-    refused("rowq push --group g --header=", 2, "--header=");
-    EXPECT_EQ(run("rowq push -q --group g --header a= -- --b=").status, 0);
+    refused("rowq push --queue= hello", 2, "--queue=");
+    refused("rowq push --queue g --header=", 2, "--header=");
+    EXPECT_EQ(run("rowq push -q --queue g --header a= -- --b=").status, 0);
     rows_ = 2;
 }
 
@@ -233,9 +233,9 @@ TEST_P(BadInput, standard_output_that_cannot_be_written) {
 }
 
 TEST_P(BadInput, a_worker_whose_events_nobody_reads_any_more_stops) {
-    ASSERT_EQ(run("rowq push -q --group events a; rowq push -q --group events b").status, 0);
+    ASSERT_EQ(run("rowq push -q --queue events a; rowq push -q --queue events b").status, 0);
     rows_ = 3;
-    const auto ended = run("rowq work --json --group events --exec 'exit 75' >/dev/full");
+    const auto ended = run("rowq work --json --queue events --exec 'exit 75' >/dev/full");
     EXPECT_EQ(ended.status, 1) << ended.err;
     EXPECT_NE(ended.err.find("standard output"), std::string::npos) << ended.err;
 }

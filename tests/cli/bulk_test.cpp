@@ -29,7 +29,7 @@ TEST_P(Redrive, brings_dead_rows_back_to_begin_anew) {
     EXPECT_EQ(ended.out, "3 moved\n");
     EXPECT_EQ(ended.err, "");
     const auto work =
-        run(this->work("--drain --group again --max-attempts 2 --dead-letter failed"
+        run(this->work("--drain --queue again --max-attempts 2 --dead-letter failed"
                        " --exec '(echo $ROWQ_ATTEMPT; cat) | paste -sd: >>seen; exit 75'"));
     EXPECT_EQ(work.status, 0) << work.err;
     const std::vector<std::string> all{"1:1", "1:2", "1:3", "2:1", "2:2", "2:3"};
@@ -64,15 +64,15 @@ TEST_P(Redrive, moves_the_rows_that_are_named_and_no_more_than_asked) {
 // Where rows tell that they are in work.
 class RedriveBesideWorkers : public Redrive {};
 ROWQ_CASES(RedriveBesideWorkers, cases_where([](const Case& c) {
-               return c.form == Form::lease ||
-                      (c.form == Form::row_lock && c.server != Server::sqlite);
+               return c.strategy == ClaimStrategy::lease ||
+                      (c.strategy == ClaimStrategy::row_lock && c.server != Server::sqlite);
            }));
 
 TEST_P(RedriveBesideWorkers, leaves_rows_in_work_alone) {
     add_dead(3);
     const auto worker = start(
         "exec " +
-        work("--group failed --exec 'echo $ROWQ_ID >>seen; until [ -e go ]; do sleep 0.01; done'"));
+        work("--queue failed --exec 'echo $ROWQ_ID >>seen; until [ -e go ]; do sleep 0.01; done'"));
     ASSERT_TRUE(eventually_says("seen", 1));
     const auto ended = run("rowq redrive --from failed --to again");
     EXPECT_EQ(ended.out, "2 moved\n") << ended.err;
@@ -119,7 +119,7 @@ protected:
 
     const std::string rowq = "rowq --config flat.toml --table flat ";
 };
-ROWQ_CASES(Bulk, cases_of(Form::lease));
+ROWQ_CASES(Bulk, cases_of(ClaimStrategy::lease));
 
 TEST_P(Bulk, redrive_moves_rows_between_tables_where_there_are_no_groups) {
     create_flat("flat");
@@ -153,7 +153,7 @@ TEST_P(Bulk, redrive_moves_nothing_where_an_id_is_taken) {
 
 class BulkOnPostgres : public Bulk {};
 ROWQ_CASES(BulkOnPostgres, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form == Form::lease;
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
 TEST_P(BulkOnPostgres, redrive_loses_no_row_that_a_trigger_keeps_out) {

@@ -41,7 +41,7 @@ class KilledWorkers : public Commands {};
 
 ROWQ_EVERY_CASE(Commands);
 // In the row lock form a dead worker's rows are due at once.
-ROWQ_CASES(KilledWorkers, cases_of(Form::row_lock));
+ROWQ_CASES(KilledWorkers, cases_of(ClaimStrategy::row_lock));
 
 // It leaves its session, so that it outlives its worker, and reads on when that is dead.
 TEST_P(Commands, have_their_whole_payload_though_their_worker_was_killed) {
@@ -73,12 +73,12 @@ TEST_P(KilledWorkers, leave_no_command_that_ends_with_less_than_its_payload) {
 }
 
 TEST_P(Commands, read_a_file_that_they_cannot_change) {
-    static_cast<void>(run("rowq push -q one; rowq push -q --group empty ''"));
+    static_cast<void>(run("rowq push -q one; rowq push -q --queue empty ''"));
     const std::string command =
         "cat; echo; cat /dev/stdin; echo; if echo no 2>/dev/null >&0; then echo written; fi";
     const std::string to_file = "--drain --exec 'exec >>seen; " + command + "' ";
     EXPECT_EQ(run(work(to_file)).status, 0);
-    EXPECT_EQ(run(work(to_file + "--group empty")).status, 0);
+    EXPECT_EQ(run(work(to_file + "--queue empty")).status, 0);
     EXPECT_EQ(lines("seen"), (std::vector<std::string>{"one", "one", "", ""}));
 }
 
@@ -143,7 +143,7 @@ TEST_P(Commands, are_started_no_more_once_their_keeper_was_killed) {
     const auto busy = start(
         "exec " +
         work("--exec 'echo $ROWQ_ID >>seen; until [ -e go ]; do sleep 0.01; done' 2>busy"));
-    const auto idle = start("exec " + work("--group none --exec true 2>idle"));
+    const auto idle = start("exec " + work("--queue none --exec true 2>idle"));
     ASSERT_TRUE(eventually_says("seen", 1));
     kill_keeper_of(*busy);
     ASSERT_TRUE(eventually_says("busy", 1)); // while the command still runs

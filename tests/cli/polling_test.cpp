@@ -11,7 +11,7 @@ namespace rowq::test { namespace {
 class Unwatched : public ProgramTest {};
 
 ROWQ_CASES(Unwatched, cases_where([](const Case& c) {
-               return c.server == Server::sqlite && c.form == Form::lease;
+               return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
 
 TEST_P(Unwatched, files_are_polled_and_that_is_told_once) {

@@ -1,6 +1,5 @@
 // The rowq program as a shell would run it.
-#include "cli/program.hpp"
-
+#include "cli/cli.hpp"
 #include "support/paths.hpp"
 
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 // The fixture of tests of the program: a database with the table that `rowq init` makes, in each form.
 #pragma once
 
-#include "cli/program.hpp"
+#include "cli/cli.hpp"
 #include "support/databases.hpp"
 #include "support/eventually.hpp"
 #include "support/matrix.hpp"
@@ -26,18 +26,18 @@ protected:
         ROWQ_SKIP_IF(missing(server));
         database_ = make_database(server);
         // SQLite's fixture has made the file, as the commands but init expect it.
-        const auto init = run("rowq init --form " + form_option());
+        const auto init = run("rowq init --claim " + strategy_option());
         ASSERT_EQ(init.status, 0) << init.err;
     }
 
-    [[nodiscard]] std::string form_option() const {
-        return GetParam().form == Form::lease      ? "lease"
-               : GetParam().form == Form::row_lock ? "row-lock"
-                                                   : "advisory --key 'job-{id}'";
+    [[nodiscard]] std::string strategy_option() const {
+        return GetParam().strategy == ClaimStrategy::lease      ? "lease"
+               : GetParam().strategy == ClaimStrategy::row_lock ? "row-lock"
+                                                                : "advisory --key 'job-{id}'";
     }
     // What rowq work needs to know of the form.
     [[nodiscard]] std::string key() const {
-        return GetParam().form == Form::advisory ? " --key 'job-{id}' " : " ";
+        return GetParam().strategy == ClaimStrategy::advisory ? " --key 'job-{id}' " : " ";
     }
     [[nodiscard]] std::string work(const std::string& options) const {
         return "rowq work --poll 20ms" + key() + options;

@@ -27,9 +27,9 @@ TEST_P(ProgramTest, rows_go_in_by_push_and_out_by_work) {
 }
 
 TEST_P(ProgramTest, commands_learn_of_their_row) {
-    static_cast<void>(run("rowq push --group g --header to=ada --header 'a b=c\"d' x"));
+    static_cast<void>(run("rowq push --queue g --header to=ada --header 'a b=c\"d' x"));
     const auto work = run(this->work(
-        "--drain --group g --exec 'echo \"$ROWQ_ID $ROWQ_ATTEMPT $ROWQ_GROUP $ROWQ_HEADERS\" >seen'"));
+        "--drain --queue g --exec 'echo \"$ROWQ_ID $ROWQ_ATTEMPT $ROWQ_QUEUE $ROWQ_HEADERS\" >seen'"));
     EXPECT_EQ(work.status, 0) << work.err;
     ASSERT_EQ(lines("seen").size(), 1U);
     const std::string line = lines("seen")[0];
@@ -39,26 +39,26 @@ TEST_P(ProgramTest, commands_learn_of_their_row) {
 }
 
 TEST_P(ProgramTest, batches_are_lines_of_json) {
-    static_cast<void>(run("printf 'a \"b\"\\nc\\n' | rowq push --lines --group g"));
+    static_cast<void>(run("printf 'a \"b\"\\nc\\n' | rowq push --lines --queue g"));
     const auto work = run(
-        this->work("--drain --group g --batch 5 --exec 'echo $ROWQ_ROWS rows >>seen; cat >>seen'"));
+        this->work("--drain --queue g --batch 5 --exec 'echo $ROWQ_ROWS rows >>seen; cat >>seen'"));
     EXPECT_EQ(work.status, 0) << work.err;
     EXPECT_NE(work.err.find("2 done"), std::string::npos) << work.err;
     EXPECT_EQ(
         lines("seen"),
         (std::vector<std::string>{
-            "2 rows", R"({"id":1,"attempt":1,"group":"g","headers":{},"payload":"a \"b\""})",
-            R"({"id":2,"attempt":1,"group":"g","headers":{},"payload":"c"})"}));
+            "2 rows", R"({"id":1,"attempt":1,"queue":"g","headers":{},"payload":"a \"b\""})",
+            R"({"id":2,"attempt":1,"queue":"g","headers":{},"payload":"c"})"}));
 }
 
 TEST_P(ProgramTest, a_file_may_describe_all_that_is_to_be_served) {
     folder.write(
         "rowq.toml", "[[route]]\nprefix = 'mail.'\ntable = 'rowq_jobs'\n"
                      "[[subscription]]\nroute = 'mail.welcome'\nexec = 'cat >>welcome'\n"
-                     "[[subscription]]\ngroup = 'images'\nworkers = 2\nexec = 'cat >>images'\n"
+                     "[[subscription]]\nqueue = 'images'\nworkers = 2\nexec = 'cat >>images'\n"
                      "max_attempts = 3\ndead_letter = 'failed'\npoll = '50ms'\n");
     static_cast<void>(run("rowq push --config rowq.toml --route mail.welcome ada"));
-    static_cast<void>(run("rowq push --group images moon"));
+    static_cast<void>(run("rowq push --queue images moon"));
     const auto work = run("rowq work --config rowq.toml --drain");
     EXPECT_EQ(work.status, 0) << work.err;
     EXPECT_NE(work.err.find("2 done"), std::string::npos) << work.err;
@@ -69,10 +69,10 @@ TEST_P(ProgramTest, a_file_may_describe_all_that_is_to_be_served) {
 TEST_P(ProgramTest, groups_run_in_order_where_asked) {
     for (const char* group : {"a", "b"})
         static_cast<void>(
-            run(std::string("printf '1\\n2\\n3\\n' | rowq push --lines --group ") + group));
+            run(std::string("printf '1\\n2\\n3\\n' | rowq push --lines --queue ") + group));
     const auto work = run(
-        this->work("--drain --fifo-all --workers 4 --exec 'read n; echo $n >>seen.$ROWQ_GROUP'"));
-    if (GetParam().form == Form::advisory) {
+        this->work("--drain --fifo-all --workers 4 --exec 'read n; echo $n >>seen.$ROWQ_QUEUE'"));
+    if (GetParam().strategy == ClaimStrategy::advisory) {
         EXPECT_EQ(work.status, 2);
         EXPECT_NE(
             work.err.find("--fifo: a lock key and fifo exclude each other"), std::string::npos)
@@ -82,7 +82,7 @@ TEST_P(ProgramTest, groups_run_in_order_where_asked) {
     EXPECT_EQ(work.status, 0) << work.err;
     for (const char* group : {"seen.a", "seen.b"})
         EXPECT_EQ(lines(group), (std::vector<std::string>{"1", "2", "3"})) << group;
-    EXPECT_EQ(run(this->work("--fifo-all --group a --exec true")).status, 2);
+    EXPECT_EQ(run(this->work("--fifo-all --queue a --exec true")).status, 2);
 }
 
 TEST_P(ProgramTest, exit_codes_are_outcomes) {
@@ -115,7 +115,7 @@ TEST_P(ProgramTest, dead_letters_are_listed_from_their_own_table_where_there_are
         << "[[table]]\nname = \"flat\"\nid = \"id\"\npayload = \"payload\"\n";
     const auto dead =
         run("rowq ls --config flat.toml --table flat --state dead --dead-letter graveyard --json");
-    EXPECT_EQ(dead.out, "{\"group\":\"\",\"id\":2,\"state\":\"dead\"}\n") << dead.err;
+    EXPECT_EQ(dead.out, "{\"queue\":\"\",\"id\":2,\"state\":\"dead\"}\n") << dead.err;
 }
 
 TEST_P(ProgramTest, events_are_json_lines_whatever_the_commands_write) {
@@ -207,7 +207,7 @@ TEST_P(ProgramTest, a_standard_error_that_cannot_be_written_stops_nothing) {
 }
 
 TEST_P(ProgramTest, names_cannot_draw_a_table_of_their_own) {
-    static_cast<void>(run("rowq push -q --group \"$(printf 'a\\nforged\\033[2J')\" x"));
+    static_cast<void>(run("rowq push -q --queue \"$(printf 'a\\nforged\\033[2J')\" x"));
     for (const std::string command : {"rowq ls", "rowq stats"}) {
         const auto ended = run(command);
         EXPECT_EQ(std::count(ended.out.begin(), ended.out.end(), '\n'), 2) << ended.out;
@@ -216,7 +216,7 @@ TEST_P(ProgramTest, names_cannot_draw_a_table_of_their_own) {
 }
 
 TEST_P(ProgramTest, rows_of_plain_sql_wake_workers_where_init_made_a_trigger) {
-    const std::string init = "exec rowq init --trigger --form " + form_option();
+    const std::string init = "exec rowq init --trigger --claim " + strategy_option();
     if (GetParam().server != Server::postgres) {
         const auto refused = run(init);
         EXPECT_EQ(refused.status, 2);
@@ -245,13 +245,13 @@ TEST_P(ProgramTest, rows_of_plain_sql_wake_workers_where_init_made_a_trigger) {
 TEST_P(ProgramTest, init_is_safe_to_repeat_and_to_run_at_once) {
     session().run("DROP TABLE rowq_jobs");
     std::vector<std::unique_ptr<Program>> all;
-    for (int i = 0; i < 8; ++i) all.push_back(start("exec rowq init --form " + form_option()));
+    for (int i = 0; i < 8; ++i) all.push_back(start("exec rowq init --claim " + strategy_option()));
     for (const auto& each : all) {
         const auto ended = each->wait();
         EXPECT_EQ(ended.status, 0) << ended.err;
     }
     EXPECT_EQ(run("rowq push x").status, 0);
-    const auto print = run("rowq init --print --form " + form_option());
+    const auto print = run("rowq init --print --claim " + strategy_option());
     EXPECT_EQ(print.status, 0) << print.err;
     EXPECT_TRUE(print.out.starts_with("CREATE TABLE IF NOT EXISTS")) << print.out;
 }
@@ -273,7 +273,7 @@ ROWQ_CASES(OtherProcesses, cases_where([](const Case& c) {
 TEST_P(OtherProcesses, hear_of_a_push_without_a_poll) {
     const auto worker =
         start("exec rowq work --poll 1h" + key() + "--verbose --exec 'echo >>seen' 2>log");
-    ASSERT_TRUE(eventually_logs("waiting"));
+    ASSERT_TRUE(eventually_logs("idle"));
     for (std::size_t i = 1; i <= 3; ++i) {
         static_cast<void>(run("rowq push -q x"));
         ASSERT_TRUE(eventually_says("seen", i));
@@ -282,7 +282,7 @@ TEST_P(OtherProcesses, hear_of_a_push_without_a_poll) {
 
 class FirstProcess : public ProgramTest {};
 ROWQ_CASES(FirstProcess, cases_where([](const Case& c) {
-               return c.server == Server::sqlite && c.form == Form::lease;
+               return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
 
 // Of a container, for which the kernel has rules of its own.

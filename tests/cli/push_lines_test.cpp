@@ -7,7 +7,7 @@ namespace rowq::test { namespace {
 
 class PushLines : public ProgramTest {};
 
-ROWQ_CASES(PushLines, cases_of(Form::lease));
+ROWQ_CASES(PushLines, cases_of(ClaimStrategy::lease));
 
 TEST_P(PushLines, keeps_order_and_prints_every_id) {
     const auto ended = run("{ seq -f %0999g 2500; printf '\\nlast'; } | rowq push --lines >ids");

@@ -19,7 +19,9 @@ protected:
     }
 };
 
-ROWQ_CASES(Restart, cases_where([](const Case& c) { return c.form != Form::advisory; }));
+ROWQ_CASES(Restart, cases_where([](const Case& c) {
+               return c.strategy != ClaimStrategy::advisory;
+           }));
 
 TEST_P(Restart, after_the_grace_period_keeps_fifo_order) {
     const auto worker = start_long_job("100ms");

@@ -1,4 +1,4 @@
 // expect: "fifo" ... a lock key and fifo exclude each other: put the column of the group into the key
 #include <rowq/table.hpp>
 
-constexpr auto jobs = rowq::table("jobs").id("id").group("queue").lock_key("{queue}").fifo();
+constexpr auto jobs = rowq::table("jobs").id("id").queue("queue").lock_key("{queue}").fifo();

@@ -2,4 +2,4 @@
 #include <rowq/table.hpp>
 
 constexpr auto jobs =
-    rowq::table("jobs").id("id").group("queue").fifo().isolation(rowq::Isolation::repeatable_read);
+    rowq::table("jobs").id("id").queue("queue").fifo().isolation(rowq::Isolation::repeatable_read);

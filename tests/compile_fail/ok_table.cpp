@@ -11,7 +11,7 @@ struct Transfer {
 
 constexpr auto leases = rowq::table("app.jobs")
                             .id("id", rowq::generated)
-                            .group("queue")
+                            .queue("queue")
                             .priority("priority", rowq::generated)
                             .retry_after("retry_after", rowq::generated)
                             .attempt("attempt", rowq::generated)
@@ -30,7 +30,7 @@ constexpr auto keys = rowq::table("jobs").id("id").payload("payload").lock_key("
 
 constexpr auto apart = rowq::table("jobs").id("id").isolation(rowq::Isolation::serializable);
 constexpr auto in_order =
-    rowq::table("jobs").id("id").group("q").isolation(rowq::Isolation::read_committed).fifo();
+    rowq::table("jobs").id("id").queue("q").isolation(rowq::Isolation::read_committed).fifo();
 
 static_assert(leases.description().count == 10);
 static_assert(rows.row_mode && !keys.row_mode);

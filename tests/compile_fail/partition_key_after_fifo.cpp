@@ -1,4 +1,4 @@
 // expect: "account" ... a partition key and fifo exclude each other
 #include <rowq/table.hpp>
 
-constexpr auto jobs = rowq::table("jobs").id("id").group("queue").fifo().partition_key("account");
+constexpr auto jobs = rowq::table("jobs").id("id").queue("queue").fifo().partition_key("account");

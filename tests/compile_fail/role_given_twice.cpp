@@ -1,4 +1,4 @@
 // expect: "b" ... the role is given twice
 #include <rowq/table.hpp>
 
-constexpr auto jobs = rowq::table("jobs").id("id").group("a").group("b");
+constexpr auto jobs = rowq::table("jobs").id("id").queue("a").queue("b");

@@ -38,7 +38,7 @@ TEST(Addresses, come_with_options_that_can_work) {
           BrokerOptions().statement_timeout(0ms), BrokerOptions().grace(-1ms)}) {
         const auto error = error_at("sqlite::memory:", options);
         ASSERT_TRUE(error);
-        EXPECT_EQ(error->code(), ErrorCode::declaration) << error->what();
+        EXPECT_EQ(error->code(), ErrorCode::invalid_config) << error->what();
     }
 }
 
@@ -46,7 +46,7 @@ TEST(Addresses, come_with_options_that_can_work) {
 
 std::optional<Error> start_at(const std::string& url) {
     Broker broker(url, BrokerOptions().connect_timeout(5s));
-    broker.subscribe(describe(Form::row_lock), "q", [](const std::string&) {});
+    broker.subscribe(describe(ClaimStrategy::row_lock), "q", [](const std::string&) {});
     return error_of([&] { broker.start(); });
 }
 
@@ -75,7 +75,7 @@ TEST(Addresses, with_a_wrong_password_end_in_connect_and_do_not_repeat_it) {
 
 TEST(Addresses, of_a_file_in_no_folder_end_in_connect) {
     Broker broker("sqlite:/nowhere/at/all/app.db");
-    broker.subscribe(describe(Form::row_lock), "q", [](const std::string&) {});
+    broker.subscribe(describe(ClaimStrategy::row_lock), "q", [](const std::string&) {});
     const auto error = error_of([&] { broker.start(); });
     ASSERT_TRUE(error);
     EXPECT_EQ(error->code(), ErrorCode::connect) << error->what();

@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 
 class Advisory : public QueueTest {};
 
-ROWQ_CASES(Advisory, cases_of(Form::advisory));
+ROWQ_CASES(Advisory, cases_of(ClaimStrategy::advisory));
 
 // How many rows of each key run now, and the most that ever did.
 struct Running {
@@ -107,7 +107,7 @@ TEST_P(Advisory, a_key_belongs_to_the_database_not_to_a_table) {
     Broker broker = this->broker();
     Broker other(database().url(), options().observer(other_told));
     broker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); }).poll_interval(often);
-    other.subscribe(describe(form(), {}, "transfers"), "q", [](const std::string&) {})
+    other.subscribe(describe(strategy(), {}, "transfers"), "q", [](const std::string&) {})
         .poll_interval(often);
     broker.start();
     ASSERT_TRUE(eventually_told(Event::Kind::started));
@@ -164,7 +164,7 @@ TEST_P(Advisory, counts_the_attempt_at_the_claim_and_leaves_no_transaction_open)
 class AdvisoryOnPostgres : public Advisory {};
 
 ROWQ_CASES(AdvisoryOnPostgres, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form == Form::advisory;
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::advisory;
            }));
 
 TEST_P(AdvisoryOnPostgres, locks_one_key_for_one_row_whatever_the_backlog) {
@@ -189,7 +189,7 @@ TEST_P(AdvisoryOnPostgres, locks_one_key_for_one_row_whatever_the_backlog) {
 class AdvisoryOnServers : public Advisory {};
 
 ROWQ_CASES(AdvisoryOnServers, cases_where([](const Case& c) {
-               return c.server != Server::sqlite && c.form == Form::advisory;
+               return c.server != Server::sqlite && c.strategy == ClaimStrategy::advisory;
            }));
 
 TEST_P(

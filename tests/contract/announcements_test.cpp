@@ -30,7 +30,7 @@ TEST_P(Announcements, of_a_group_start_its_rows_without_a_poll) {
     Broker broker = this->broker();
     never_poll(broker);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::waiting));
+    ASSERT_TRUE(eventually_told(Event::Kind::idle));
     add({.id = 1});
     announce("q");
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
@@ -55,7 +55,7 @@ TEST_P(Announcements, are_heard_again_after_each_end_of_the_session_that_listens
 class SilentLines : public Announcements {};
 
 ROWQ_CASES(SilentLines, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form == Form::lease;
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
 // As behind a firewall that forgets it: nobody is told that the session is gone.
@@ -66,7 +66,7 @@ TEST_P(SilentLines, are_found_out_and_replaced) {
     // The session that listens is looked at as often as the shortest poll.
     broker.subscribe(jobs(), "other", [](const std::string&) {}).poll_interval(1s);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::waiting, 2));
+    ASSERT_TRUE(eventually_told(Event::Kind::idle, 2));
     between.hold_answers();
     ASSERT_TRUE(eventually([&] { return !recorder->errors(ErrorCode::connect).empty(); }))
         << recorder->troubles();

@@ -84,7 +84,7 @@ TEST_P(Attempts, are_counted_for_rows_that_do_not_decode) {
         .poll_interval(often)
         .max_attempts(2)
         .dead_letter("failed")
-        .on_undecodable(retry());
+        .on_decode_error(retry());
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::dead_letter)) << recorder->troubles();
     EXPECT_EQ(recorder->count(Event::Kind::undecodable), 2U);
@@ -94,7 +94,7 @@ TEST_P(Attempts, are_counted_for_rows_that_do_not_decode) {
 class AttemptsSpentByClaims : public Attempts {};
 
 ROWQ_CASES(AttemptsSpentByClaims, cases_where([](const Case& c) {
-               return c.form != Form::row_lock;
+               return c.strategy != ClaimStrategy::row_lock;
            }));
 
 // A row that kills its process never gets to ask for a retry.
@@ -141,8 +141,8 @@ TEST_P(Attempts, dead_letter_without_a_destination_is_an_error_and_a_retry) {
         .poll_interval(often);
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
-    ASSERT_EQ(recorder->errors(ErrorCode::declaration).size(), 1U);
-    EXPECT_EQ(recorder->errors(ErrorCode::declaration).front().row, "1");
+    ASSERT_EQ(recorder->errors(ErrorCode::invalid_config).size(), 1U);
+    EXPECT_EQ(recorder->errors(ErrorCode::invalid_config).front().row, "1");
 }
 
 TEST_P(Attempts, used_up_in_a_table_that_is_one_queue_move_the_row_to_another_table) {
@@ -151,7 +151,7 @@ TEST_P(Attempts, used_up_in_a_table_that_is_one_queue_move_the_row_to_another_ta
     add({.id = 8, .queue = "b"});
     const Rows before = content("jobs");
     Broker broker = this->broker();
-    broker.subscribe(jobs({.group = false}), [](const std::string&) { return retry(); })
+    broker.subscribe(jobs({.queue = false}), [](const std::string&) { return retry(); })
         .poll_interval(often)
         .max_attempts(2)
         .dead_letter("graveyard");
@@ -173,7 +173,7 @@ TEST_P(Attempts, a_dead_letter_that_cannot_be_written_moves_nothing) {
     insert(session(), {.id = 1}, "graveyard");
     add({.id = 1, .payload = "\"keep\""});
     Broker broker = this->broker();
-    broker.subscribe(jobs({.group = false}), [](const std::string&) { return dead_letter(); })
+    broker.subscribe(jobs({.queue = false}), [](const std::string&) { return dead_letter(); })
         .poll_interval(often)
         .max_attempts(5)
         .dead_letter("graveyard");

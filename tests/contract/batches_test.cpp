@@ -55,7 +55,7 @@ ROWQ_EVERY_CASE(Batches);
 class BatchesOfKeys : public Batches {};
 
 ROWQ_CASES(BatchesOfKeys, cases_where([](const Case& c) {
-               return c.form == Form::advisory && c.server != Server::sqlite;
+               return c.strategy == ClaimStrategy::advisory && c.server != Server::sqlite;
            }));
 
 // Each row takes a connection.
@@ -171,7 +171,7 @@ TEST_P(Batches, take_a_row_that_does_not_decode_out_of_their_middle) {
                 for (const int number : numbers) *sum += number;
             },
             Numbers{})
-        .on_undecodable(drop())
+        .on_decode_error(drop())
         .poll_interval(often);
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
@@ -230,7 +230,9 @@ TEST_P(BatchesOnPostgres, lose_no_more_than_the_row_that_a_commit_would_be_refus
 }
 
 class BatchesOfLeases : public Batches {};
-ROWQ_CASES(BatchesOfLeases, cases_where([](const Case& c) { return c.form == Form::lease; }));
+ROWQ_CASES(BatchesOfLeases, cases_where([](const Case& c) {
+               return c.strategy == ClaimStrategy::lease;
+           }));
 
 TEST_P(BatchesOfLeases, lose_no_more_than_the_row_whose_lease_is_lost) {
     add_rows(5);
@@ -256,7 +258,7 @@ TEST_P(BatchesOfLeases, lose_no_more_than_the_row_whose_lease_is_lost) {
 
 class BatchesOfUnlockedRows : public Batches {};
 ROWQ_CASES(BatchesOfUnlockedRows, cases_where([](const Case& c) {
-               return c.form != Form::row_lock;
+               return c.strategy != ClaimStrategy::row_lock;
            }));
 
 TEST_P(BatchesOfUnlockedRows, settle_all_rows_but_the_one_that_was_deleted) {
@@ -280,7 +282,9 @@ TEST_P(BatchesOfUnlockedRows, settle_all_rows_but_the_one_that_was_deleted) {
 }
 
 class BatchesInOrder : public Batches {};
-ROWQ_CASES(BatchesInOrder, cases_where([](const Case& c) { return c.form != Form::advisory; }));
+ROWQ_CASES(BatchesInOrder, cases_where([](const Case& c) {
+               return c.strategy != ClaimStrategy::advisory;
+           }));
 
 TEST_P(BatchesInOrder, hold_one_row_of_a_fifo_queue) {
     add_rows(3);
@@ -297,7 +301,7 @@ TEST_P(BatchesInOrder, hold_one_row_of_a_fifo_queue) {
 
 class BatchesHeldBySessions : public Batches {};
 ROWQ_CASES(BatchesHeldBySessions, cases_where([](const Case& c) {
-               return c.form == Form::row_lock && c.server != Server::sqlite;
+               return c.strategy == ClaimStrategy::row_lock && c.server != Server::sqlite;
            }));
 
 TEST_P(BatchesHeldBySessions, that_are_lost_here_keep_no_other_worker_from_the_rows_behind_them) {
@@ -352,13 +356,13 @@ TEST_P(Batches, go_back_whole_when_the_broker_stops_without_waiting) {
 TEST_P(Batches, refuse_options_that_do_not_fit) {
     Broker single = this->broker();
     single.subscribe(jobs(), "q", [](const std::string&) {}).batch(5);
-    EXPECT_EQ(start_error(single)->code(), ErrorCode::declaration);
+    EXPECT_EQ(start_error(single)->code(), ErrorCode::invalid_config);
     Broker kept = this->broker();
-    kept.subscribe(jobs(), "q", [](Texts) {}).max_in_work(5);
-    EXPECT_EQ(start_error(kept)->code(), ErrorCode::declaration);
+    kept.subscribe(jobs(), "q", [](Texts) {}).max_in_flight(5);
+    EXPECT_EQ(start_error(kept)->code(), ErrorCode::invalid_config);
     Broker none = this->broker();
     none.subscribe(jobs(), "q", [](Texts) {}).batch(0);
-    EXPECT_EQ(start_error(none)->code(), ErrorCode::declaration);
+    EXPECT_EQ(start_error(none)->code(), ErrorCode::invalid_config);
 }
 
 }} // namespace rowq::test

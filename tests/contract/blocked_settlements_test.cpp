@@ -102,7 +102,7 @@ TEST_P(BlockedSettlements, a_dead_letter_move_waits_for_its_table_while_other_jo
     Broker first = impatient_broker();
     Broker second = impatient_broker();
     for (Broker* broker : {&first, &second}) {
-        broker->subscribe(jobs({.group = false}), handler)
+        broker->subscribe(jobs({.queue = false}), handler)
             .max_attempts(5)
             .dead_letter("dead")
             .poll_interval(5 * often);
@@ -133,7 +133,7 @@ TEST_P(BlockedSettlements, do_not_block_shutdown) {
 class BlockedLeaseSettlements : public BlockedSettlementTest {};
 
 ROWQ_CASES(BlockedLeaseSettlements, cases_where([](const Case& c) {
-               return c.form == Form::lease && c.server != Server::sqlite;
+               return c.strategy == ClaimStrategy::lease && c.server != Server::sqlite;
            }));
 
 // Each lock wait takes a second on MySQL. If acks queued behind them, this would take minutes.
@@ -142,7 +142,7 @@ TEST_P(BlockedLeaseSettlements, dead_letter_moves_do_not_delay_acks) {
     Broker broker = this->broker();
     broker
         .subscribe(
-            jobs({.group = false}),
+            jobs({.queue = false}),
             [](const std::string& text) {
                 return text.find("bad") != std::string::npos ? dead_letter() : ack();
             })
@@ -169,7 +169,7 @@ class SettlementsBlockedByTableLock : public BlockedSettlementTest {};
 
 // A table cannot be locked while a server holds row locks in it.
 ROWQ_CASES(SettlementsBlockedByTableLock, cases_where([](const Case& c) {
-               return c.form != Form::row_lock || c.server == Server::sqlite;
+               return c.strategy != ClaimStrategy::row_lock || c.server == Server::sqlite;
            }));
 
 TEST_P(SettlementsBlockedByTableLock, commit_before_the_broker_claims_the_jobs_again) {
@@ -190,7 +190,7 @@ TEST_P(SettlementsBlockedByTableLock, commit_before_the_broker_claims_the_jobs_a
 class SettlementIsolation : public QueueTest {};
 
 ROWQ_CASES(SettlementIsolation, cases_where([](const Case& c) {
-               return c.form == Form::lease && c.server == Server::postgres;
+               return c.strategy == ClaimStrategy::lease && c.server == Server::postgres;
            }));
 
 TEST_P(SettlementIsolation, is_that_of_each_table_when_several_settle_together) {
@@ -208,7 +208,7 @@ TEST_P(SettlementIsolation, is_that_of_each_table_when_several_settle_together) 
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {});
     broker.subscribe(
-        describe(form(), {.isolation = Isolation::repeatable_read}, "strict_jobs"), "q",
+        describe(strategy(), {.isolation = Isolation::repeatable_read}, "strict_jobs"), "q",
         [](const std::string&) {});
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 200)) << recorder->troubles();

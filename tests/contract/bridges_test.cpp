@@ -25,7 +25,7 @@ protected:
     }
 };
 
-ROWQ_CASES(Bridges, cases_of(Form::lease));
+ROWQ_CASES(Bridges, cases_of(ClaimStrategy::lease));
 
 TEST_P(Bridges, of_soci_write_into_its_transaction) {
     std::string options = postgres() ? url() : "db=" + file() + " timeout=60";
@@ -53,7 +53,7 @@ TEST_P(Bridges, of_soci_write_into_its_transaction) {
 class BridgesOfOneDatabase : public Bridges {};
 ROWQ_CASES(BridgesOfOneDatabase, cases_where([](const Case& c) {
                return (c.server == Server::postgres || c.server == Server::sqlite) &&
-                      c.form == Form::lease;
+                      c.strategy == ClaimStrategy::lease;
            }));
 
 TEST_P(BridgesOfOneDatabase, write_into_their_transactions) {

@@ -9,7 +9,7 @@ namespace rowq::test { namespace {
 
 class ClaimOrder : public QueueTest {};
 
-ROWQ_CASES(ClaimOrder, cases_of(Form::lease));
+ROWQ_CASES(ClaimOrder, cases_of(ClaimStrategy::lease));
 
 TEST_P(ClaimOrder, is_kept_between_rows_of_different_partition_keys) {
     constexpr int rows = 30;
@@ -23,7 +23,7 @@ TEST_P(ClaimOrder, is_kept_between_rows_of_different_partition_keys) {
                 started.push_back(std::get<std::int64_t>(delivery.id()));
             })
         .workers(1)
-        .max_in_work(rows)
+        .max_in_flight(rows)
         .drain();
     broker.run();
     EXPECT_EQ(started.size(), static_cast<std::size_t>(rows)) << recorder->troubles();

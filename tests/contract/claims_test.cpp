@@ -30,8 +30,8 @@ protected:
         broker.start();
         EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, expected)) << recorder->troubles();
         // One more claim, which must find nothing.
-        const std::size_t waited = recorder->count(Event::Kind::waiting);
-        EXPECT_TRUE(eventually_told(Event::Kind::waiting, waited + 1));
+        const std::size_t waited = recorder->count(Event::Kind::idle);
+        EXPECT_TRUE(eventually_told(Event::Kind::idle, waited + 1));
         broker.stop();
         return ids;
     }
@@ -71,7 +71,7 @@ TEST_P(Claims, take_rows_without_an_instant_at_once) {
             "INSERT INTO undated(id, queue, priority, retry_after, account, payload) VALUES "
             "(1, 'q', 0, '2020-01-01 00:00:00.000000', '1', 'x'), (2, 'q', 0, NULL, '2', 'x'), "
             "(3, 'q', 0, '2100-01-01 00:00:00.000000', '3', 'x'), (4, 'q', 1, NULL, '4', 'x')");
-        const auto table = describe(form(), {.priority = priority}, "undated");
+        const auto table = describe(strategy(), {.priority = priority}, "undated");
         const detail::Table described(table.description());
         const auto opened = detail::db::open_database(database().url(), {});
         const auto groups = detail::ops::StatsReader(*opened, described).read(Clock().now());
@@ -112,7 +112,7 @@ TEST_P(Claims, of_a_table_that_is_one_queue_take_every_group) {
     add({.id = 2, .queue = "b"});
     Broker broker = this->broker();
     std::atomic<int> runs{0};
-    broker.subscribe(jobs({.group = false}), [&](const std::string&) { ++runs; })
+    broker.subscribe(jobs({.queue = false}), [&](const std::string&) { ++runs; })
         .poll_interval(often);
     broker.start();
     EXPECT_TRUE(eventually([&] { return count() == 0; }));
@@ -215,7 +215,7 @@ TEST_P(Claims, report_group_headers_and_payload) {
             jobs(), "q",
             [&](const std::string& text, const Delivery& delivery) {
                 payload = text;
-                group = delivery.group();
+                group = delivery.queue();
                 headers = delivery.headers();
             })
         .poll_interval(often);
@@ -273,7 +273,7 @@ TEST_P(Claims, of_two_brokers_never_meet_in_a_row) {
 class ClaimsBesideSettlements : public Claims {};
 
 ROWQ_CASES(ClaimsBesideSettlements, cases_where([](const Case& c) {
-               return c.server == Server::sqlite && c.form == Form::row_lock;
+               return c.server == Server::sqlite && c.strategy == ClaimStrategy::row_lock;
            }));
 
 TEST_P(ClaimsBesideSettlements, go_on_while_workers_wait_for_commits) {

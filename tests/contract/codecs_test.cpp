@@ -43,7 +43,7 @@ protected:
             .subscribe(
                 jobs(), "q", [&](const T& taken) { seen = taken; }, codec)
             .poll_interval(often)
-            .on_undecodable(drop());
+            .on_decode_error(drop());
         static_cast<void>(publisher.push(value));
         broker.start();
         EXPECT_TRUE(eventually([&] { return told->count(Event::Kind::settled) == 1; }))
@@ -162,7 +162,7 @@ TEST_P(Codecs, of_ones_own_that_throw_make_the_row_undecodable) {
         .subscribe(
             jobs(), "q", [](const int&) {}, ReversedNumber{})
         .poll_interval(often)
-        .on_undecodable(drop());
+        .on_decode_error(drop());
     broker.start();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::drop)) << recorder->troubles();
     EXPECT_EQ(recorder->count(Event::Kind::undecodable), 1U);
@@ -257,7 +257,7 @@ TEST_P(RowMode, a_row_that_does_not_fit_its_members_is_undecodable) {
     session().run("UPDATE transfers SET account = NULL, seal = NULL WHERE id = 2");
     broker.subscribe(transfers(), [](const Transfer&) {})
         .poll_interval(often)
-        .on_undecodable(drop());
+        .on_decode_error(drop());
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::drop));

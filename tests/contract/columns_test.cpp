@@ -113,7 +113,7 @@ protected:
     }
 };
 
-ROWQ_CASES(Columns, cases_of(Form::row_lock));
+ROWQ_CASES(Columns, cases_of(ClaimStrategy::row_lock));
 
 TEST_P(Columns, of_types_of_ones_own_come_back_as_they_were_pushed) {
     Parcel plain = parcel();
@@ -145,7 +145,7 @@ TEST_P(Columns, that_do_not_decode_follow_the_decode_policy) {
     session().run("UPDATE parcels SET color = NULL WHERE id = 1");
     session().run("UPDATE parcels SET address = '[1, 2]' WHERE id = 2");
     session().run("UPDATE parcels SET extra = '{' WHERE id = 3");
-    broker.subscribe(parcels, [](const Parcel&) {}).poll_interval(often).on_undecodable(drop());
+    broker.subscribe(parcels, [](const Parcel&) {}).poll_interval(often).on_decode_error(drop());
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::drop, 3)) << recorder->troubles();
@@ -184,7 +184,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Trace, id, hops)
 
 class TypedHeaders : public QueueTest {};
 
-ROWQ_CASES(TypedHeaders, cases_of(Form::lease));
+ROWQ_CASES(TypedHeaders, cases_of(ClaimStrategy::lease));
 
 TEST_P(TypedHeaders, are_pushed_and_read_as_a_structure) {
     const Trace trace{"ü\"", 2};
@@ -222,7 +222,7 @@ TEST_P(TypedHeaders, that_do_not_decode_follow_the_decode_policy) {
                 static_cast<void>(kept->headers<Trace>());
             })
         .poll_interval(often)
-        .on_undecodable(drop());
+        .on_decode_error(drop());
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::drop, 2)) << recorder->troubles();
     ASSERT_TRUE(eventually_told(Event::Kind::failed)) << recorder->troubles();

@@ -34,7 +34,7 @@ TEST_P(Conflicts, of_a_publish_are_retried) {
 class ConflictsOfLeases : public Conflicts {};
 
 ROWQ_CASES(ConflictsOfLeases, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form == Form::lease;
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
 TEST_P(ConflictsOfLeases, of_claims_and_settlements_by_lease_are_retried) {
@@ -53,7 +53,7 @@ TEST_P(ConflictsOfLeases, of_claims_and_settlements_by_lease_are_retried) {
 class ConflictsOfSessions : public Conflicts {};
 
 ROWQ_CASES(ConflictsOfSessions, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form != Form::lease;
+               return c.server == Server::postgres && c.strategy != ClaimStrategy::lease;
            }));
 
 TEST_P(ConflictsOfSessions, of_other_settlements_return_the_row) {

@@ -43,7 +43,7 @@ private:
     }};
 };
 
-ROWQ_CASES(Coroutines, cases_of(Form::lease));
+ROWQ_CASES(Coroutines, cases_of(ClaimStrategy::lease));
 
 asio::awaitable<void> pause(std::chrono::milliseconds span) {
     asio::steady_timer timer(co_await asio::this_coro::executor, span);
@@ -65,7 +65,7 @@ TEST_P(Coroutines, ten_thousand_are_in_work_on_few_threads_and_connections) {
                     if (++in_work == rows) running = threads();
                     while (in_work < rows) co_await pause(50ms);
                 }))
-        .max_in_work(rows)
+        .max_in_flight(rows)
         .drain();
     broker.run();
     EXPECT_EQ(recorder->settled(Outcome::Kind::ack), rows) << recorder->troubles();
@@ -121,7 +121,7 @@ TEST_P(Coroutines, that_are_given_up_return_their_rows) {
     // Else it would come back to an executor that is gone.
     session().run("UPDATE jobs SET retry_after = " + instant_from_now(database(), 3'600));
     end();
-    EXPECT_TRUE(eventually_told(Event::Kind::given_back));
+    EXPECT_TRUE(eventually_told(Event::Kind::released));
 }
 
 }} // namespace rowq::test

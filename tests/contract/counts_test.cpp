@@ -24,7 +24,7 @@ protected:
 };
 
 ROWQ_CASES(Counts, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form == Form::lease;
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
 TEST_P(Counts, twenty_rows_and_more_share_a_commit) {
@@ -67,7 +67,7 @@ TEST_P(Counts, a_subscription_more_is_a_worker_more_and_no_other_thread) {
 class RoundTrips : public QueueTest {};
 
 ROWQ_CASES(RoundTrips, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form != Form::lease;
+               return c.server == Server::postgres && c.strategy != ClaimStrategy::lease;
            }));
 
 // The settlement of a row and the claim of the next travel together.
@@ -108,7 +108,7 @@ TEST_P(RoundTrips, are_one_a_second_while_a_hundred_subscriptions_have_nothing_t
         broker.subscribe(jobs(), "q" + std::to_string(i), [](const std::string&) {});
     const auto before = threads();
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::waiting, 100)) << recorder->troubles();
+    ASSERT_TRUE(eventually_told(Event::Kind::idle, 100)) << recorder->troubles();
     ASSERT_TRUE(eventually([&] { return threads() - before <= 10; }));
     const auto since = std::chrono::steady_clock::now();
     const int trips = between.round_trips(), statements = between.statements();
@@ -124,7 +124,7 @@ TEST_P(RoundTrips, are_one_a_second_while_a_hundred_subscriptions_have_nothing_t
 class CountsOfKeys : public Counts {};
 
 ROWQ_CASES(CountsOfKeys, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form == Form::advisory;
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::advisory;
            }));
 
 // One for the settlement and one for the claim: workers do not get in each other's way.

@@ -28,7 +28,7 @@ protected:
 };
 
 ROWQ_CASES(CustomUnlock, cases_where([](const Case& c) {
-               return c.form == Form::advisory && c.server != Server::sqlite;
+               return c.strategy == ClaimStrategy::advisory && c.server != Server::sqlite;
            }));
 
 TEST_P(CustomUnlock, that_returns_false_is_reported_and_the_key_is_released) {
@@ -64,7 +64,7 @@ TEST_P(CustomUnlock, receives_the_same_type_as_lock) {
 class CustomFetchTimeout : public QueueTest {};
 
 ROWQ_CASES(CustomFetchTimeout, cases_where([](const Case& c) {
-               return c.form == Form::lease &&
+               return c.strategy == ClaimStrategy::lease &&
                       (c.server == Server::mysql || c.server == Server::mariadb);
            }));
 

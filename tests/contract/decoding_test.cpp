@@ -19,8 +19,7 @@ protected:
         subscription.poll_interval(often);
         broker.start();
         ASSERT_TRUE(eventually([&] {
-            return recorder->count(Event::Kind::settled) +
-                       recorder->count(Event::Kind::given_back) >=
+            return recorder->count(Event::Kind::settled) + recorder->count(Event::Kind::released) >=
                    2;
         })) << recorder->troubles();
         ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
@@ -72,7 +71,7 @@ TEST_P(Decoding, failures_follow_the_policy_that_was_given) {
     Broker broker = this->broker();
     auto subscription = broker.subscribe(jobs(), "q", ignore);
     run_bad_and_good(
-        broker, subscription.max_attempts(5).dead_letter("failed").on_undecodable(drop()));
+        broker, subscription.max_attempts(5).dead_letter("failed").on_decode_error(drop()));
     EXPECT_EQ(count(), 0);
     EXPECT_EQ(reported(), drop());
 }
@@ -80,7 +79,7 @@ TEST_P(Decoding, failures_follow_the_policy_that_was_given) {
 TEST_P(Decoding, failures_may_be_retried_later_by_policy) {
     Broker broker = this->broker();
     auto subscription = broker.subscribe(jobs(), "q", ignore);
-    run_bad_and_good(broker, subscription.on_undecodable(retry_after(1h)));
+    run_bad_and_good(broker, subscription.on_decode_error(retry_after(1h)));
     EXPECT_EQ(count("id = 1 AND attempt = 2"), 1);
     EXPECT_EQ(recorder->count(Event::Kind::undecodable), 1U);
 }
@@ -91,7 +90,7 @@ TEST_P(Decoding, a_null_payload_is_reported) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {})
         .poll_interval(often)
-        .on_undecodable(drop());
+        .on_decode_error(drop());
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::drop)) << recorder->troubles();
     EXPECT_NE(recorder->all(Event::Kind::undecodable).at(0).text.find("NULL"), std::string::npos);
@@ -105,7 +104,7 @@ TEST_P(Decoding, a_row_that_always_fails_leaves_the_others_alone) {
     broker.subscribe(jobs(), "q", ignore)
         .workers(2)
         .poll_interval(often)
-        .on_undecodable(retry_after(50ms));
+        .on_decode_error(retry_after(50ms));
     broker.start();
     EXPECT_TRUE(eventually([&] { return count("id > 1") == 0; })) << recorder->troubles();
     EXPECT_TRUE(eventually_told(Event::Kind::undecodable, 3));

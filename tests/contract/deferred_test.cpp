@@ -99,8 +99,8 @@ TEST_P(Deferred, a_delivery_dropped_unsettled_returns_its_row_at_once) {
         .poll_interval(often);
     broker.start();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
-    EXPECT_EQ(recorder->count(Event::Kind::given_back), 1U);
-    EXPECT_EQ(recorder->all(Event::Kind::given_back).at(0).row, "1");
+    EXPECT_EQ(recorder->count(Event::Kind::released), 1U);
+    EXPECT_EQ(recorder->all(Event::Kind::released).at(0).row, "1");
     EXPECT_EQ(count(), 0);
     EXPECT_EQ(recorder->troubles(), "");
 }
@@ -124,14 +124,14 @@ TEST_P(Deferred, a_handler_that_throws_is_left_to_its_failure_policy) {
         .on_failure([&](const std::exception& error, const Delivery& delivery) {
             EXPECT_STREQ(error.what(), "early");
             EXPECT_EQ(delivery.id(), Id{std::int64_t{1}});
-            EXPECT_EQ(delivery.group(), "q");
+            EXPECT_EQ(delivery.queue(), "q");
             ++asked;
             return drop();
         })
         .poll_interval(often);
     broker.start();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::drop)) << recorder->troubles();
-    EXPECT_TRUE(eventually_told(Event::Kind::given_back)) << "what the handler let go itself";
+    EXPECT_TRUE(eventually_told(Event::Kind::released)) << "what the handler let go itself";
     broker.stop();
     EXPECT_EQ(recorder->count(Event::Kind::failed), 1U);
     EXPECT_EQ(asked, 1);
@@ -202,7 +202,7 @@ TEST_P(Deferred, deliveries_kept_past_their_broker_are_refused_as_closed_and_dro
     const std::size_t told = recorder->all().size();
     {
         Delivery delivery = shelf.take();
-        EXPECT_EQ(delivery.group(), "q");
+        EXPECT_EQ(delivery.queue(), "q");
         EXPECT_TRUE(delivery.lost());
         EXPECT_TRUE(delivery.stop_token().stop_requested());
         const Id id = delivery.id();
@@ -270,7 +270,7 @@ TEST_P(Deferred, a_delivery_settled_within_the_grace_counts) {
 
 class DeferredLeases : public Deferred {};
 
-ROWQ_CASES(DeferredLeases, cases_of(Form::lease));
+ROWQ_CASES(DeferredLeases, cases_of(ClaimStrategy::lease));
 
 // A handler that hands its delivery on is done with it: its worker is free.
 TEST_P(DeferredLeases, deliveries_in_work_do_not_keep_a_worker) {
@@ -282,7 +282,7 @@ TEST_P(DeferredLeases, deliveries_in_work_do_not_keep_a_worker) {
             jobs(), "q",
             [&](const std::string&, Delivery delivery) { shelf.put(std::move(delivery)); })
         .workers(2)
-        .max_in_work(50)
+        .max_in_flight(50)
         .poll_interval(often);
     broker.start();
     EXPECT_TRUE(eventually([&] { return shelf.size() == 50; })) << shelf.size();
@@ -310,12 +310,12 @@ TEST_P(Deferred, deliveries_that_are_settled_still_belong_to_a_handler) {
     broker.start();
     ASSERT_TRUE(eventually([&] { return asked.load(); }));
     ASSERT_TRUE(error) << "it would wait for itself";
-    EXPECT_EQ(error->code(), ErrorCode::declaration);
+    EXPECT_EQ(error->code(), ErrorCode::invalid_config);
 }
 
 class DeferredByLease : public Deferred {};
 
-ROWQ_CASES(DeferredByLease, cases_of(Form::lease));
+ROWQ_CASES(DeferredByLease, cases_of(ClaimStrategy::lease));
 
 TEST_P(DeferredByLease, deliveries_leave_workers_free_for_rows_that_have_failed) {
     for (int id = 1; id <= 4; ++id) add({.id = id});
@@ -328,7 +328,7 @@ TEST_P(DeferredByLease, deliveries_leave_workers_free_for_rows_that_have_failed)
                 const bool fails = delivery.id() == Id{std::int64_t{3}} && delivery.attempt() == 1;
                 fails ? delivery.settle(retry()) : shelf.put(std::move(delivery));
             })
-        .max_in_work(10)
+        .max_in_flight(10)
         .max_attempts(5)
         .dead_letter("failed")
         .poll_interval(often);
@@ -343,7 +343,7 @@ TEST_P(DeferredByLease, deliveries_spend_no_last_attempt_before_a_worker_is_free
     Gate gate;
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); })
-        .max_in_work(10)
+        .max_in_flight(10)
         .max_attempts(1)
         .dead_letter("failed")
         .poll_interval(often);

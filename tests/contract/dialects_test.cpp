@@ -53,7 +53,7 @@ TEST_P(Dialects, change_every_statement) {
         broker.subscribe(jobs(), "q", [](const std::string&) {});
         const auto error = start_error(broker);
         ASSERT_TRUE(error);
-        EXPECT_EQ(error->code(), ErrorCode::declaration) << error->what();
+        EXPECT_EQ(error->code(), ErrorCode::invalid_config) << error->what();
         EXPECT_NE(error->text().find("PostgresDialect"), std::string::npos) << error->what();
         return;
     }

@@ -104,13 +104,14 @@ enum class AtDemotion { idle, running, running_batch, running_transaction, runni
 
 // A broker with its own table. Jobs have one attempt, so any blame dead-letters them.
 struct FailoverWorker {
-    FailoverWorker(const std::string& url, std::string name, Form strategy, AtDemotion doing)
+    FailoverWorker(const std::string& url, std::string name, ClaimStrategy claim, AtDemotion doing)
         : table(std::move(name)),
-          form(strategy),
+          strategy(claim),
           activity(doing),
           broker(url, BrokerOptions().observer(recorder).grace(1s)) {
         // After an outage, a job whose transaction failed returns when its lease expires.
-        const bool expires = activity == AtDemotion::running_transaction && form == Form::lease;
+        const bool expires =
+            activity == AtDemotion::running_transaction && strategy == ClaimStrategy::lease;
         auto subscription = subscribe();
         subscription.max_attempts(1).dead_letter("dead").poll_interval(expires ? 200ms : 1h);
         if (expires) subscription.lease(2 * short_lease);
@@ -119,7 +120,7 @@ struct FailoverWorker {
     ~FailoverWorker() { gate.open(); }
 
     Subscription subscribe() {
-        const auto jobs = describe(form, {}, table);
+        const auto jobs = describe(strategy, {}, table);
         if (activity == AtDemotion::running_batch)
             return broker.subscribe(
                 jobs, "q", [this](std::span<const std::string> batch) { run(batch.size()); });
@@ -136,7 +137,7 @@ struct FailoverWorker {
     }
 
     std::string table;
-    Form form;
+    ClaimStrategy strategy;
     AtDemotion activity;
     std::atomic<std::size_t> runs{0};
     Gate gate;
@@ -147,18 +148,19 @@ struct FailoverWorker {
 class Failover : public QueueTest {
 protected:
     void start_workers(DemotablePrimary& old, std::list<FailoverWorker>& workers) {
-        for (const Form strategy : {Form::row_lock, Form::lease, Form::advisory}) {
+        for (const ClaimStrategy claim :
+             {ClaimStrategy::row_lock, ClaimStrategy::lease, ClaimStrategy::advisory}) {
             for (const auto activity :
                  {AtDemotion::idle, AtDemotion::running, AtDemotion::running_batch,
                   AtDemotion::running_transaction, AtDemotion::running_unreplicated}) {
                 const auto table = fmt::format(
-                    "{}_{}_{}", to_string(strategy), static_cast<int>(activity), ++tables_);
+                    "{}_{}_{}", to_string(claim), static_cast<int>(activity), ++tables_);
                 create_table(old, table);
                 create_table(database(), table);
                 if (activity != AtDemotion::idle) insert(old.session(), {.account = table}, table);
-                auto& worker = workers.emplace_back(old.url(), table, strategy, activity);
+                auto& worker = workers.emplace_back(old.url(), table, claim, activity);
                 ASSERT_TRUE(eventually([&] {
-                    return worker.runs > 0 || worker.recorder->count(Event::Kind::waiting) > 0;
+                    return worker.runs > 0 || worker.recorder->count(Event::Kind::idle) > 0;
                 }));
             }
         }
@@ -171,7 +173,7 @@ protected:
         })) << worker.recorder->troubles();
         EXPECT_EQ(worker.recorder->count(Event::Kind::failed), 0U);
         // A PostgreSQL transaction that began before the demotion still commits on the old server.
-        const bool acked_on_old = postgres() && worker.form == Form::row_lock;
+        const bool acked_on_old = postgres() && worker.strategy == ClaimStrategy::row_lock;
         if (worker.activity == AtDemotion::running_transaction) {
             EXPECT_EQ(
                 session().number("SELECT count(*) FROM effects WHERE t = " + literal(worker.table)),
@@ -226,7 +228,7 @@ private:
 
 // Starting a server is slow, so one test per server covers all claim strategies.
 ROWQ_CASES(Failover, cases_where([](const Case& c) {
-               return c.server != Server::sqlite && c.form == Form::lease;
+               return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
 
 TEST_P(Failover, moves_workers_publishers_and_pending_acks_to_the_new_primary) {

@@ -35,18 +35,18 @@ protected:
 ROWQ_EVERY_CASE(Fetching);
 
 template <class Description>
-auto in_form(Form form, const Description& description) {
-    if (form == Form::lease) return description.locked_until("locked_until");
-    return form == Form::advisory ? description.lock_key("{id}") : description;
+auto in_form(ClaimStrategy strategy, const Description& description) {
+    if (strategy == ClaimStrategy::lease) return description.locked_until("locked_until");
+    return strategy == ClaimStrategy::advisory ? description.lock_key("{id}") : description;
 }
 
 TEST_P(Fetching, gives_handlers_what_another_statement_reads) {
     const auto table = in_form(
-        form(), rowq::table<Order>("jobs")
-                    .id("id", &Order::id)
-                    .group("queue")
-                    .column("customer", &Order::customer)
-                    .column("cents", &Order::cents));
+        strategy(), rowq::table<Order>("jobs")
+                        .id("id", &Order::id)
+                        .queue("queue")
+                        .column("customer", &Order::customer)
+                        .column("cents", &Order::cents));
     std::mutex mutex;
     std::vector<std::string> orders;
     auto broker = this->broker();
@@ -60,7 +60,7 @@ TEST_P(Fetching, gives_handlers_what_another_statement_reads) {
                     (order.cents ? std::to_string(*order.cents) : "none"));
             })
         .sql({.fetch = join})
-        .on_undecodable(drop())
+        .on_decode_error(drop())
         .poll_interval(often)
         .drain();
     broker.run();
@@ -72,8 +72,8 @@ TEST_P(Fetching, gives_handlers_what_another_statement_reads) {
 }
 
 TEST_P(Fetching, may_give_a_payload_and_batches) {
-    const auto table =
-        in_form(form(), rowq::table("jobs").id("id", generated).group("queue").payload("customer"));
+    const auto table = in_form(
+        strategy(), rowq::table("jobs").id("id", generated).queue("queue").payload("customer"));
     std::mutex mutex;
     std::vector<std::string> names;
     auto broker = this->broker();
@@ -85,7 +85,7 @@ TEST_P(Fetching, may_give_a_payload_and_batches) {
                 names.insert(names.end(), customers.begin(), customers.end());
             })
         .sql({.fetch = join})
-        .on_undecodable(drop())
+        .on_decode_error(drop())
         .poll_interval(often)
         .drain();
     broker.run();
@@ -97,8 +97,8 @@ class FetchingOnPostgres : public Fetching {};
 ROWQ_CASES(FetchingOnPostgres, cases_of(Server::postgres));
 
 TEST_P(FetchingOnPostgres, may_fail_for_one_row_alone) {
-    const auto table =
-        in_form(form(), rowq::table("jobs").id("id", generated).group("queue").payload("share"));
+    const auto table = in_form(
+        strategy(), rowq::table("jobs").id("id", generated).queue("queue").payload("share"));
     std::mutex mutex;
     std::vector<std::string> shares;
     auto broker = this->broker();
@@ -112,7 +112,7 @@ TEST_P(FetchingOnPostgres, may_fail_for_one_row_alone) {
         .sql(
             {.fetch =
                  "SELECT id, CAST(6 / (id - 2) AS text) AS share FROM jobs WHERE id IN ({ids})"})
-        .on_undecodable(drop())
+        .on_decode_error(drop())
         .poll_interval(often)
         .drain();
     broker.run();

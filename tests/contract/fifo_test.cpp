@@ -46,8 +46,8 @@ protected:
 
     // Three more claims found nothing.
     [[nodiscard]] bool waits_on() {
-        const auto waited = recorder->count(Event::Kind::waiting);
-        return eventually_told(Event::Kind::waiting, waited + 3);
+        const auto waited = recorder->count(Event::Kind::idle);
+        return eventually_told(Event::Kind::idle, waited + 3);
     }
 
     std::atomic<bool> overlap = false;
@@ -58,11 +58,11 @@ private:
     Ids started_;
 };
 
-ROWQ_CASES(Fifo, cases_where([](const Case& c) { return c.form != Form::advisory; }));
+ROWQ_CASES(Fifo, cases_where([](const Case& c) { return c.strategy != ClaimStrategy::advisory; }));
 
 class FifoBesideRenewals : public Fifo {};
 ROWQ_CASES(FifoBesideRenewals, cases_where([](const Case& c) {
-               return c.form == Form::lease && c.server != Server::sqlite;
+               return c.strategy == ClaimStrategy::lease && c.server != Server::sqlite;
            }));
 
 // Its holder may stand still in the middle of a renewal.
@@ -111,7 +111,7 @@ TEST_P(Fifo, a_row_that_enters_ahead_of_one_in_work_waits_for_it) {
     add({.id = 6, .priority = -1});
     add({.id = 7});
     idle.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::waiting, 3));
+    ASSERT_TRUE(eventually_told(Event::Kind::idle, 3));
     EXPECT_EQ(started(), Ids{5});
     gate.open();
     EXPECT_TRUE(eventually_started({5, 6, 7})) << recorder->troubles();
@@ -124,7 +124,7 @@ TEST_P(Fifo, a_head_that_is_not_due_holds_its_group) {
     Broker broker = this->broker();
     work(broker, [](const Delivery&) { return ack(); });
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::waiting, 3));
+    ASSERT_TRUE(eventually_told(Event::Kind::idle, 3));
     EXPECT_EQ(started(), Ids{});
     session().run("UPDATE jobs SET retry_after = '2020-01-01 00:00:00.000000'");
     EXPECT_TRUE(eventually_started({1, 2}));
@@ -189,7 +189,7 @@ TEST_P(Fifo, a_finished_row_is_no_head) {
 class FifoOnMysql : public Fifo {};
 
 ROWQ_CASES(FifoOnMysql, cases_where([](const Case& c) {
-               return c.form != Form::advisory &&
+               return c.strategy != ClaimStrategy::advisory &&
                       (c.server == Server::mysql || c.server == Server::mariadb);
            }));
 
@@ -204,7 +204,7 @@ TEST_P(FifoOnMysql, a_group_is_one_however_it_is_spelled) {
     ASSERT_TRUE(eventually_started({1}));
     add({.id = 2, .priority = -1});
     idle.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::waiting, 3));
+    ASSERT_TRUE(eventually_told(Event::Kind::idle, 3));
     EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2));
@@ -212,7 +212,7 @@ TEST_P(FifoOnMysql, a_group_is_one_however_it_is_spelled) {
 
 class FifoByLease : public Fifo {};
 
-ROWQ_CASES(FifoByLease, cases_of(Form::lease));
+ROWQ_CASES(FifoByLease, cases_of(ClaimStrategy::lease));
 
 TEST_P(FifoByLease, asks_for_an_index_that_finds_the_row_in_work) {
     const auto warnings = [&] {
@@ -242,14 +242,14 @@ protected:
                 [this, handler = std::move(handler)](const std::string&, const Delivery& delivery) {
                     {
                         const std::lock_guard lock(mutex_);
-                        if (!running_.insert(delivery.group()).second) overlap = true;
+                        if (!running_.insert(delivery.queue()).second) overlap = true;
                         most = std::max(most, running_.size());
-                        started_[delivery.group()].push_back(std::get<std::int64_t>(delivery.id()));
-                        order_.push_back(delivery.group());
+                        started_[delivery.queue()].push_back(std::get<std::int64_t>(delivery.id()));
+                        order_.push_back(delivery.queue());
                     }
                     handler(delivery);
                     const std::lock_guard lock(mutex_);
-                    running_.erase(delivery.group());
+                    running_.erase(delivery.queue());
                 })
             .poll_interval(often);
     }
@@ -271,7 +271,9 @@ private:
     std::vector<std::string> order_;
 };
 
-ROWQ_CASES(FifoAll, cases_where([](const Case& c) { return c.form != Form::advisory; }));
+ROWQ_CASES(FifoAll, cases_where([](const Case& c) {
+               return c.strategy != ClaimStrategy::advisory;
+           }));
 
 TEST_P(FifoAll, groups_run_side_by_side_each_in_its_order_whoever_claims) {
     constexpr int groups = 12, rows = 10;
@@ -295,7 +297,7 @@ TEST_P(FifoAll, groups_run_side_by_side_each_in_its_order_whoever_claims) {
 }
 
 class FifoAllByLease : public FifoAll {};
-ROWQ_CASES(FifoAllByLease, cases_of(Form::lease));
+ROWQ_CASES(FifoAllByLease, cases_of(ClaimStrategy::lease));
 
 // Else its holder, once it goes on, would renew it beside the other.
 TEST_P(FifoAllByLease, an_ended_lease_is_cleared_before_another_row_of_its_group_runs) {
@@ -320,7 +322,7 @@ TEST_P(FifoAll, a_group_that_is_stuck_or_full_delays_no_other) {
     Gate gate;
     Broker broker = this->broker();
     work_all(broker, [&](const Delivery& delivery) {
-        if (delivery.group() == "a_stuck") gate.wait();
+        if (delivery.queue() == "a_stuck") gate.wait();
     }).workers(2);
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 23)) << recorder->troubles();
@@ -356,7 +358,7 @@ TEST_P(FifoAll, leaves_dead_letters_alone_and_drains_without_them) {
     work_all(
         broker,
         [](const Delivery& delivery) {
-            if (delivery.group() == "odd") throw std::runtime_error("odd");
+            if (delivery.queue() == "odd") throw std::runtime_error("odd");
         })
         .workers(2)
         .max_attempts(1)
@@ -414,7 +416,7 @@ TEST_P(FifoAll, needs_a_table_described_as_fifo) {
     const auto error =
         error_of([&] { broker.subscribe(jobs(), fifo_all, [](const std::string&) {}); });
     ASSERT_TRUE(error);
-    EXPECT_EQ(error->code(), ErrorCode::declaration);
+    EXPECT_EQ(error->code(), ErrorCode::invalid_config);
 }
 
 }} // namespace rowq::test

@@ -19,7 +19,9 @@ protected:
     }
 };
 
-ROWQ_CASES(FifoWakes, cases_where([](const Case& c) { return c.form != Form::advisory; }));
+ROWQ_CASES(FifoWakes, cases_where([](const Case& c) {
+               return c.strategy != ClaimStrategy::advisory;
+           }));
 
 TEST_P(FifoWakes, find_each_row_of_each_group) {
     constexpr int rows = 400, groups = 7;

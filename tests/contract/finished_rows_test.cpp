@@ -138,7 +138,9 @@ TEST_P(FinishedRows, cause_a_warning_until_an_index_skips_them) {
 
 class FinishedFifoRows : public FinishedRows {};
 
-ROWQ_CASES(FinishedFifoRows, cases_where([](const Case& c) { return c.form != Form::advisory; }));
+ROWQ_CASES(FinishedFifoRows, cases_where([](const Case& c) {
+               return c.strategy != ClaimStrategy::advisory;
+           }));
 
 TEST_P(FinishedFifoRows, are_skipped_in_one_group) {
     Roles roles = id_order;
@@ -177,7 +179,7 @@ TEST_P(FinishedFifoRows, do_not_hide_groups_behind_a_large_blocked_one) {
 class FinishedRowsInFullIndex : public FinishedRows {};
 
 ROWQ_CASES(FinishedRowsInFullIndex, cases_where([](const Case& c) {
-               return c.server != Server::postgres && c.form == Form::row_lock;
+               return c.server != Server::postgres && c.strategy == ClaimStrategy::row_lock;
            }));
 
 TEST_P(FinishedRowsInFullIndex, are_skipped_when_processed_at_comes_first) {

@@ -71,7 +71,7 @@ protected:
 private:
     TemporaryFolder flags_;
 };
-ROWQ_CASES(Fork, cases_of(Form::row_lock));
+ROWQ_CASES(Fork, cases_of(ClaimStrategy::row_lock));
 
 class ForkWithJob : public Fork {};
 ROWQ_EVERY_CASE(ForkWithJob);
@@ -138,7 +138,7 @@ TEST_P(Fork, does_not_forward_signals_or_stop_requests_to_the_parent) {
         const std::stop_callback end(stop, [&] { parent.request_stop(); });
         parent.run();
     });
-    ASSERT_TRUE(eventually_told(Event::Kind::waiting));
+    ASSERT_TRUE(eventually_told(Event::Kind::idle));
     ForkedChild child([&] {
         parent.request_stop();
         return std::raise(SIGTERM) == 0;

@@ -16,7 +16,7 @@ protected:
     }
     Subscription bury(Broker& broker) {
         auto subscription = broker.subscribe(
-            jobs({.group = false}), [](const std::string&) { return dead_letter(); });
+            jobs({.queue = false}), [](const std::string&) { return dead_letter(); });
         if (lease()) subscription.lease(short_lease);
         return subscription.poll_interval(often)
             .backoff(20ms, 20ms)

@@ -143,7 +143,7 @@ TEST_P(HeldRows, a_queue_is_worked_off_in_order_where_priority_or_instant_may_be
 
 class HeldKeys : public HeldRows {};
 
-ROWQ_CASES(HeldKeys, cases_of(Form::advisory));
+ROWQ_CASES(HeldKeys, cases_of(ClaimStrategy::advisory));
 
 // Many rows, so that claims start behind those that they have passed over.
 TEST_P(HeldKeys, that_come_free_let_the_first_of_their_rows_go_next) {
@@ -168,7 +168,7 @@ protected:
 };
 
 ROWQ_CASES(KeptRows, cases_where([](const Case& c) {
-               return c.server == Server::sqlite && c.form == Form::lease;
+               return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
 
 TEST_P(KeptRows, by_a_trigger_are_not_claimed_and_do_not_stand_in_the_way) {
@@ -186,7 +186,7 @@ TEST_P(KeptRows, by_a_trigger_are_not_claimed_and_do_not_stand_in_the_way) {
 class KeptKeys : public KeptRows {};
 
 ROWQ_CASES(KeptKeys, cases_where([](const Case& c) {
-               return c.server == Server::sqlite && c.form == Form::advisory;
+               return c.server == Server::sqlite && c.strategy == ClaimStrategy::advisory;
            }));
 
 TEST_P(KeptKeys, by_a_trigger_leave_the_rows_behind_them_their_turn) {
@@ -235,7 +235,7 @@ TEST_P(HeldRowsOnSqlite, cost_no_more_where_they_are_not_due_at_better_prioritie
 class RowsOfOneKey : public HeldRows {};
 
 ROWQ_CASES(RowsOfOneKey, cases_where([](const Case& c) {
-               return c.server == Server::sqlite && c.form == Form::advisory;
+               return c.server == Server::sqlite && c.strategy == ClaimStrategy::advisory;
            }));
 
 // However many are asked for: a walk past all of them would cost 20 steps each.

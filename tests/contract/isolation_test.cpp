@@ -21,7 +21,7 @@ TEST_P(IsolationOfTables, is_refused_where_the_database_lacks_the_level) {
         ASSERT_EQ(!error, has) << to_string(level);
         if (!error) continue;
         const std::string text = error->what();
-        EXPECT_EQ(error->code(), ErrorCode::declaration);
+        EXPECT_EQ(error->code(), ErrorCode::invalid_config);
         EXPECT_NE(text.find(to_string(level)), std::string::npos) << text;
         EXPECT_NE(text.find("serializable"), std::string::npos) << text << ": what there is";
     }

@@ -50,7 +50,7 @@ protected:
     }
 };
 
-ROWQ_CASES(LargePushes, cases_of(Form::lease));
+ROWQ_CASES(LargePushes, cases_of(ClaimStrategy::lease));
 
 std::vector<int> numbers_to(int last) {
     std::vector<int> numbers(static_cast<std::size_t>(last));
@@ -72,7 +72,7 @@ struct Numbered {
 TEST_P(LargePushes, are_told_the_ids_that_they_came_with) {
     const auto table = rowq::table<Numbered>("jobs")
                            .id("id", &Numbered::id)
-                           .group("queue")
+                           .queue("queue")
                            .column("payload", &Numbered::payload)
                            .locked_until("locked_until");
     std::vector<Numbered> rows;
@@ -130,7 +130,7 @@ TEST_P(LargePushes, of_a_process_that_is_killed_leave_nothing) {
 class LargePushesToServers : public LargePushes {};
 
 ROWQ_CASES(LargePushesToServers, cases_where([](const Case& c) {
-               return c.server != Server::sqlite && c.form == Form::lease;
+               return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
 
 TEST_P(LargePushesToServers, go_out_anew_when_their_session_ends_halfway) {

@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 class LeaseEnds : public QueueTest {};
 
-ROWQ_CASES(LeaseEnds, cases_of(Form::lease));
+ROWQ_CASES(LeaseEnds, cases_of(ClaimStrategy::lease));
 
 // Two brokers; what one of them works on for longer than a lease, the other must leave alone, whatever becomes of the leases beside it.
 class LeasesSideBySide : public QueueTest {
@@ -72,7 +72,7 @@ private:
     std::optional<Broker> other_;
 };
 
-ROWQ_CASES(LeasesSideBySide, cases_of(Form::lease));
+ROWQ_CASES(LeasesSideBySide, cases_of(ClaimStrategy::lease));
 
 TEST_P(LeasesSideBySide, one_that_is_lost_while_its_handler_goes_on) {
     session().run("UPDATE jobs SET locked_until = " + instant_from_now(database(), 3'600));
@@ -83,7 +83,7 @@ TEST_P(LeasesSideBySide, one_that_is_lost_while_its_handler_goes_on) {
 class LeasesBesideLocks : public LeasesSideBySide {};
 
 ROWQ_CASES(LeasesBesideLocks, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form == Form::lease;
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
 TEST_P(LeasesBesideLocks, one_whose_ack_is_blocked) {
@@ -162,7 +162,7 @@ TEST_P(LeaseEnds, before_the_claim_is_answered_give_the_rows_back_with_their_att
 class LeasesBesideALockedTable : public QueueTest {};
 
 ROWQ_CASES(LeasesBesideALockedTable, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form == Form::lease;
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
 TEST_P(LeasesBesideALockedTable, are_settled_while_it_is_locked) {
@@ -173,7 +173,7 @@ TEST_P(LeasesBesideALockedTable, are_settled_while_it_is_locked) {
     broker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); })
         .workers(100)
         .poll_interval(often);
-    broker.subscribe(describe(form(), {}, "others"), "q", [](const std::string&) {})
+    broker.subscribe(describe(strategy(), {}, "others"), "q", [](const std::string&) {})
         .poll_interval(often);
     broker.start();
     ASSERT_TRUE(eventually_told(Event::Kind::started, 100));
@@ -203,7 +203,7 @@ TEST_P(LeasesBesideALockedTable, are_renewed_while_it_is_locked) {
     insert(session(), {.id = 3}, "others");
     read(jobs(), "a");
     read(jobs(), "b");
-    read(describe(form(), {}, "others"), "q");
+    read(describe(strategy(), {}, "others"), "q");
     broker.start();
     ASSERT_TRUE(eventually_told(Event::Kind::started, 3));
     const auto foreign = database().connect();

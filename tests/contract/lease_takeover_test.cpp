@@ -39,7 +39,7 @@ protected:
     }
 };
 
-ROWQ_CASES(LeaseTakeover, cases_of(Form::lease));
+ROWQ_CASES(LeaseTakeover, cases_of(ClaimStrategy::lease));
 
 TEST_P(LeaseTakeover, spares_a_running_job_that_cannot_be_renewed) { expect_one_run({}, "q"); }
 
@@ -50,7 +50,7 @@ TEST_P(LeaseTakeover, spares_the_running_head_of_a_fifo_group) {
 class LeaseTakeoverOnSqlite : public LeaseTakeover {};
 
 ROWQ_CASES(LeaseTakeoverOnSqlite, cases_where([](const Case& c) {
-               return c.server == Server::sqlite && c.form == Form::lease;
+               return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
 
 TEST_P(LeaseTakeoverOnSqlite, long_transaction_neither_reruns_nor_stops_other_jobs) {

@@ -19,7 +19,7 @@ protected:
     }
 };
 
-ROWQ_CASES(Leases, cases_of(Form::lease));
+ROWQ_CASES(Leases, cases_of(ClaimStrategy::lease));
 
 TEST_P(Leases, are_written_into_the_row_with_the_attempt_and_no_transaction_stays_open) {
     add({.id = 1});
@@ -164,7 +164,7 @@ TEST_P(Leases, whose_outcomes_pile_up_make_the_workers_wait) {
 
 class LateSettlement : public Leases {};
 
-ROWQ_CASES(LateSettlement, cases_of(Form::lease));
+ROWQ_CASES(LateSettlement, cases_of(ClaimStrategy::lease));
 
 // No renewal comes between: only the token can tell.
 TEST_P(LateSettlement, of_every_kind_changes_nothing) {
@@ -206,7 +206,7 @@ TEST_P(LateSettlement, to_a_dead_letter_table_moves_nothing) {
     Broker broker = this->broker();
     broker
         .subscribe(
-            jobs({.group = false}),
+            jobs({.queue = false}),
             [&](const std::string&) {
                 gate.wait();
                 return dead_letter();
@@ -273,7 +273,7 @@ TEST_P(Leases, that_are_freed_by_hand_and_claimed_again_by_the_same_broker_lose_
 class LeasesOnSqlite : public Leases {};
 
 ROWQ_CASES(LeasesOnSqlite, cases_where([](const Case& c) {
-               return c.server == Server::sqlite && c.form == Form::lease;
+               return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
 
 TEST_P(LeasesOnSqlite, begin_when_the_row_is_written_not_when_the_claim_queued_up) {

@@ -16,7 +16,7 @@ struct ListenSuppressor final : PostgresDialect {
 
 class ListenerRecovery : public QueueTest {};
 ROWQ_CASES(ListenerRecovery, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form == Form::lease;
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
 TEST_P(ListenerRecovery, listens_again_after_missed_probes) {
@@ -25,7 +25,7 @@ TEST_P(ListenerRecovery, listens_again_after_missed_probes) {
     worker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(1h);
     // The shortest poll interval sets the probe timeout.
     create_table(database(), "other");
-    worker.subscribe(describe(form(), {}, "other"), "q", [](const std::string&) {})
+    worker.subscribe(describe(strategy(), {}, "other"), "q", [](const std::string&) {})
         .poll_interval(1s);
     worker.start();
     ASSERT_TRUE(eventually([&] { return recorder->has_said(Event::Kind::warning, "polling"); }));

@@ -22,7 +22,7 @@ private:
 };
 
 ROWQ_CASES(LockedRows, cases_where([](const Case& c) {
-               return c.form == Form::lease && c.server != Server::sqlite;
+               return c.strategy == ClaimStrategy::lease && c.server != Server::sqlite;
            }));
 
 TEST_P(LockedRows, are_settled_once_they_are_free_and_the_others_at_once) {
@@ -91,7 +91,7 @@ TEST_P(LockedRows, keep_no_worker_that_gives_them_back) {
 class SettledOneByOne : public LockedRows {};
 
 ROWQ_CASES(SettledOneByOne, cases_where([](const Case& c) {
-               return c.form == Form::advisory && c.server != Server::sqlite;
+               return c.strategy == ClaimStrategy::advisory && c.server != Server::sqlite;
            }));
 
 TEST_P(SettledOneByOne, rows_that_are_locked_keep_nobody_from_the_others) {

@@ -16,7 +16,7 @@ protected:
         insert(session(), {.id = 1, .payload = "long"}, "others");
         broker
             .subscribe(
-                describe(form(), {}, "others"), "q",
+                describe(strategy(), {}, "others"), "q",
                 [this](const std::string& payload) {
                     if (payload == "long") others_.wait();
                 })
@@ -51,7 +51,7 @@ protected:
 };
 
 ROWQ_CASES(LockedTable, cases_where([](const Case& c) {
-               return c.form == Form::lease && c.server != Server::sqlite;
+               return c.strategy == ClaimStrategy::lease && c.server != Server::sqlite;
            }));
 
 TEST_P(LockedTable, keeps_neither_renewals_nor_settlements_of_others_waiting) {
@@ -82,7 +82,7 @@ TEST_P(LockedTable, keeps_neither_renewals_nor_settlements_of_others_waiting) {
 class ClaimsWithALockLimit : public QueueTest {};
 
 ROWQ_CASES(ClaimsWithALockLimit, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form != Form::lease;
+               return c.server == Server::postgres && c.strategy != ClaimStrategy::lease;
            }));
 
 // Set by the database's owner: it would end claims again and again, and nobody would know.
@@ -92,7 +92,7 @@ TEST_P(ClaimsWithALockLimit, tell_when_it_ends_them) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::waiting));
+    ASSERT_TRUE(eventually_told(Event::Kind::idle));
     const auto foreign = database().connect();
     foreign->run("SET lock_timeout = 0");
     lock_table(*foreign);

@@ -39,7 +39,7 @@ protected:
 };
 
 ROWQ_CASES(LostRows, cases_where([](const Case& c) {
-               return c.server != Server::sqlite || c.form == Form::lease;
+               return c.server != Server::sqlite || c.strategy == ClaimStrategy::lease;
            }));
 
 TEST_P(LostRows, run_again_here_once_their_handler_has_ended) {
@@ -127,8 +127,8 @@ protected:
 };
 
 ROWQ_CASES(LostRowsOfBatches, cases_where([](const Case& c) {
-               return c.form == Form::lease ||
-                      (c.form == Form::row_lock && c.server == Server::postgres);
+               return c.strategy == ClaimStrategy::lease ||
+                      (c.strategy == ClaimStrategy::row_lock && c.server == Server::postgres);
            }));
 
 TEST_P(LostRowsOfBatches, keep_no_others_waiting) {

@@ -16,7 +16,7 @@ class Memory : public QueueTest {
 protected:
     // Of a worker that empties the queue. arguments: as tests/processes/measured_worker.cpp takes them, behind the form.
     [[nodiscard]] Cost work_off(std::vector<std::string> arguments) {
-        arguments.insert(arguments.begin(), {database().url(), std::string(to_string(form()))});
+        arguments.insert(arguments.begin(), {database().url(), std::string(to_string(strategy()))});
         Child worker("measured_worker", arguments);
         const auto number = [&] { return std::stol(worker.line().value_or("0")); };
         Cost cost;
@@ -45,9 +45,10 @@ ROWQ_EVERY_CASE(Memory);
 // advisory form needs the most.
 [[nodiscard]] int most_allocations(const Case& c) {
     const int shared_by_few = slowdown > 1 ? 4 : 0;
-    if (c.form == Form::lease) return (c.server == Server::postgres ? 4 : 5) + shared_by_few;
+    if (c.strategy == ClaimStrategy::lease)
+        return (c.server == Server::postgres ? 4 : 5) + shared_by_few;
     const bool by_libmariadb = c.server == Server::mariadb || c.server == Server::mysql;
-    return (by_libmariadb && c.form == Form::advisory ? 13 : 7) + shared_by_few;
+    return (by_libmariadb && c.strategy == ClaimStrategy::advisory ? 13 : 7) + shared_by_few;
 }
 
 // What starting and stopping takes is the same for both numbers of rows.
@@ -70,7 +71,7 @@ TEST_P(Memory, large_rows_are_held_a_few_at_a_time) {
 
 // Where a claim may bring many rows.
 class MemoryOfMany : public Memory {};
-ROWQ_CASES(MemoryOfMany, cases_of(Form::lease));
+ROWQ_CASES(MemoryOfMany, cases_of(ClaimStrategy::lease));
 
 TEST_P(MemoryOfMany, rows_of_a_claim_is_bounded_by_their_size) {
     add_large_rows();

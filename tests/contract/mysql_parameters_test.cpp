@@ -17,7 +17,7 @@ bool is_mysql_case(const Case& c) {
 class MysqlParameters : public QueueTest {
 protected:
     // Runs one job and expects it to be acked without errors.
-    void in_handler(const std::function<void(Tx&)>& body, const OwnSql& custom = {}) {
+    void in_handler(const std::function<void(Tx&)>& body, const CustomSql& custom = {}) {
         add({.id = 1});
         auto worker = broker();
         worker.subscribe(jobs(), "q", [&](const std::string&, Tx& tx) { body(tx); }).sql(custom);
@@ -32,7 +32,7 @@ protected:
     }
 };
 ROWQ_CASES(MysqlParameters, cases_where([](const Case& c) {
-               return is_mysql_case(c) && c.form == Form::row_lock;
+               return is_mysql_case(c) && c.strategy == ClaimStrategy::row_lock;
            }));
 
 TEST_P(MysqlParameters, values_are_data_in_every_mode_and_character_set) {

@@ -62,7 +62,7 @@ TEST_P(NativeSessions, another_databases_session_is_refused) {
             else
                 static_cast<void>(native::sqlite(tx));
         });
-        EXPECT_TRUE(refused && refused->code() == ErrorCode::declaration);
+        EXPECT_TRUE(refused && refused->code() == ErrorCode::invalid_config);
     });
 }
 

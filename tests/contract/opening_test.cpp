@@ -50,7 +50,7 @@ TEST_P(Opening, a_described_table_is_told_as_opened) {
 }
 
 TEST_P(Opening, a_missing_table_is_named) {
-    const auto error = refused(describe(form(), {}, "jbos"));
+    const auto error = refused(describe(strategy(), {}, "jbos"));
     ASSERT_TRUE(error);
     EXPECT_EQ(error->code(), ErrorCode::schema);
     EXPECT_EQ(error->table(), "jbos");
@@ -60,7 +60,7 @@ TEST_P(Opening, a_missing_table_is_named) {
 
 TEST_P(Opening, a_failed_start_leaves_a_broker_that_can_be_started_again) {
     Broker broker = this->broker();
-    broker.subscribe(describe(form(), {}, "later"), "q", ignore).poll_interval(often);
+    broker.subscribe(describe(strategy(), {}, "later"), "q", ignore).poll_interval(often);
     ASSERT_TRUE(start_error(broker));
     create_table(database(), "later");
     insert(session(), {.id = 1}, "later");
@@ -75,7 +75,7 @@ TEST_P(Opening, a_failed_start_leaves_nothing_running) {
     };
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {});
-    broker.subscribe(describe(form(), {}, "missing"), "q", [](const std::string&) {});
+    broker.subscribe(describe(strategy(), {}, "missing"), "q", [](const std::string&) {});
     // SQLite's writer stays with the broker.
     static_cast<void>(Publisher<std::string>(broker, jobs(), "other").push("x"));
     const auto before = threads();
@@ -91,7 +91,7 @@ TEST_P(Opening, the_second_subscription_that_fails_keeps_the_first_from_starting
     add({.id = 1});
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", ignore).poll_interval(often);
-    broker.subscribe(describe(form(), {}, "jbos"), "q", ignore);
+    broker.subscribe(describe(strategy(), {}, "jbos"), "q", ignore);
     ASSERT_TRUE(start_error(broker));
     EXPECT_EQ(recorder->count(Event::Kind::claimed), 0U);
     EXPECT_EQ(count(), 1);
@@ -108,7 +108,7 @@ TEST_P(Opening, a_missing_column_is_named_with_its_role) {
 
 class OpeningWithKeys : public Opening {};
 
-ROWQ_CASES(OpeningWithKeys, cases_of(Form::advisory));
+ROWQ_CASES(OpeningWithKeys, cases_of(ClaimStrategy::advisory));
 
 TEST_P(OpeningWithKeys, a_column_of_the_lock_key_that_is_missing_is_named) {
     session().run("ALTER TABLE jobs RENAME COLUMN account TO konto");
@@ -172,7 +172,7 @@ TEST_P(OpeningOnMysql, dead_letters_need_transactions_too) {
                   "ALTER TABLE dead ENGINE = MyISAM");
     const auto start = [&] {
         Broker broker = this->broker();
-        broker.subscribe(jobs({.group = false}), [](const std::string&) {})
+        broker.subscribe(jobs({.queue = false}), [](const std::string&) {})
             .max_attempts(1)
             .dead_letter("dead");
         return start_error(broker);
@@ -204,10 +204,10 @@ ROWQ_CASES(OpeningOnPostgres, cases_of(Server::postgres));
 TEST_P(OpeningOnPostgres, a_name_that_is_too_long_is_refused_before_any_statement) {
     const std::string longest(63, 'n');
     session().run("CREATE TABLE " + longest + " (LIKE jobs INCLUDING ALL)");
-    EXPECT_FALSE(refused(describe(form(), {}, longest)));
-    const auto error = refused(describe(form(), {}, longest + "n"));
+    EXPECT_FALSE(refused(describe(strategy(), {}, longest)));
+    const auto error = refused(describe(strategy(), {}, longest + "n"));
     ASSERT_TRUE(error);
-    EXPECT_EQ(error->code(), ErrorCode::declaration);
+    EXPECT_EQ(error->code(), ErrorCode::invalid_config);
     EXPECT_TRUE(says(*error, "63")) << error->what();
 }
 
@@ -226,7 +226,7 @@ TEST_P(Opening, names_keep_their_case_and_may_be_anything) {
     session().run("ALTER TABLE jobs RENAME TO \"Order \"\"x\"\" select\"");
     session().run("ALTER TABLE \"Order \"\"x\"\" select\" RENAME COLUMN payload TO \"From\"");
     auto table =
-        rowq::table("Order \"x\" select").id("id", generated).group("queue").payload("From");
+        rowq::table("Order \"x\" select").id("id", generated).queue("queue").payload("From");
     if (lease()) table = table.locked_until("locked_until");
     if (advisory()) table = table.lock_key("{account}");
     Broker broker = this->broker();
@@ -242,7 +242,7 @@ TEST_P(Opening, a_schema_may_be_named) {
         mysql() ? session().one("SELECT DATABASE()") : of("public", "main", "");
     Broker broker = this->broker();
     add({.id = 1});
-    broker.subscribe(describe(form(), {}, schema + ".jobs"), "q", ignore).poll_interval(often);
+    broker.subscribe(describe(strategy(), {}, schema + ".jobs"), "q", ignore).poll_interval(often);
     broker.start();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
     EXPECT_EQ(recorder->count(Event::Kind::warning), 0U);
@@ -270,7 +270,7 @@ TEST_P(Opening, options_that_cannot_work_are_refused_with_their_reason) {
     for (const WrongOptions& each : wrong) {
         const auto error = refused(jobs(each.roles), each.set);
         ASSERT_TRUE(error) << each.says;
-        EXPECT_EQ(error->code(), ErrorCode::declaration) << error->what();
+        EXPECT_EQ(error->code(), ErrorCode::invalid_config) << error->what();
         EXPECT_TRUE(says(*error, each.says)) << error->what();
         EXPECT_TRUE(says(*error, "jobs")) << error->what();
     }
@@ -278,7 +278,7 @@ TEST_P(Opening, options_that_cannot_work_are_refused_with_their_reason) {
 
 TEST_P(Opening, a_dead_letter_table_that_is_missing_is_refused) {
     Broker broker = this->broker();
-    broker.subscribe(jobs({.group = false}), ignore).max_attempts(3).dead_letter("graveyard");
+    broker.subscribe(jobs({.queue = false}), ignore).max_attempts(3).dead_letter("graveyard");
     const auto error = start_error(broker);
     ASSERT_TRUE(error);
     EXPECT_EQ(error->code(), ErrorCode::schema);
@@ -299,10 +299,10 @@ TEST_P(Opening, a_group_is_named_exactly_where_the_table_has_groups) {
     Broker broker = this->broker();
     const auto without = error_of([&] { broker.subscribe(jobs(), ignore); });
     ASSERT_TRUE(without);
-    EXPECT_EQ(without->code(), ErrorCode::declaration);
-    const auto with = error_of([&] { broker.subscribe(jobs({.group = false}), "q", ignore); });
+    EXPECT_EQ(without->code(), ErrorCode::invalid_config);
+    const auto with = error_of([&] { broker.subscribe(jobs({.queue = false}), "q", ignore); });
     ASSERT_TRUE(with);
-    EXPECT_EQ(with->code(), ErrorCode::declaration);
+    EXPECT_EQ(with->code(), ErrorCode::invalid_config);
 }
 
 TEST_P(Opening, comes_before_the_start_and_happens_once) {
@@ -337,7 +337,7 @@ TEST_P(Opening, a_host_clock_that_is_off_is_refused) {
         const auto error = start_error(broker);
         ASSERT_EQ(error.has_value(), !sqlite()) << "one host";
         if (!error) continue;
-        EXPECT_EQ(error->code(), ErrorCode::declaration);
+        EXPECT_EQ(error->code(), ErrorCode::invalid_config);
         EXPECT_TRUE(says(*error, "clock")) << error->what();
         EXPECT_TRUE(says(*error, skew > 0min ? "ahead" : "behind")) << error->what();
     }

@@ -59,7 +59,7 @@ TEST_P(Outcomes, ack_marks_the_row_where_it_can) {
         session().one("SELECT " + seconds_until(database(), "processed_at") + " FROM jobs"));
     EXPECT_GE(ago, -1);
     EXPECT_LE(ago, 120);
-    ASSERT_TRUE(eventually_told(Event::Kind::waiting, recorder->count(Event::Kind::waiting) + 2));
+    ASSERT_TRUE(eventually_told(Event::Kind::idle, recorder->count(Event::Kind::idle) + 2));
     EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
 }
 
@@ -135,7 +135,7 @@ TEST_P(Outcomes, retry_after_rests_and_counts_the_attempt) {
         session().one("SELECT " + seconds_until(database(), "retry_after") + " FROM jobs"));
     EXPECT_GE(left, 3'480);
     EXPECT_LE(left, 3'600);
-    ASSERT_TRUE(eventually_told(Event::Kind::waiting, recorder->count(Event::Kind::waiting) + 2));
+    ASSERT_TRUE(eventually_told(Event::Kind::idle, recorder->count(Event::Kind::idle) + 2));
     EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
 }
 
@@ -212,7 +212,7 @@ TEST_P(Outcomes, a_row_whose_settlements_are_refused_starves_nobody_and_moves_at
 class RefusalsOneByOne : public Outcomes {};
 
 ROWQ_CASES(RefusalsOneByOne, cases_where([](const Case& c) {
-               return c.server != Server::sqlite && c.form != Form::lease;
+               return c.server != Server::sqlite && c.strategy != ClaimStrategy::lease;
            }));
 
 TEST_P(RefusalsOneByOne, hold_claims_up_longer_each_time) {
@@ -301,7 +301,7 @@ TEST_P(SilentRefusals, leave_no_copy_in_a_dead_letter_table) {
     keep_row_1();
     Broker broker = this->broker();
     auto subscription =
-        broker.subscribe(jobs({.group = false}), [](const std::string&) { return dead_letter(); });
+        broker.subscribe(jobs({.queue = false}), [](const std::string&) { return dead_letter(); });
     subscription.poll_interval(often).max_attempts(1'000).dead_letter("dead");
     if (lease()) subscription.lease(short_lease);
     broker.start();
@@ -315,7 +315,7 @@ TEST_P(SilentRefusals, leave_no_copy_in_a_dead_letter_table) {
 class OutcomesOfUnlockedRows : public Outcomes {};
 
 ROWQ_CASES(OutcomesOfUnlockedRows, cases_where([](const Case& c) {
-               return c.server == Server::sqlite || c.form != Form::row_lock;
+               return c.server == Server::sqlite || c.strategy != ClaimStrategy::row_lock;
            }));
 
 TEST_P(OutcomesOfUnlockedRows, a_row_that_somebody_deleted_is_reported_and_stops_nothing) {
@@ -370,7 +370,7 @@ TEST_P(Outcomes, are_committed_before_the_next_row_begins_where_that_is_asked_fo
     constexpr int rows = 100;
     insert_range(session(), 1, rows);
     Broker broker = this->broker();
-    broker.subscribe(jobs(), "q", [](const std::string&) {}).settle_each().drain();
+    broker.subscribe(jobs(), "q", [](const std::string&) {}).sync_settle().drain();
     broker.run();
     std::vector<std::string> order, expected;
     for (const auto& event : recorder->all()) {

@@ -123,7 +123,7 @@ TEST_P(OwnStatements, ack_in_the_transaction_of_the_handler) {
 }
 
 TEST_P(OwnStatements, are_checked_when_the_subscription_opens) {
-    const auto told = [&](const OwnSql& own) {
+    const auto told = [&](const CustomSql& own) {
         auto broker = this->broker();
         broker.subscribe(jobs(), "q", [](const std::string&) {}).sql(own);
         const auto error = start_error(broker);
@@ -131,15 +131,15 @@ TEST_P(OwnStatements, are_checked_when_the_subscription_opens) {
                      : "";
     };
     const auto unknown = told({.ack = "DELETE FROM jobs WHERE id = {job}"});
-    EXPECT_NE(unknown.find("declaration"), std::string::npos) << unknown;
-    EXPECT_NE(unknown.find("{job}; it may name {id}, {group}"), std::string::npos) << unknown;
+    EXPECT_NE(unknown.find("invalid_config"), std::string::npos) << unknown;
+    EXPECT_NE(unknown.find("{job}; it may name {id}, {queue}"), std::string::npos) << unknown;
     EXPECT_NE(told({.ack = "DELETE FROM jobz WHERE id = {id}"}).find("schema"), std::string::npos);
     EXPECT_NE(told({.where = "stat = 'new'"}).find("schema"), std::string::npos);
 }
 
 class OwnStatementsOfLeases : public OwnStatements {};
 
-ROWQ_CASES(OwnStatementsOfLeases, cases_of(Form::lease));
+ROWQ_CASES(OwnStatementsOfLeases, cases_of(ClaimStrategy::lease));
 
 TEST_P(OwnStatementsOfLeases, do_not_run_once_the_lease_is_lost) {
     const std::vector outcomes{ack(), drop(), retry(), retry_after(1h), dead_letter()};
@@ -212,7 +212,7 @@ TEST_P(OwnStatementsOfLeases, renew_and_lose_them) {
 class OwnRenewalsOnServers : public OwnStatements {};
 
 ROWQ_CASES(OwnRenewalsOnServers, cases_where([](const Case& c) {
-               return c.form == Form::lease && c.server != Server::sqlite;
+               return c.strategy == ClaimStrategy::lease && c.server != Server::sqlite;
            }));
 
 TEST_P(OwnRenewalsOnServers, go_on_beside_a_locked_row) {
@@ -252,7 +252,7 @@ TEST_P(OwnRenewalsOnServers, go_on_beside_a_locked_row) {
 class OwnLocks : public QueueTest {};
 
 ROWQ_CASES(OwnLocks, cases_where([](const Case& c) {
-               return c.form == Form::advisory && c.server != Server::sqlite;
+               return c.strategy == ClaimStrategy::advisory && c.server != Server::sqlite;
            }));
 
 TEST_P(OwnLocks, hold_keys) {

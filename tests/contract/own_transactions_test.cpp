@@ -70,7 +70,7 @@ private:
     std::optional<Publisher<std::string>> publisher_;
 };
 
-ROWQ_CASES(OwnTransactions, cases_of(Form::lease));
+ROWQ_CASES(OwnTransactions, cases_of(ClaimStrategy::lease));
 
 TEST_P(OwnTransactions, have_the_row_once_they_are_committed) {
     own().run("BEGIN");
@@ -182,7 +182,7 @@ TEST_P(OwnTransactions, wake_workers_when_they_are_committed) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(1h);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::waiting));
+    ASSERT_TRUE(eventually_told(Event::Kind::idle));
     own().run("BEGIN");
     static_cast<void>(push("work"));
     own().run("COMMIT");
@@ -199,7 +199,7 @@ TEST_P(OwnTransactions, of_another_kind_of_database_are_refused) {
         with_handle([&](auto* session) { static_cast<void>(publisher.push(session, "work")); });
     });
     ASSERT_TRUE(error);
-    EXPECT_EQ(error->code(), ErrorCode::declaration) << error->what();
+    EXPECT_EQ(error->code(), ErrorCode::invalid_config) << error->what();
 
     add({.id = 1});
     std::optional<Error> in_handler;
@@ -216,7 +216,7 @@ TEST_P(OwnTransactions, of_another_kind_of_database_are_refused) {
     ASSERT_TRUE(eventually_settled(Outcome::Kind::drop)) << recorder->troubles();
     broker.stop();
     ASSERT_TRUE(in_handler);
-    EXPECT_EQ(in_handler->code(), ErrorCode::declaration) << in_handler->what();
+    EXPECT_EQ(in_handler->code(), ErrorCode::invalid_config) << in_handler->what();
     EXPECT_EQ(count(), 0);
 }
 
@@ -224,7 +224,7 @@ TEST_P(OwnTransactions, amid_something_else_are_refused) {
     const auto expect_refused = [&] {
         const auto error = error_of([&] { static_cast<void>(push("work")); });
         ASSERT_TRUE(error);
-        EXPECT_EQ(error->code(), ErrorCode::declaration) << error->what();
+        EXPECT_EQ(error->code(), ErrorCode::invalid_config) << error->what();
     };
     if (postgres()) {
         auto* const session = static_cast<PGconn*>(own().handle());
@@ -250,7 +250,7 @@ TEST_P(OwnTransactions, amid_something_else_are_refused) {
 
 class OwnTransactionsOnPostgres : public OwnTransactions {};
 ROWQ_CASES(OwnTransactionsOnPostgres, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form == Form::lease;
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
 // Such a text is refused here, not by the server.
@@ -275,7 +275,7 @@ TEST_P(OwnTransactionsOnPostgres, have_no_part_of_a_call_where_a_trigger_keeps_a
 
 class OwnAnnouncements : public OwnTransactions {};
 ROWQ_CASES(OwnAnnouncements, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form == Form::lease;
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
 TEST_P(OwnAnnouncements, are_sent_by_the_commit_alone) {
@@ -303,7 +303,7 @@ TEST_P(OwnAnnouncements, are_sent_by_the_commit_alone) {
 
 class OwnCounts : public OwnTransactions {};
 ROWQ_CASES(OwnCounts, cases_where([](const Case& c) {
-               return of(c.server, false, false, true) && c.form == Form::lease;
+               return of(c.server, false, false, true) && c.strategy == ClaimStrategy::lease;
            }));
 
 // As servers do that share a table's counter.

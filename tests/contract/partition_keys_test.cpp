@@ -163,7 +163,7 @@ TEST_P(PartitionKeys, a_delivery_that_its_handler_keeps_holds_its_key) {
                 const std::lock_guard lock(mutex);
                 kept.push_back(std::move(delivery));
             })
-        .max_in_work(10)
+        .max_in_flight(10)
         .poll_interval(often);
     broker.start();
     for (const std::int64_t id : {1, 2, 3}) {
@@ -218,7 +218,7 @@ TEST_P(PartitionKeys, are_published_with_a_row_or_left_out) {
     work(broker, [](const Delivery&) { return ack(); });
     const auto table = rowq::table("jobs")
                            .id("id", generated)
-                           .group("queue")
+                           .queue("queue")
                            .partition_key("account")
                            .payload("payload");
     Publisher<std::string> publisher{broker, table, "q"};
@@ -233,7 +233,7 @@ TEST_P(PartitionKeys, are_published_with_a_row_or_left_out) {
     Publisher<std::string> keyless{broker, jobs(), "q"};
     const auto error = error_of([&] { keyless.push("x", {.partition_key = "ada"}); });
     ASSERT_TRUE(error);
-    EXPECT_EQ(error->code(), ErrorCode::declaration);
+    EXPECT_EQ(error->code(), ErrorCode::invalid_config);
 }
 
 struct KeyedTransfer {
@@ -245,7 +245,7 @@ struct KeyedTransfer {
 TEST_P(PartitionKeys, are_a_member_of_the_row_in_row_mode) {
     auto table = rowq::table<KeyedTransfer>("jobs")
                      .id("id", &KeyedTransfer::id, generated)
-                     .group("queue")
+                     .queue("queue")
                      .partition_key("account", &KeyedTransfer::account)
                      .column("payload", &KeyedTransfer::payload);
     if (lease()) table = table.locked_until("locked_until");
@@ -268,7 +268,9 @@ TEST_P(PartitionKeys, are_a_member_of_the_row_in_row_mode) {
 
 class RowsWithoutKey : public PartitionKeys {};
 
-ROWQ_CASES(RowsWithoutKey, cases_where([](const Case& c) { return c.form != Form::advisory; }));
+ROWQ_CASES(RowsWithoutKey, cases_where([](const Case& c) {
+               return c.strategy != ClaimStrategy::advisory;
+           }));
 
 TEST_P(RowsWithoutKey, wait_for_none) {
     add_rows("a", 1, 4);
@@ -292,7 +294,9 @@ protected:
     }
 };
 
-ROWQ_CASES(OrderedByKey, cases_where([](const Case& c) { return c.form != Form::advisory; }));
+ROWQ_CASES(OrderedByKey, cases_where([](const Case& c) {
+               return c.strategy != ClaimStrategy::advisory;
+           }));
 
 TEST_P(OrderedByKey, keys_run_side_by_side_each_in_its_order_whoever_claims) {
     constexpr int keys = 12, rows = 10;
@@ -303,7 +307,7 @@ TEST_P(OrderedByKey, keys_run_side_by_side_each_in_its_order_whoever_claims) {
             *broker,
             [](const Delivery& delivery) {
                 std::this_thread::sleep_for(1ms);
-                return delivery.group() == "q" ? ack() : drop();
+                return delivery.queue() == "q" ? ack() : drop();
             })
             .workers(4)
             .ordered_by_key();
@@ -385,17 +389,17 @@ TEST_P(OrderedByKey, needs_a_key_in_every_row) {
     EXPECT_NE(std::string(nullable->what()).find("NOT NULL"), std::string::npos);
     const auto keyless = refusal(jobs());
     ASSERT_TRUE(keyless);
-    EXPECT_EQ(keyless->code(), ErrorCode::declaration);
+    EXPECT_EQ(keyless->code(), ErrorCode::invalid_config);
 }
 
 class OrderedByLockKey : public OrderedByKey {};
 
-ROWQ_CASES(OrderedByLockKey, cases_of(Form::advisory));
+ROWQ_CASES(OrderedByLockKey, cases_of(ClaimStrategy::advisory));
 
 TEST_P(OrderedByLockKey, is_refused_with_what_to_do_instead) {
     const auto error = refusal(keyed());
     ASSERT_TRUE(error);
-    EXPECT_EQ(error->code(), ErrorCode::declaration);
+    EXPECT_EQ(error->code(), ErrorCode::invalid_config);
     EXPECT_NE(std::string(error->what()).find("into the lock key"), std::string::npos);
 }
 

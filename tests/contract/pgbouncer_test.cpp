@@ -31,10 +31,10 @@ protected:
 class AdvisoryBehindPgbouncer : public BehindPgbouncer {};
 
 ROWQ_CASES(BehindPgbouncer, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form != Form::advisory;
+               return c.server == Server::postgres && c.strategy != ClaimStrategy::advisory;
            }));
 ROWQ_CASES(AdvisoryBehindPgbouncer, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form == Form::advisory;
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::advisory;
            }));
 
 TEST_P(BehindPgbouncer, rows_run_once_each_and_others_meet_no_setting_of_ours) {
@@ -74,7 +74,7 @@ TEST_P(AdvisoryBehindPgbouncer, a_subscription_is_refused_before_it_claims) {
     broker.subscribe(jobs(), "q", [](const std::string&) {});
     const auto error = start_error(broker);
     ASSERT_TRUE(error);
-    EXPECT_EQ(error->code(), ErrorCode::declaration);
+    EXPECT_EQ(error->code(), ErrorCode::invalid_config);
     EXPECT_NE(error->text().find("pool_mode"), std::string::npos) << error->text();
 }
 

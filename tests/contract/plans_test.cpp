@@ -40,7 +40,7 @@ protected:
     }
 };
 
-ROWQ_CASES(Plans, cases_of(Form::lease));
+ROWQ_CASES(Plans, cases_of(ClaimStrategy::lease));
 
 const std::vector<std::string> hostile{
     "enable_hashjoin enable_mergejoin", "enable_nestloop enable_mergejoin",

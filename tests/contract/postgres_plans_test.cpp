@@ -27,8 +27,9 @@ protected:
     [[nodiscard]] Session& session() { return database_->session(); }
     [[nodiscard]] std::unique_ptr<Session> connect() const { return database_->connect(); }
 
-    [[nodiscard]] detail::sql::Statements statements(Form form, const Roles& roles = {}) {
-        const detail::Table table(describe(form, roles).description());
+    [[nodiscard]] detail::sql::Statements statements(
+        ClaimStrategy strategy, const Roles& roles = {}) {
+        const detail::Table table(describe(strategy, roles).description());
         return detail::sql::dialect_for(Server::postgres)
             .statements(table, read_catalog(session(), Server::postgres, table), "");
     }
@@ -94,7 +95,7 @@ void under_hostile_plans(Session& session, Body body) {
 }
 
 TEST_F(PostgresPlans, leases_are_taken_as_many_as_asked_for_and_in_order) {
-    const auto s = statements(Form::lease, {.processed_at = true});
+    const auto s = statements(ClaimStrategy::lease, {.processed_at = true});
     fill();
     const auto order = in_order();
     const auto worker = connect();
@@ -112,7 +113,7 @@ TEST_F(PostgresPlans, leases_are_taken_as_many_as_asked_for_and_in_order) {
 }
 
 TEST_F(PostgresPlans, rows_are_locked_as_many_as_asked_for_and_none_twice) {
-    const auto s = statements(Form::row_lock, {.processed_at = true});
+    const auto s = statements(ClaimStrategy::row_lock, {.processed_at = true});
     fill();
     const auto order = in_order();
     const auto first = connect(), second = connect();
@@ -129,7 +130,8 @@ TEST_F(PostgresPlans, rows_are_locked_as_many_as_asked_for_and_none_twice) {
 TEST_F(PostgresPlans, one_key_is_locked_that_of_the_first_row_whose_key_is_free) {
     for (const bool counts : {true, false}) {
         SCOPED_TRACE(counts ? "with attempt" : "without attempt");
-        const auto s = statements(Form::advisory, {.attempt = counts, .processed_at = true});
+        const auto s =
+            statements(ClaimStrategy::advisory, {.attempt = counts, .processed_at = true});
         fill();
         const auto order = in_order();
         const auto worker = connect(), other = connect();
@@ -153,7 +155,7 @@ TEST_F(PostgresPlans, one_key_is_locked_that_of_the_first_row_whose_key_is_free)
 }
 
 TEST_F(PostgresPlans, no_key_is_locked_where_all_are_held) {
-    const auto s = statements(Form::advisory, {.processed_at = true});
+    const auto s = statements(ClaimStrategy::advisory, {.processed_at = true});
     fill();
     const auto worker = connect(), other = connect();
     other->run("SELECT pg_advisory_lock(hashtextextended('accounts-' || account, 0)) FROM jobs");
@@ -168,7 +170,7 @@ TEST_F(PostgresPlans, no_key_is_locked_where_all_are_held) {
 }
 
 TEST_F(PostgresPlans, an_empty_queue_locks_no_key) {
-    const auto s = statements(Form::advisory);
+    const auto s = statements(ClaimStrategy::advisory);
     const auto rows = claim(session(), s.claim, 64);
     ASSERT_EQ(rows.size(), 1U);
     EXPECT_EQ(rows[0].at(0), "NULL");
@@ -181,7 +183,8 @@ class PostgresRaces : public PostgresPlans, public testing::WithParamInterface<b
 protected:
     // The claim's only result row, after another session's change has been committed under it.
     std::vector<std::string> claim_under(const std::string& change) {
-        const auto s = statements(Form::advisory, {.attempt = GetParam(), .processed_at = true});
+        const auto s =
+            statements(ClaimStrategy::advisory, {.attempt = GetParam(), .processed_at = true});
         insert_range(session(), 1, 1);
         session().run(
             "CREATE TYPE slow AS (name text);"

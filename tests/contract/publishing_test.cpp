@@ -24,14 +24,14 @@ protected:
     [[nodiscard]] Broker& open() { return *broker_; }
     void close() { broker_.reset(); }
     [[nodiscard]] Publisher<std::string> texts(const Roles& roles = {}) {
-        return Publisher<std::string>(open(), jobs(roles), roles.group ? "q" : "");
+        return Publisher<std::string>(open(), jobs(roles), roles.queue ? "q" : "");
     }
 
 private:
     std::optional<Broker> broker_;
 };
 
-ROWQ_CASES(Publishing, cases_of(Form::lease));
+ROWQ_CASES(Publishing, cases_of(ClaimStrategy::lease));
 
 TEST_P(Publishing, writes_a_row_that_is_due_and_returns_its_id) {
     const Id id = texts().push("work");
@@ -80,7 +80,7 @@ TEST_P(Publishing, takes_an_instant_in_place_of_a_delay) {
           PushOptions{.due_at = Timestamp::min()}}) {
         const auto refused = error_of([&] { static_cast<void>(publisher.push("x", wrong)); });
         ASSERT_TRUE(refused);
-        EXPECT_EQ(refused->code(), ErrorCode::declaration);
+        EXPECT_EQ(refused->code(), ErrorCode::invalid_config);
     }
 }
 
@@ -240,7 +240,7 @@ TEST_P(Publishing, refuses_what_the_table_has_no_column_for) {
          {PushOptions{.delay = 1s}, PushOptions{.priority = 1}, PushOptions{.headers = "{}"}}) {
         const auto error = error_of([&] { static_cast<void>(texts(none).push("x", options)); });
         ASSERT_TRUE(error);
-        EXPECT_EQ(error->code(), ErrorCode::declaration);
+        EXPECT_EQ(error->code(), ErrorCode::invalid_config);
     }
     const Id id = texts(none).push("x");
     EXPECT_EQ(session().one("SELECT id FROM jobs"), to_string(id));
@@ -249,17 +249,17 @@ TEST_P(Publishing, refuses_what_the_table_has_no_column_for) {
 TEST_P(Publishing, names_a_group_exactly_where_the_table_has_groups) {
     for (const auto& make : std::vector<std::function<void()>>{
              [&] { Publisher<std::string>(open(), jobs()); },
-             [&] { Publisher<std::string>(open(), jobs({.group = false}), "q"); }}) {
+             [&] { Publisher<std::string>(open(), jobs({.queue = false}), "q"); }}) {
         const auto error = error_of(make);
         ASSERT_TRUE(error);
-        EXPECT_EQ(error->code(), ErrorCode::declaration);
+        EXPECT_EQ(error->code(), ErrorCode::invalid_config);
     }
-    static_cast<void>(texts({.group = false}).push("x"));
+    static_cast<void>(texts({.queue = false}).push("x"));
     EXPECT_EQ(session().one("SELECT queue FROM jobs"), "q") << "the column's default";
 }
 
 TEST_P(Publishing, into_a_table_that_is_missing_fails_by_name) {
-    Publisher<std::string> publisher(open(), describe(form(), {}, "jbos"), "q");
+    Publisher<std::string> publisher(open(), describe(strategy(), {}, "jbos"), "q");
     const auto error = error_of([&] { static_cast<void>(publisher.push("x")); });
     ASSERT_TRUE(error);
     EXPECT_NE(std::string(error->what()).find("jbos"), std::string::npos) << error->what();
@@ -304,18 +304,18 @@ TEST_P(Publishing, a_row_that_is_there_is_told_in_the_same_word_by_every_databas
     static_cast<void>(publisher.push({"once"}));
     const auto error = error_of([&] { static_cast<void>(publisher.push({"once"})); });
     ASSERT_TRUE(error);
-    EXPECT_EQ(error->refusal(), Refusal::duplicate) << error->what();
+    EXPECT_EQ(error->cause(), ErrorCause::duplicate) << error->what();
 }
 
 class PublishingToPostgres : public Publishing {};
 
 ROWQ_CASES(PublishingToPostgres, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form == Form::lease;
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
 TEST_P(PublishingToPostgres, json_the_column_cannot_hold_is_refused_or_kept) {
     create_table(database(), "documents", "jsonb");
-    Publisher<std::string> publisher(open(), describe(form(), {}, "documents"), "q");
+    Publisher<std::string> publisher(open(), describe(strategy(), {}, "documents"), "q");
     for (const std::string json : {R"({"a": "\u0000"})", R"({"a": "\ud800"})", R"({"a":)"}) {
         const auto error = error_of([&] { static_cast<void>(publisher.push(json)); });
         ASSERT_TRUE(error) << json;
@@ -356,7 +356,7 @@ TEST_P(PublishingToPostgres, tells_a_given_id_as_the_row_has_it) {
 class PublishingOnMysql : public QueueTest {};
 
 ROWQ_CASES(PublishingOnMysql, cases_where([](const Case& c) {
-               return c.server == Server::mysql && c.form == Form::lease;
+               return c.server == Server::mysql && c.strategy == ClaimStrategy::lease;
            }));
 
 TEST_P(PublishingOnMysql, writes_no_row_whose_id_it_cannot_tell) {

@@ -111,7 +111,9 @@ TEST_P(Redelivery, an_undecodable_job_is_skipped_and_not_deleted) {
 
 class FifoRedelivery : public RedeliveryTest {};
 
-ROWQ_CASES(FifoRedelivery, cases_where([](const Case& c) { return c.form != Form::advisory; }));
+ROWQ_CASES(FifoRedelivery, cases_where([](const Case& c) {
+               return c.strategy != ClaimStrategy::advisory;
+           }));
 
 TEST_P(FifoRedelivery, backoff_keeps_the_order) { expect_order_is_kept({.fifo = true}); }
 

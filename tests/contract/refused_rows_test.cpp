@@ -30,7 +30,9 @@ protected:
     }
 };
 
-ROWQ_CASES(RefusedClaims, cases_where([](const Case& c) { return c.form != Form::row_lock; }));
+ROWQ_CASES(RefusedClaims, cases_where([](const Case& c) {
+               return c.strategy != ClaimStrategy::row_lock;
+           }));
 
 TEST_P(RefusedClaims, keep_no_others_from_being_claimed_and_are_told_once) {
     insert_range(session(), 1, 50);
@@ -103,7 +105,7 @@ TEST_P(RefusedClaims, do_not_block_a_table_with_nullable_sort_columns) {
 
 class RefusedFifoClaims : public RefusedClaims {};
 
-ROWQ_CASES(RefusedFifoClaims, cases_of(Form::lease));
+ROWQ_CASES(RefusedFifoClaims, cases_of(ClaimStrategy::lease));
 
 // In order, the rows behind one of them wait for it; those of other groups do not.
 TEST_P(RefusedFifoClaims, keep_no_other_groups_from_being_claimed) {
@@ -129,7 +131,7 @@ TEST_P(RefusedFifoClaims, keep_no_other_groups_from_being_claimed) {
 class SilentlyKeptRows : public QueueTest {};
 
 ROWQ_CASES(SilentlyKeptRows, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form == Form::lease;
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
 // A trigger keeps them as they are, and says nothing.
@@ -155,7 +157,7 @@ TEST_P(SilentlyKeptRows, keep_no_others_from_being_claimed) {
 class SkippedAdvisoryUpdates : public QueueTest {};
 
 ROWQ_CASES(SkippedAdvisoryUpdates, cases_where([](const Case& c) {
-               return c.form == Form::advisory &&
+               return c.strategy == ClaimStrategy::advisory &&
                       (c.server == Server::postgres || c.server == Server::sqlite);
            }));
 

@@ -30,7 +30,7 @@ protected:
             if (id == "2" && delivery.attempt() == 1) return retry_after(1ms);
             return id == "3" ? dead_letter() : ack();
         };
-        auto subscription = roles.group ? broker.subscribe(jobs(roles), "q", handler)
+        auto subscription = roles.queue ? broker.subscribe(jobs(roles), "q", handler)
                                         : broker.subscribe(jobs(roles), handler);
         subscription.poll_interval(often).max_attempts(9).dead_letter(dead);
     }
@@ -79,7 +79,7 @@ TEST_P(RightsOnPostgres, that_are_missing_are_named_as_grants_that_suffice) {
 
 TEST_P(RightsOnPostgres, on_a_dead_letter_table_and_a_marked_row_are_named_too) {
     create_table(database(), "dead");
-    expect_grants_suffice({.group = false, .processed_at = true}, "dead");
+    expect_grants_suffice({.queue = false, .processed_at = true}, "dead");
 }
 
 TEST_P(RightsOnPostgres, are_named_alone_and_by_their_columns) {
@@ -96,7 +96,7 @@ TEST_P(RightsOnPostgres, are_named_alone_and_by_their_columns) {
 TEST_P(RightsOnPostgres, to_use_a_schema_are_named) {
     session().run("CREATE SCHEMA closed");
     Broker broker(url_, options());
-    broker.subscribe(describe(form(), {}, "closed.jobs"), "q", [](const std::string&) {});
+    broker.subscribe(describe(strategy(), {}, "closed.jobs"), "q", [](const std::string&) {});
     const auto error = start_error(broker);
     ASSERT_TRUE(error);
     EXPECT_NE(error->text().find("GRANT USAGE ON SCHEMA \"closed\""), std::string::npos)

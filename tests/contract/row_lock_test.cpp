@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 
 class RowLock : public QueueTest {};
 
-ROWQ_CASES(RowLock, cases_of(Form::row_lock));
+ROWQ_CASES(RowLock, cases_of(ClaimStrategy::row_lock));
 
 TEST_P(RowLock, keeps_the_row_and_its_attempt_untouched_while_the_handler_runs) {
     add({.id = 1});
@@ -52,13 +52,13 @@ TEST_P(RowLock, keeps_the_row_from_every_other_broker) {
 class RowLockOnPostgres : public RowLock {};
 
 ROWQ_CASES(RowLockOnPostgres, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form == Form::row_lock;
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::row_lock;
            }));
 
 class RowLockOnServers : public RowLock {};
 
 ROWQ_CASES(RowLockOnServers, cases_where([](const Case& c) {
-               return c.server != Server::sqlite && c.form == Form::row_lock;
+               return c.server != Server::sqlite && c.strategy == ClaimStrategy::row_lock;
            }));
 
 // Each settles and claims in one exchange, for which its thread waits once; where the server sends each answer for itself, once for each of the four.

@@ -90,7 +90,7 @@ TEST_P(SchemaChanges, column_added_and_table_rebuilt_and_swapped) {
 TEST_P(SchemaChanges, added_column_moves_to_the_dead_letter_table) {
     create_table(database(), "dead");
     Broker running = broker();
-    running.subscribe(jobs({.group = false}), [](const std::string&) { return retry(); })
+    running.subscribe(jobs({.queue = false}), [](const std::string&) { return retry(); })
         .max_attempts(1)
         .dead_letter("dead")
         .poll_interval(often);
@@ -138,7 +138,7 @@ TEST_P(SchemaChangesOnServers, columns_widened) {
 class SchemaChangesOnMysql : public SchemaChanges {};
 
 ROWQ_CASES(SchemaChangesOnMysql, cases_where([](const Case& c) {
-               return c.form != Form::advisory &&
+               return c.strategy != ClaimStrategy::advisory &&
                       (c.server == Server::mysql || c.server == Server::mariadb);
            }));
 

@@ -21,7 +21,7 @@ protected:
 };
 
 ROWQ_CASES(ServerClocks, cases_where([](const Case& c) {
-               return c.server != Server::sqlite && c.form == Form::lease;
+               return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
 
 TEST_P(ServerClocks, are_never_ahead_and_hardly_behind) {
@@ -58,7 +58,7 @@ TEST_P(ServerClocks, say_so_where_the_server_cannot_be_asked) {
 class ServerClocksThatAreSet : public ServerClocks {};
 
 ROWQ_CASES(ServerClocksThatAreSet, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form == Form::lease;
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
 // A function of the same name stands before the server's own.

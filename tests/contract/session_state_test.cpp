@@ -167,7 +167,7 @@ TEST_P(SessionState, a_handler_may_use_savepoints) {
 class SessionStateOnMysql : public SessionState {};
 ROWQ_CASES(SessionStateOnMysql, cases_where([](const Case& c) {
                return (c.server == Server::mysql || c.server == Server::mariadb) &&
-                      c.form == Form::row_lock;
+                      c.strategy == ClaimStrategy::row_lock;
            }));
 
 TEST_P(SessionStateOnMysql, a_procedure_changes_it) {
@@ -194,7 +194,7 @@ TEST_P(SessionStateOnMysql, the_role_is_restored) {
 
 class SessionStateOnPostgres : public SessionState {};
 ROWQ_CASES(SessionStateOnPostgres, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form != Form::advisory;
+               return c.server == Server::postgres && c.strategy != ClaimStrategy::advisory;
            }));
 
 TEST_P(SessionStateOnPostgres, deferred_triggers_see_the_settings_of_the_handler) {

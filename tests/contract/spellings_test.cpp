@@ -9,7 +9,9 @@ namespace rowq::test { namespace {
 
 class Spellings : public QueueTest {};
 
-ROWQ_CASES(Spellings, cases_where([](const Case& c) { return c.form != Form::advisory; }));
+ROWQ_CASES(Spellings, cases_where([](const Case& c) {
+               return c.strategy != ClaimStrategy::advisory;
+           }));
 
 TEST_P(Spellings, of_any_kind_are_found_among_all_groups) {
     const std::vector<std::string> names{"",     " ",      "!", "#general", "$x",   "(none)",
@@ -27,7 +29,7 @@ TEST_P(Spellings, of_any_kind_are_found_among_all_groups) {
 class SpellingsOnSqlite : public Spellings {};
 
 ROWQ_CASES(SpellingsOnSqlite, cases_where([](const Case& c) {
-               return c.server == Server::sqlite && c.form != Form::advisory;
+               return c.server == Server::sqlite && c.strategy != ClaimStrategy::advisory;
            }));
 
 // As MySQL's columns do.
@@ -47,7 +49,7 @@ TEST_P(SpellingsOnSqlite, that_the_column_holds_equal_are_one_group) {
     ASSERT_TRUE(eventually_told(Event::Kind::started));
     add({.id = 2, .priority = -1});
     idle.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::waiting, 3));
+    ASSERT_TRUE(eventually_told(Event::Kind::idle, 3));
     EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();

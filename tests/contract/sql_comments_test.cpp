@@ -7,7 +7,7 @@ namespace rowq::test { namespace {
 
 class SqlComments : public QueueTest {
 protected:
-    void drain_with(const OwnSql& sql) {
+    void drain_with(const CustomSql& sql) {
         Broker worker = broker();
         worker.subscribe(jobs(), "q", [](const std::string&) {}).sql(sql).drain();
         ASSERT_NO_THROW(worker.run());
@@ -24,7 +24,7 @@ TEST_P(SqlComments, may_end_every_fragment) {
           of("--it's", "--it's", "#it's"), of("/* /* */ ' */", "/* /* */", "--\tit's")}) {
         SCOPED_TRACE(end);
         add({.id = 2});
-        OwnSql sql;
+        CustomSql sql;
         sql.where = "-- first\naccount <> '-- # /*'" + end;
         sql.fetch = "SELECT id, payload FROM jobs WHERE id IN ({ids})" + end;
         sql.ack = "DELETE FROM jobs WHERE id = {id}" + end;

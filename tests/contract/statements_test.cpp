@@ -49,7 +49,7 @@ protected:
     void create(const DescribedTable& described) { session().run(ddl_of(server(), described)); }
     void drop(const DescribedTable& described) {
         session().run("DROP TABLE " + dialect().quote_table(described.table.name()));
-        if (!described.table.has(detail::Role::group))
+        if (!described.table.has(detail::Role::queue))
             session().run("DROP TABLE " + dialect().quote_table(described.dead_letter));
     }
 
@@ -124,7 +124,7 @@ TEST_P(StatementsTest, stand_whatever_the_table_and_its_columns_are_called) {
         }
         const detail::Table leased(rowq::table(name)
                                        .id("lock")
-                                       .group("value")
+                                       .queue("value")
                                        .attempt("n")
                                        .locked_until("o0")
                                        .payload("c0")
@@ -141,20 +141,21 @@ TEST_P(StatementsTest, of_a_claim_count_attempts_and_report_them_as_they_stood) 
     create_table(database());
     session().run("ALTER TABLE jobs RENAME COLUMN attempt TO old");
     session().run("ALTER TABLE jobs ADD COLUMN attempt integer");
-    for (const Form form : {Form::row_lock, Form::lease, Form::advisory}) {
-        SCOPED_TRACE(to_string(form));
+    for (const ClaimStrategy strategy :
+         {ClaimStrategy::row_lock, ClaimStrategy::lease, ClaimStrategy::advisory}) {
+        SCOPED_TRACE(to_string(strategy));
         session().run("DELETE FROM jobs");
         session().run("INSERT INTO jobs(id, account, attempt, retry_after, payload) VALUES "
                       "(1, 'a', 7, '2020-01-01 00:00:00.000000', 'x')");
         session().run("INSERT INTO jobs(id, account, attempt, retry_after, payload) VALUES "
                       "(2, 'a', NULL, '2020-01-02 00:00:00.000000', 'x')");
-        const auto s = statements(detail::Table(describe(form).description()));
+        const auto s = statements(detail::Table(describe(strategy).description()));
         const bool by_list = s.claim.empty();
         const bool read_when_taken = !s.taken.empty();
-        const auto& claim = !by_list              ? s.claim
-                            : read_when_taken     ? s.taken
-                            : form == Form::lease ? s.candidates
-                                                  : s.still_due;
+        const auto& claim = !by_list                           ? s.claim
+                            : read_when_taken                  ? s.taken
+                            : strategy == ClaimStrategy::lease ? s.candidates
+                                                               : s.still_due;
         const auto at = static_cast<std::size_t>(
             std::find(claim.outputs.begin(), claim.outputs.end(), sql::Output::attempt) -
             claim.outputs.begin());
@@ -177,13 +178,13 @@ TEST_P(StatementsTest, of_a_claim_count_attempts_and_report_them_as_they_stood) 
             };
             if (read_when_taken) take();
             told.push_back(run(claim, arguments).at(0).at(at));
-            if (form == Form::advisory && !s.before_claim.empty())
+            if (strategy == ClaimStrategy::advisory && !s.before_claim.empty())
                 session().run("DO RELEASE_ALL_LOCKS()");
             if (!read_when_taken) take();
             session().run(std::string("UPDATE jobs SET queue = 'x' WHERE id = ") + id);
         }
         EXPECT_EQ(told, (std::vector<std::string>{"7", "1"})) << "NULL counts as 1";
-        const bool counted = form != Form::row_lock;
+        const bool counted = strategy != ClaimStrategy::row_lock;
         EXPECT_EQ(
             session().column("SELECT attempt FROM jobs ORDER BY id"),
             (std::vector<std::string>{counted ? "8" : "7", counted ? "2" : "NULL"}));
@@ -208,7 +209,7 @@ TEST_P(StatementsOnMysql, that_find_rows_lock_no_others) {
     create_table(database());
     insert_range(session(), 1, 1'000);
     session().run("UPDATE jobs SET locked_until = '2100-01-01' WHERE id <= 100");
-    const auto s = statements(detail::Table(describe(Form::lease).description()));
+    const auto s = statements(detail::Table(describe(ClaimStrategy::lease).description()));
     session().run("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN");
     const auto found = run(
         s.candidates, {{Parameter::group, "q"}, {Parameter::now, now}, {Parameter::limit, "5"}});
@@ -228,7 +229,7 @@ TEST_P(StatementsOnSqlite, look_again_at_rows_as_they_are_by_now) {
     create_table(database());
     session().run("INSERT INTO jobs(id, account, retry_after, payload) VALUES "
                   "(1, 'b', '2020-01-01 00:00:00.000000', 'x')");
-    const auto s = statements(detail::Table(describe(Form::advisory).description()));
+    const auto s = statements(detail::Table(describe(ClaimStrategy::advisory).description()));
     const auto looked_at = [&] {
         return run(
             s.still_due,
@@ -278,7 +279,7 @@ TEST_P(StatementsThatTell, for_renewal_renew_those_that_are_still_held) {
 
 TEST_P(StatementsTest, for_dead_letters_move_a_row_as_it_is_but_for_lease_and_attempt) {
     for (const auto& described : tables()) {
-        if (described.table.has(detail::Role::group)) continue;
+        if (described.table.has(detail::Role::queue)) continue;
         SCOPED_TRACE(described.name);
         create(described);
         const std::string overriding = postgres() ? " OVERRIDING SYSTEM VALUE" : "";
@@ -293,14 +294,14 @@ TEST_P(StatementsTest, for_dead_letters_move_a_row_as_it_is_but_for_lease_and_at
             for (const auto& statement : s.dead_letter)
                 run(statement, {{Parameter::id, "17"}, {Parameter::token, with}});
         };
-        const bool lease = described.table.form() == detail::Form::lease;
+        const bool lease = described.table.strategy() == detail::ClaimStrategy::lease;
         if (lease) {
             move(later);
             EXPECT_EQ(session().number("SELECT count(*) FROM graveyard"), 0) << "the token is lost";
         }
         move(token);
         EXPECT_EQ(session().column("SELECT id FROM jobs"), std::vector<std::string>{"18"});
-        const bool counts = described.table.form() == detail::Form::row_lock &&
+        const bool counts = described.table.strategy() == detail::ClaimStrategy::row_lock &&
                             described.table.has(detail::Role::attempt);
         EXPECT_EQ(
             session().rows("SELECT id, queue, priority, attempt, locked_until IS NULL, account, "
@@ -335,24 +336,25 @@ TEST_P(StatementsTest, for_stats_and_lists_put_each_row_into_one_state) {
             text += (text.empty() ? "" : " ") + row.at(0) + ":" + row.at(2);
         return text;
     };
-    const detail::Table leased(describe(Form::lease, {.processed_at = true}).description());
+    const detail::Table leased(
+        describe(ClaimStrategy::lease, {.processed_at = true}).description());
     auto stats = run(dialect().stats(leased), arguments);
     ASSERT_EQ(stats.size(), 2U);
     EXPECT_EQ(stats[0].at(5), session().one("SELECT retry_after FROM jobs WHERE id = 2"));
     stats[0].pop_back();
     EXPECT_EQ(stats[0], (std::vector<std::string>{"q", "2", "2", "1", "1"}));
     EXPECT_EQ(stats[1], (std::vector<std::string>{"r", "0", "1", "0", "0", "NULL"}));
-    EXPECT_EQ(ids(leased, ""), "2:due 1:due 4:working 6:done 3:delayed 5:delayed 7:delayed");
+    EXPECT_EQ(ids(leased, ""), "2:due 1:due 4:running 6:done 3:delayed 5:delayed 7:delayed");
     EXPECT_EQ(ids(leased, "due"), "2:due 1:due");
     EXPECT_EQ(ids(leased, "delayed"), "3:delayed 5:delayed 7:delayed");
-    EXPECT_EQ(ids(leased, "working"), "4:working");
+    EXPECT_EQ(ids(leased, "running"), "4:running");
     EXPECT_EQ(ids(leased, "done"), "6:done");
     EXPECT_EQ(ids(leased, "dead"), "7:dead");
 
     const detail::Table bare(rowq::table("jobs").id("id").payload("payload").description());
     EXPECT_EQ(run(dialect().stats(bare), arguments), (Rows{{"", "7", "0", "NULL", "0", "NULL"}}))
         << "who is at work cannot be read from the rows";
-    EXPECT_EQ(ids(bare, "working"), "");
+    EXPECT_EQ(ids(bare, "running"), "");
     EXPECT_EQ(ids(bare, "due"), ids(bare, ""));
     EXPECT_EQ(ids(bare, "dead"), "1:dead 2:dead 3:dead 4:dead 5:dead 6:dead 7:dead");
     EXPECT_THROW(static_cast<void>(dialect().list(bare, "sleeping")), Error);

@@ -69,7 +69,7 @@ TEST_P(Stopping, has_an_end_though_the_database_gives_no_answer) {
 class StoppingClaims : public QueueTest {};
 
 ROWQ_CASES(StoppingClaims, cases_where([](const Case& c) {
-               return c.form != Form::lease && c.server != Server::sqlite;
+               return c.strategy != ClaimStrategy::lease && c.server != Server::sqlite;
            }));
 
 TEST_P(StoppingClaims, that_wait_for_a_locked_table_takes_no_grace_period) {
@@ -136,7 +136,7 @@ TEST_P(Stopping, gives_rows_back_that_no_handler_has_seen_with_their_attempt) {
     Broker broker(database().url(), options().grace(soon));
     broker.subscribe(jobs(), "q", [](const std::string&) {}).workers(10).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::waiting));
+    ASSERT_TRUE(eventually_told(Event::Kind::idle));
     const auto blocker = database().connect();
     lock_table(*blocker);
     insert_range(*blocker, 1, 10);
@@ -202,7 +202,7 @@ TEST_P(Stopping, by_a_handler_is_refused_at_once) {
     EXPECT_EQ(recorder->count(Event::Kind::stopping), 0U);
     broker.stop();
     ASSERT_TRUE(error);
-    EXPECT_EQ(error->code(), ErrorCode::declaration);
+    EXPECT_EQ(error->code(), ErrorCode::invalid_config);
 }
 
 // Each is found empty before it gets another row.
@@ -243,7 +243,7 @@ TEST_P(Stopping, leaves_the_database_to_others) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::waiting));
+    ASSERT_TRUE(eventually_told(Event::Kind::idle));
     broker.stop();
     if (postgres()) {
         EXPECT_TRUE(eventually([&] {
@@ -283,7 +283,7 @@ TEST_P(Stopping, when_drained_waits_for_queues_that_others_filled_again) {
             [&](const std::string&) {
                 // The first is drained long since.
                 static_cast<void>(
-                    eventually([&] { return recorder->count(Event::Kind::waiting) > 0; }));
+                    eventually([&] { return recorder->count(Event::Kind::idle) > 0; }));
                 for (int i = 0; i < 3; ++i)
                     static_cast<void>(Publisher<std::string>(broker, jobs(), "first").push("x"));
             })
@@ -296,7 +296,7 @@ TEST_P(Stopping, when_drained_waits_for_queues_that_others_filled_again) {
 
 class StoppingLeases : public Stopping {};
 
-ROWQ_CASES(StoppingLeases, cases_of(Form::lease));
+ROWQ_CASES(StoppingLeases, cases_of(ClaimStrategy::lease));
 
 TEST_P(StoppingLeases, has_an_end_though_no_row_can_be_given_back) {
     add({.id = 1});
@@ -339,7 +339,7 @@ TEST_P(StoppingLeases, tells_every_subscription_before_it_waits_for_one) {
     Gate gate;
     std::atomic<bool> second_told{false};
     broker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); })
-        .max_in_work(2)
+        .max_in_flight(2)
         .poll_interval(often);
     broker
         .subscribe(
@@ -368,7 +368,7 @@ class StoppingKeepers : public QueueTest {};
 
 // Elsewhere each delivery takes a connection.
 ROWQ_CASES(StoppingKeepers, cases_where([](const Case& c) {
-               return c.server == Server::sqlite || c.form == Form::lease;
+               return c.server == Server::sqlite || c.strategy == ClaimStrategy::lease;
            }));
 
 // One by one they would take longer than a stop may.
@@ -385,7 +385,7 @@ TEST_P(StoppingKeepers, releases_all_that_handlers_have_kept) {
                 const std::lock_guard lock(mutex);
                 kept.push_back(std::move(delivery));
             })
-        .max_in_work(static_cast<std::size_t>(rows));
+        .max_in_flight(static_cast<std::size_t>(rows));
     broker.start();
     ASSERT_TRUE(eventually([&] {
         const std::lock_guard lock(mutex);

@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 
 constexpr auto mails = rowq::table("Mails")
                            .id("id", generated)
-                           .group("queue")
+                           .queue("queue")
                            .retry_after("due", generated)
                            .attempt("attempt", generated)
                            .locked_until("locked_until")
@@ -45,7 +45,7 @@ protected:
     std::unique_ptr<TestBroker> broker; // gone before the place
 };
 
-ROWQ_CASES(TestTools, cases_of(Form::lease));
+ROWQ_CASES(TestTools, cases_of(ClaimStrategy::lease));
 
 TEST_P(TestTools, wait_for_all_that_handlers_push) {
     constexpr int generations = 50;

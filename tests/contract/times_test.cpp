@@ -62,8 +62,8 @@ TEST_P(Times, keep_their_instants_to_the_microsecond) {
     EXPECT_EQ(retry_after(), detail::db::format_timestamp(begun + 1h));
     broker.start();
     clock->set(begun + 1h - 1us);
-    const auto looks = recorder->count(Event::Kind::waiting);
-    ASSERT_TRUE(eventually_told(Event::Kind::waiting, looks + 2));
+    const auto looks = recorder->count(Event::Kind::idle);
+    ASSERT_TRUE(eventually_told(Event::Kind::idle, looks + 2));
     EXPECT_EQ(recorder->count(Event::Kind::started), 0U);
     clock->set(begun + 1h);
     ASSERT_TRUE(eventually_settled(Outcome::Kind::retry_after)) << recorder->troubles();

@@ -285,7 +285,7 @@ TEST_P(Transactions, a_deadlock_costs_no_attempt) {
 
 class TransactionsOnServers : public Transactions {};
 ROWQ_CASES(TransactionsOnServers, cases_where([](const Case& c) {
-               return c.server != Server::sqlite && c.form != Form::advisory;
+               return c.server != Server::sqlite && c.strategy != ClaimStrategy::advisory;
            }));
 
 // With the statement its connection is given up, and the lock on the row with that.
@@ -310,7 +310,7 @@ TEST_P(TransactionsOnServers, a_statement_that_takes_too_long_costs_an_attempt) 
 }
 
 class TransactionsOfLeases : public Transactions {};
-ROWQ_CASES(TransactionsOfLeases, cases_of(Form::lease));
+ROWQ_CASES(TransactionsOfLeases, cases_of(ClaimStrategy::lease));
 
 TEST_P(TransactionsOfLeases, a_lost_lease_undoes_them) {
     add({.id = 1});
@@ -344,12 +344,12 @@ TEST_P(TransactionsOfLeases, they_need_read_committed) {
     writes.subscribe(table, "q", [](const std::string&, Tx&) {});
     const auto refused = start_error(writes);
     ASSERT_TRUE(refused);
-    EXPECT_EQ(refused->code(), ErrorCode::declaration);
+    EXPECT_EQ(refused->code(), ErrorCode::invalid_config);
 }
 
 class TransactionsAtLevels : public Transactions {};
 ROWQ_CASES(TransactionsAtLevels, cases_where([](const Case& c) {
-               return c.server != Server::sqlite && c.form != Form::lease;
+               return c.server != Server::sqlite && c.strategy != ClaimStrategy::lease;
            }));
 
 // Each reads what the other writes: one of them is refused at its end, and runs again.
@@ -467,7 +467,7 @@ TEST_P(TransactionsOnSqlite, a_push_beside_it_is_refused_and_does_not_hang) {
         note(tx, delivery, "first");
         const auto refused = error_of([&] { next.push("beside"); });
         ASSERT_TRUE(refused);
-        EXPECT_EQ(refused->code(), ErrorCode::declaration);
+        EXPECT_EQ(refused->code(), ErrorCode::invalid_config);
         EXPECT_TRUE(error_of([&] { tx.run("COMMIT"); })); // others' work is in it, too
         return;
     });
@@ -494,7 +494,7 @@ TEST_P(TransactionsOnSqlite, others_wait_for_it_as_long_as_for_a_statement) {
     gate.open();
     ASSERT_TRUE(refused);
     EXPECT_EQ(refused->code(), ErrorCode::publish);
-    EXPECT_EQ(refused->refusal(), Refusal::locked);
+    EXPECT_EQ(refused->cause(), ErrorCause::lock_not_available);
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
     next.push("behind");
     broker.stop();

@@ -16,7 +16,7 @@ protected:
     void start_idle(Broker& broker, const rowq::Table<void>& table, std::size_t workers = 1) {
         broker.subscribe(table, "q", [](const std::string&) {}).workers(workers).poll_interval(1h);
         broker.start();
-        ASSERT_TRUE(eventually_told(Event::Kind::waiting));
+        ASSERT_TRUE(eventually_told(Event::Kind::idle));
     }
 };
 
@@ -39,7 +39,7 @@ TEST_P(WakeUps, a_push_starts_as_many_workers_as_it_has_rows_for) {
         .workers(4)
         .poll_interval(1h);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::waiting));
+    ASSERT_TRUE(eventually_told(Event::Kind::idle));
     Publisher<std::string> publisher(broker, jobs(), "q");
     static_cast<void>(publisher.push_many(std::vector<std::string>(6, "x")));
     EXPECT_TRUE(eventually_told(Event::Kind::started, 4)) << recorder->troubles();
@@ -58,7 +58,7 @@ TEST_P(WakeUps, of_an_empty_queue_cost_many_workers_no_more_claims_than_one) {
         broker.start();
         std::size_t before = 0;
         for (int i = 0; i < 10; ++i) {
-            const auto waiting = [&] { return told->count(Event::Kind::waiting); };
+            const auto waiting = [&] { return told->count(Event::Kind::idle); };
             EXPECT_TRUE(eventually([&] { return waiting() > before; }));
             before = waiting();
             broker.wake("jobs", "q");
@@ -85,7 +85,7 @@ TEST_P(WakeUps, a_push_while_every_worker_is_busy_is_not_forgotten) {
     Gate gate;
     broker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); }).poll_interval(1h);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::waiting));
+    ASSERT_TRUE(eventually_told(Event::Kind::idle));
     Publisher<std::string> publisher(broker, jobs(), "q");
     static_cast<void>(publisher.push("1"));
     ASSERT_TRUE(eventually_told(Event::Kind::started));
@@ -101,7 +101,7 @@ TEST_P(WakeUps, a_retry_needs_none) {
         .workers(2)
         .poll_interval(1h);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::waiting));
+    ASSERT_TRUE(eventually_told(Event::Kind::idle));
     static_cast<void>(Publisher<std::string>(broker, jobs(), "q").push("x"));
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 1)) << recorder->troubles();
     EXPECT_EQ(runs, 5);
@@ -111,14 +111,14 @@ TEST_P(WakeUps, the_poll_interval_finds_rows_that_nobody_announced) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(50ms);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::waiting));
+    ASSERT_TRUE(eventually_told(Event::Kind::idle));
     add({.id = 1});
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
 }
 
 class WakeUpsOfKeys : public WakeUps {};
 
-ROWQ_CASES(WakeUpsOfKeys, cases_of(Form::advisory));
+ROWQ_CASES(WakeUpsOfKeys, cases_of(ClaimStrategy::advisory));
 
 // Keys block each other inside the process too: the end of one row is the news that the other waits for.
 TEST_P(WakeUpsOfKeys, a_row_whose_key_becomes_free_starts) {
@@ -138,7 +138,7 @@ TEST_P(WakeUpsOfKeys, a_row_whose_key_becomes_free_starts) {
 class FewConnections : public QueueTest {};
 
 ROWQ_CASES(FewConnections, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form != Form::lease;
+               return c.server == Server::postgres && c.strategy != ClaimStrategy::lease;
            }));
 
 TEST_P(FewConnections, that_come_free_go_to_whichever_subscription_waits) {
@@ -175,7 +175,7 @@ TEST_P(WakeUpsAtTheStart, start_no_worker_too_many) {
                 --running;
             })
         .workers(1)
-        .max_in_work(10);
+        .max_in_flight(10);
     {
         const std::jthread waker([&](const std::stop_token& stop) {
             while (!stop.stop_requested()) broker.wake("jobs", "q");
@@ -188,7 +188,7 @@ TEST_P(WakeUpsAtTheStart, start_no_worker_too_many) {
 
 class WakeUpsByLease : public WakeUps {};
 
-ROWQ_CASES(WakeUpsByLease, cases_of(Form::lease));
+ROWQ_CASES(WakeUpsByLease, cases_of(ClaimStrategy::lease));
 
 // Claimed ahead behind quick ones, they wait too long for the only worker.
 TEST_P(WakeUpsByLease, are_not_needed_by_rows_that_went_back_while_all_workers_were_busy) {
@@ -204,7 +204,7 @@ TEST_P(WakeUpsByLease, are_not_needed_by_rows_that_went_back_while_all_workers_w
         .workers(1)
         .poll_interval(1h);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::given_back)) << recorder->troubles();
+    ASSERT_TRUE(eventually_told(Event::Kind::released)) << recorder->troubles();
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 40)) << recorder->troubles();
 }

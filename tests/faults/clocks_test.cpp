@@ -49,7 +49,7 @@ TEST_P(WrongClocks, are_refused_where_the_hosts_clock_counts) {
 class WrongClocksOfLeases : public WrongClocks {};
 
 ROWQ_CASES(WrongClocksOfLeases, cases_where([](const Case& c) {
-               return c.server != Server::sqlite && c.form == Form::lease;
+               return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
 
 TEST_P(WrongClocksOfLeases, renew_in_time_and_take_none_over) {

@@ -64,7 +64,7 @@ TEST_P(Crashes, in_the_middle_of_the_work_lose_and_repeat_nothing) {
 
 class CrashesWithKeys : public Crashes {};
 
-ROWQ_CASES(CrashesWithKeys, cases_of(Form::advisory));
+ROWQ_CASES(CrashesWithKeys, cases_of(ClaimStrategy::advisory));
 
 TEST_P(CrashesWithKeys, never_leave_a_key_blocked) {
     for (int id = 1; id <= 6; ++id) push({.id = id, .account = id % 2 == 0 ? "even" : "odd"});
@@ -83,7 +83,7 @@ TEST_P(CrashesWithKeys, never_leave_a_key_blocked) {
 class CrashesThatSpendAnAttempt : public Crashes {};
 
 ROWQ_CASES(CrashesThatSpendAnAttempt, cases_where([](const Case& c) {
-               return c.form != Form::row_lock;
+               return c.strategy != ClaimStrategy::row_lock;
            }));
 
 TEST_P(
@@ -155,7 +155,7 @@ TEST_P(CrashesThatSpendAnAttempt, by_one_row_of_a_batch_cost_no_other_row_its_la
 
 class CrashesWithLeases : public Crashes {};
 
-ROWQ_CASES(CrashesWithLeases, cases_of(Form::lease));
+ROWQ_CASES(CrashesWithLeases, cases_of(ClaimStrategy::lease));
 
 // A process that stands still past its lease does not know that it has lost its rows.
 TEST_P(CrashesWithLeases, that_are_only_a_long_sleep_end_with_one_owner) {
@@ -211,7 +211,9 @@ TEST_P(CrashesWithLeases, that_are_only_a_long_sleep_lose_the_group_to_another_r
 
 class CrashesWithoutLeases : public Crashes {};
 
-ROWQ_CASES(CrashesWithoutLeases, cases_where([](const Case& c) { return c.form != Form::lease; }));
+ROWQ_CASES(CrashesWithoutLeases, cases_where([](const Case& c) {
+               return c.strategy != ClaimStrategy::lease;
+           }));
 
 TEST_P(CrashesWithoutLeases, that_are_only_a_sleep_keep_rows_and_keys_that_need_no_renewal) {
     insert_range(session(), 1, 3);

@@ -63,7 +63,7 @@ private:
     std::unique_ptr<Worker> other_;
 };
 
-ROWQ_CASES(LeasesOfAProcess, cases_of(Form::lease));
+ROWQ_CASES(LeasesOfAProcess, cases_of(ClaimStrategy::lease));
 
 TEST_P(LeasesOfAProcess, are_renewed_beside_one_that_is_lost_while_its_handler_goes_on) {
     start_keeper();
@@ -80,7 +80,7 @@ TEST_P(LeasesOfAProcess, are_renewed_beside_one_that_is_lost_while_its_handler_g
 class LeasesBesideAnAck : public LeasesOfAProcess {};
 
 ROWQ_CASES(LeasesBesideAnAck, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form == Form::lease;
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
 TEST_P(LeasesBesideAnAck, are_renewed_while_it_waits_for_a_lock) {

@@ -14,7 +14,7 @@ ROWQ_CASES(Outages, cases_where([](const Case& c) { return c.server != Server::s
 class OutagesInLeaseForm : public Outages {};
 
 ROWQ_CASES(OutagesInLeaseForm, cases_where([](const Case& c) {
-               return c.server == Server::postgres && c.form == Form::lease;
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
 TEST_P(OutagesInLeaseForm, do_not_cost_a_lease_its_ack) {

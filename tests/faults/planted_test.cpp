@@ -14,7 +14,7 @@ protected:
     }
 };
 
-ROWQ_CASES(PlantedFaults, cases_of(Form::lease));
+ROWQ_CASES(PlantedFaults, cases_of(ClaimStrategy::lease));
 
 TEST_P(PlantedFaults, a_worker_that_minds_no_group_is_found_out) {
     push({.id = 1});
@@ -32,7 +32,7 @@ class PlantedRenewals : public PlantedFaults {};
 
 // MySQL and MariaDB tell no tokens: rowq looks at them before it lets one's own statement renew anything.
 ROWQ_CASES(PlantedRenewals, cases_where([](const Case& c) {
-               return c.form == Form::lease &&
+               return c.strategy == ClaimStrategy::lease &&
                       (c.server == Server::postgres || c.server == Server::sqlite);
            }));
 

@@ -49,7 +49,7 @@ TEST_P(Sharing, processes_that_drain_end_when_the_last_row_is_finished) {
 
 class SharingOfKeys : public Sharing {};
 
-ROWQ_CASES(SharingOfKeys, cases_of(Form::advisory));
+ROWQ_CASES(SharingOfKeys, cases_of(ClaimStrategy::advisory));
 
 TEST_P(SharingOfKeys, rows_of_a_key_never_run_together) {
     const int rows = scaled(2'000);

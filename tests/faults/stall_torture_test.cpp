@@ -120,7 +120,7 @@ private:
         auto subscription = subscribe(broker, choice, log);
         subscription.workers(choice.workers)
             .poll_interval(choice.poll_interval)
-            .settle_each(choice.settles_each)
+            .sync_settle(choice.settles_each)
             .ordered_by_key(choice.order == Order::ordered_by_key);
         if (choice.capped) subscription.max_attempts(3).dead_letter("failed");
         broker.start();
@@ -180,8 +180,8 @@ ROWQ_EVERY_CASE(StallTorture);
 TEST_P(StallTorture, every_job_succeeds_once) {
     order_by_account(database());
     const auto end = std::chrono::steady_clock::now() + torture();
-    unsigned seed =
-        10'000 * static_cast<unsigned>(GetParam().server) + 1'000 * static_cast<unsigned>(form());
+    unsigned seed = 10'000 * static_cast<unsigned>(GetParam().server) +
+                    1'000 * static_cast<unsigned>(strategy());
     do {
         run_round(++seed);
     } while (!HasFailure() && std::chrono::steady_clock::now() < end);

@@ -167,7 +167,9 @@ TEST_P(Torture, leaves_many_groups_in_order) {
 
 class TortureOfOneGroup : public Torture {};
 
-ROWQ_CASES(TortureOfOneGroup, cases_where([](const Case& c) { return c.form != Form::advisory; }));
+ROWQ_CASES(TortureOfOneGroup, cases_where([](const Case& c) {
+               return c.strategy != ClaimStrategy::advisory;
+           }));
 
 TEST_P(TortureOfOneGroup, leaves_it_in_order) {
     torment(1, "one");

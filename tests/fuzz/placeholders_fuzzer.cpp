@@ -73,8 +73,9 @@ void scan_arbitrary(std::string_view input) {
         });
     }
     for (const Kind kind : kinds)
-        allow_error(
-            ErrorCode::declaration, [&] { return own_statement(dialect_for(kind), input, known); });
+        allow_error(ErrorCode::invalid_config, [&] {
+            return own_statement(dialect_for(kind), input, known);
+        });
     while (!take_token(input).empty()) continue;
     require(input.empty(), "the tokenizer consumes the whole statement");
 }

@@ -11,11 +11,11 @@ namespace rowq::test { namespace {
 
 struct File {
     Server server;
-    std::string_view form;
+    std::string_view strategy;
 };
 
 std::string name_of_file(const File& file) {
-    return std::string(to_string(file.server)).append("_").append(file.form);
+    return std::string(to_string(file.server)).append("_").append(file.strategy);
 }
 std::ostream& operator<<(std::ostream& out, const File& file) { return out << name_of_file(file); }
 
@@ -27,7 +27,7 @@ protected:
     [[nodiscard]] std::vector<DescribedTable> tables() const {
         auto all = described_tables();
         std::erase_if(all, [&](const DescribedTable& each) {
-            return !each.name.starts_with(GetParam().form);
+            return !each.name.starts_with(GetParam().strategy);
         });
         return all;
     }
@@ -96,16 +96,18 @@ INSTANTIATE_TEST_SUITE_P(
 
 // The recommended tables, and what is asked of the catalog.
 TEST_P(GoldenTables, ddl_and_catalog) {
-    using detail::Form;
+    using detail::ClaimStrategy;
     const Server server = GetParam();
     const auto& dialect = detail::sql::dialect_for(server);
     std::string text;
     for (const detail::sql::InitOptions& options :
-         {detail::sql::InitOptions{.form = Form::lease},
-          detail::sql::InitOptions{.table = "app.jobs", .form = Form::row_lock},
-          detail::sql::InitOptions{.form = Form::advisory, .lock_key = "orders-{queue}"}}) {
+         {detail::sql::InitOptions{.strategy = ClaimStrategy::lease},
+          detail::sql::InitOptions{.table = "app.jobs", .strategy = ClaimStrategy::row_lock},
+          detail::sql::InitOptions{
+              .strategy = ClaimStrategy::advisory, .lock_key = "orders-{queue}"}}) {
         for (const auto& ddl : dialect.init_ddl(options))
-            text += golden_text("init, " + std::string(to_string(options.form)), {ddl, {}, {}}, "");
+            text +=
+                golden_text("init, " + std::string(to_string(options.strategy)), {ddl, {}, {}}, "");
     }
     for (const char* name : {"jobs", "main.It's \"mine\""}) {
         const detail::Table table(rowq::table(name).id("id").description());
@@ -116,10 +118,10 @@ TEST_P(GoldenTables, ddl_and_catalog) {
     }
     if (const auto clock = dialect.server_clock(); !clock.empty())
         text += golden_text("the server's clock", clock, "");
-    for (const auto form : {Form::row_lock, Form::advisory}) {
-        const auto limits = dialect.time_limits(form);
+    for (const auto strategy : {ClaimStrategy::row_lock, ClaimStrategy::advisory}) {
+        const auto limits = dialect.time_limits(strategy);
         if (!limits.empty())
-            text += golden_text("time limits, " + std::string(to_string(form)), limits, "");
+            text += golden_text("time limits, " + std::string(to_string(strategy)), limits, "");
     }
     expect_golden(std::string(to_string(server)) + "_tables.sql", text);
 }

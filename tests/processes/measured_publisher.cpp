@@ -37,7 +37,7 @@ int main(int argc, char** argv) try {
     {
         rowq::Broker broker(argv[1]);
         rowq::Publisher<std::size_t, Filled> publisher(
-            broker, rowq::test::describe(rowq::test::Form::lease), "q",
+            broker, rowq::test::describe(rowq::test::ClaimStrategy::lease), "q",
             {argc == 5 ? std::stoul(argv[4]) : 0});
         publisher.push_many(std::vector<std::size_t>(std::stoul(argv[2]), std::stoul(argv[3])));
     }

@@ -37,9 +37,10 @@ int main(int argc, char** argv) try {
     {
         rowq::Broker broker(argv[1]);
         auto subscription = broker.subscribe(
-            rowq::test::describe(rowq::test::form_named(argv[2])), "q", [](std::string_view) {});
+            rowq::test::describe(rowq::test::strategy_named(argv[2])), "q",
+            [](std::string_view) {});
         subscription.workers(std::stoul(argv[3])).drain();
-        if (argc > 4) subscription.max_in_work(std::stoul(argv[4]));
+        if (argc > 4) subscription.max_in_flight(std::stoul(argv[4]));
         broker.run();
     }
     std::cout << allocations << "\n" << rowq::test::peak_memory() << std::endl;

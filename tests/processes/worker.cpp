@@ -86,7 +86,7 @@ public:
         switch (event.kind) {
         case Event::Kind::opened: std::cout << "opened" << std::endl; break;
         case Event::Kind::settled: tell("settled", name(event)); break;
-        case Event::Kind::given_back: tell("given_back"); break;
+        case Event::Kind::released: tell("released"); break;
         case Event::Kind::lost: tell("lost"); break;
         case Event::Kind::error: tell("error", event.error->what()); break;
         default: break;
@@ -187,10 +187,10 @@ void serve(const Arguments& arguments) {
     jump = arguments.number("jump_s", 0);
     std::signal(SIGUSR1, [](int) { skew = jump.load(); });
     Broker broker(arguments.text("url"), options);
-    const Form form = form_named(arguments.text("form"));
+    const ClaimStrategy strategy = strategy_named(arguments.text("form"));
     const std::string fifo = arguments.text("fifo");
     const auto table = describe(
-        form,
+        strategy,
         {.partition_key = fifo == "key",
          .fifo = fifo == "one" || fifo == "all",
          .isolation = level_named(arguments.text("isolation"))},
@@ -220,7 +220,7 @@ void serve(const Arguments& arguments) {
         .poll_interval(std::chrono::milliseconds(arguments.number("poll_ms", 20)))
         .drain(arguments.number("drain", 0) == 1)
         .ordered_by_key(fifo == "key");
-    if (form == Form::lease)
+    if (strategy == ClaimStrategy::lease)
         subscription.lease(std::chrono::milliseconds(arguments.number("lease_ms", 30'000)));
     if (arguments.number("careless", 0) == 1)
         subscription.sql({.renew = "UPDATE jobs SET locked_until = {expiry} WHERE id = {id}"});

@@ -12,7 +12,7 @@ namespace rowq::test {
 
 namespace {
 
-class Verdict final : public detail::claim::Settling {
+class SettledCallback final : public detail::claim::Settling {
 public:
     void settled(const std::exception_ptr& refused) noexcept override {
         if (refused)
@@ -59,7 +59,7 @@ Claiming::HeldPtr Claiming::next() {
 }
 
 void Claiming::settle(HeldPtr held, Outcome::Kind outcome) {
-    const auto verdict = std::make_shared<Verdict>();
+    const auto verdict = std::make_shared<SettledCallback>();
     claims_->settle({std::move(held), {outcome, clock_.now(), false}, verdict}, false);
     verdict->get();
     if (outcome == Outcome::Kind::retry) wake();

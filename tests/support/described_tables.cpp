@@ -58,42 +58,44 @@ std::vector<ColumnTypes> columns_of(const DescribedTable& described) {
                                  : std::vector<ColumnTypes>(usual.begin(), usual.end());
 }
 
-void add_form(std::vector<DescribedTable>& tables, Form form) {
-    const std::string name(to_string(form));
+void add_form(std::vector<DescribedTable>& tables, ClaimStrategy strategy) {
+    const std::string name(to_string(strategy));
     const auto add = [&](std::string_view ending, const rowq::detail::Description& description,
                          std::string dead_letter) {
         tables.push_back(
             {name + "_" + std::string(ending), detail::Table(description), std::move(dead_letter)});
     };
     const auto in_form = [&](auto table) {
-        if (form == Form::lease) return table.locked_until("locked_until");
-        if (form == Form::advisory) return table.lock_key("accounts-{account}/{cents}");
+        if (strategy == ClaimStrategy::lease) return table.locked_until("locked_until");
+        if (strategy == ClaimStrategy::advisory)
+            return table.lock_key("accounts-{account}/{cents}");
         return table;
     };
     add("bare", in_form(rowq::table("jobs").id("id", generated).payload("payload")).description(),
         "graveyard");
-    add("usual", describe(form, {.priority = false, .headers = false}).description(), "failed");
+    add("usual", describe(strategy, {.priority = false, .headers = false}).description(), "failed");
     add("undated",
-        describe(form, {.priority = false, .attempt = false, .headers = false}).description(),
+        describe(strategy, {.priority = false, .attempt = false, .headers = false}).description(),
         "failed");
-    if (form != Form::advisory)
+    if (strategy != ClaimStrategy::advisory)
         for (const char* ending : {"fifo", "fifo_all"})
-            add(ending, describe(form, {.processed_at = true, .fifo = true}).description(),
+            add(ending, describe(strategy, {.processed_at = true, .fifo = true}).description(),
                 "failed");
-    if (form != Form::advisory) tables.back().table.read_all_groups();
-    if (form == Form::row_lock)
-        add("isolated", describe(form, {.isolation = Isolation::serializable}).description(),
+    if (strategy != ClaimStrategy::advisory) tables.back().table.read_all_groups();
+    if (strategy == ClaimStrategy::row_lock)
+        add("isolated", describe(strategy, {.isolation = Isolation::serializable}).description(),
             "failed");
-    add("full", describe(form, {.processed_at = true}).description(), "failed");
-    add("keyed", describe(form, {.headers = false, .partition_key = true}).description(), "failed");
-    if (form != Form::advisory) {
+    add("full", describe(strategy, {.processed_at = true}).description(), "failed");
+    add("keyed", describe(strategy, {.headers = false, .partition_key = true}).description(),
+        "failed");
+    if (strategy != ClaimStrategy::advisory) {
         add("ordered",
-            describe(form, {.headers = false, .processed_at = true, .partition_key = true})
+            describe(strategy, {.headers = false, .processed_at = true, .partition_key = true})
                 .description(),
             "failed");
         tables.back().table.order_by_key();
     }
-    add("one_queue", describe(form, {.group = false}).description(), "graveyard");
+    add("one_queue", describe(strategy, {.queue = false}).description(), "graveyard");
     add("rows",
         in_form(rowq::table<Transfer>("jobs")
                     .id("id", &Transfer::id)
@@ -108,12 +110,14 @@ void add_form(std::vector<DescribedTable>& tables, Form form) {
 
 std::vector<DescribedTable> described_tables() {
     std::vector<DescribedTable> tables;
-    for (const Form form : {Form::row_lock, Form::lease, Form::advisory}) add_form(tables, form);
+    for (const ClaimStrategy strategy :
+         {ClaimStrategy::row_lock, ClaimStrategy::lease, ClaimStrategy::advisory})
+        add_form(tables, strategy);
     tables.push_back(
         {"lease_quoted",
          detail::Table(rowq::table("main.Two \"Words\"")
                            .id("The \"Id\"")
-                           .group("select")
+                           .queue("select")
                            .locked_until("lease end")
                            .payload("payload")
                            .description()),
@@ -131,7 +135,7 @@ detail::sql::Catalog catalog_of(Server server, const DescribedTable& described) 
     sql::CatalogIndex claim{"claim", {}, ""};
     if (const auto* queue = described.table.queue_column()) claim.columns.push_back(*queue);
     for (const auto role :
-         {detail::Role::group, detail::Role::priority, detail::Role::retry_after,
+         {detail::Role::queue, detail::Role::priority, detail::Role::retry_after,
           detail::Role::id}) {
         if (described.table.has(role)) claim.columns.push_back(described.table.column(role));
     }
@@ -163,7 +167,7 @@ std::string ddl_of(Server server, const DescribedTable& described) {
     if (server == Server::postgres && !described.table.schema().empty())
         ddl = "CREATE SCHEMA " + dialect.quote(described.table.schema()) + ";";
     ddl += "CREATE TABLE " + table + " (" + columns + ");";
-    if (!described.table.has(detail::Role::group))
+    if (!described.table.has(detail::Role::queue))
         ddl += "CREATE TABLE " + dialect.quote_table(described.dead_letter) + " (" + columns + ")";
     return ddl;
 }
@@ -280,7 +284,7 @@ std::vector<std::pair<std::string, detail::sql::Statement>> bulk_statements(
     };
     const auto& table = described.table;
     named.emplace_back("insert two rows", dialect.insert(table, {}, 2));
-    const bool has_groups = table.has(detail::Role::group);
+    const bool has_groups = table.has(detail::Role::queue);
     add("redrive", has_groups
                        ? dialect.redrive(table)
                        : dialect.redrive(table.named(described.dead_letter), table, catalog));

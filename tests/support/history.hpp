@@ -19,7 +19,7 @@ public:
     HistoryWriter(const HistoryWriter&) = delete;
     HistoryWriter& operator=(const HistoryWriter&) = delete;
 
-    // what: "start", "end", "settled", "lost", "error", "given_back". row: the id, or "-". rest: outcome or error text.
+    // what: "start", "end", "settled", "lost", "error", "released". row: the id, or "-". rest: outcome or error text.
     // "pushed": a row that others can see; rest: its group or key, and its priority.
     void line(std::string_view what, std::string_view row, int attempt, std::string_view rest = "");
 

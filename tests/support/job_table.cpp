@@ -5,18 +5,19 @@
 
 namespace rowq::test {
 
-std::string_view to_string(Form form) noexcept {
-    switch (form) {
-    case Form::row_lock: return "row_lock";
-    case Form::lease: return "lease";
-    case Form::advisory: return "advisory";
+std::string_view to_string(ClaimStrategy strategy) noexcept {
+    switch (strategy) {
+    case ClaimStrategy::row_lock: return "row_lock";
+    case ClaimStrategy::lease: return "lease";
+    case ClaimStrategy::advisory: return "advisory";
     }
     return "";
 }
 
-Form form_named(std::string_view name) {
-    for (const Form form : {Form::row_lock, Form::lease, Form::advisory}) {
-        if (to_string(form) == name) return form;
+ClaimStrategy strategy_named(std::string_view name) {
+    for (const ClaimStrategy strategy :
+         {ClaimStrategy::row_lock, ClaimStrategy::lease, ClaimStrategy::advisory}) {
+        if (to_string(strategy) == name) return strategy;
     }
     throw std::runtime_error("no such form: " + std::string(name));
 }
@@ -75,17 +76,17 @@ void order_by_account(TestDatabase& database) {
         "CREATE INDEX jobs_key_in_work ON jobs(queue, account, locked_until)");
 }
 
-rowq::Table<void> describe(Form form, const Roles& roles, std::string_view name) {
+rowq::Table<void> describe(ClaimStrategy strategy, const Roles& roles, std::string_view name) {
     auto table = rowq::table(name).id("id", generated).payload("payload");
-    if (roles.group) table = table.group("queue");
+    if (roles.queue) table = table.queue("queue");
     if (roles.priority) table = table.priority("priority", generated);
     if (roles.retry_after) table = table.retry_after("retry_after", generated);
     if (roles.attempt) table = table.attempt("attempt", generated);
     if (roles.headers) table = table.headers("headers", generated);
     if (roles.processed_at) table = table.processed_at("processed_at");
     if (roles.partition_key) table = table.partition_key("account", generated);
-    if (form == Form::lease) table = table.locked_until("locked_until");
-    if (form == Form::advisory) table = table.lock_key("accounts-{account}");
+    if (strategy == ClaimStrategy::lease) table = table.locked_until("locked_until");
+    if (strategy == ClaimStrategy::advisory) table = table.lock_key("accounts-{account}");
     if (roles.fifo) table = table.fifo();
     if (roles.isolation) table = table.isolation(*roles.isolation);
     return table;

@@ -15,15 +15,15 @@ namespace rowq::test {
 
 using rowq::to_string;
 
-enum class Form { row_lock, lease, advisory };
+enum class ClaimStrategy { row_lock, lease, advisory };
 
 // "row_lock", as test names and programs' arguments have it.
-[[nodiscard]] std::string_view to_string(Form form) noexcept;
-[[nodiscard]] Form form_named(std::string_view name);
+[[nodiscard]] std::string_view to_string(ClaimStrategy strategy) noexcept;
+[[nodiscard]] ClaimStrategy strategy_named(std::string_view name);
 
 // Which roles play beside id, payload and the form's own. All columns exist whatever plays.
 struct Roles {
-    bool group = true;
+    bool queue = true;
     bool priority = true;
     bool retry_after = true;
     bool attempt = true;
@@ -50,7 +50,7 @@ void require_account(TestDatabase& database);
 void order_by_account(TestDatabase& database);
 
 [[nodiscard]] rowq::Table<void> describe(
-    Form form, const Roles& roles = {}, std::string_view name = "jobs");
+    ClaimStrategy strategy, const Roles& roles = {}, std::string_view name = "jobs");
 
 // A row as a test writes it past the library. Due since long ago unless delayed.
 struct JobRow {

@@ -9,7 +9,7 @@
 namespace rowq::test {
 
 std::string to_string(const Case& c) {
-    return std::string(to_string(c.server)).append("_").append(to_string(c.form));
+    return std::string(to_string(c.server)).append("_").append(to_string(c.strategy));
 }
 
 std::ostream& operator<<(std::ostream& out, const Case& c) { return out << to_string(c); }
@@ -19,8 +19,9 @@ std::string name_of(const testing::TestParamInfo<Case>& info) { return to_string
 std::vector<Case> every_case() {
     std::vector<Case> cases;
     for (const Server server : all_servers()) {
-        for (const Form form : {Form::row_lock, Form::lease, Form::advisory})
-            cases.push_back({server, form});
+        for (const ClaimStrategy strategy :
+             {ClaimStrategy::row_lock, ClaimStrategy::lease, ClaimStrategy::advisory})
+            cases.push_back({server, strategy});
     }
     return cases;
 }
@@ -35,8 +36,8 @@ std::vector<Case> cases_of(Server server) {
     return cases_where([&](const Case& c) { return c.server == server; });
 }
 
-std::vector<Case> cases_of(Form form) {
-    return cases_where([&](const Case& c) { return c.form == form; });
+std::vector<Case> cases_of(ClaimStrategy strategy) {
+    return cases_where([&](const Case& c) { return c.strategy == strategy; });
 }
 
 std::vector<Case> if_selected(const char* fixture, std::vector<Case> cases) {

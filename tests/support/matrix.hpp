@@ -24,7 +24,7 @@ namespace rowq::test {
 
 struct Case {
     Server server = Server::postgres;
-    Form form = Form::row_lock;
+    ClaimStrategy strategy = ClaimStrategy::row_lock;
 };
 
 // "postgres_lease"
@@ -35,7 +35,7 @@ std::ostream& operator<<(std::ostream& out, const Case& c);
 [[nodiscard]] std::vector<Case> every_case();
 [[nodiscard]] std::vector<Case> cases_where(const std::function<bool(const Case&)>& wanted);
 [[nodiscard]] std::vector<Case> cases_of(Server server);
-[[nodiscard]] std::vector<Case> cases_of(Form form);
+[[nodiscard]] std::vector<Case> cases_of(ClaimStrategy strategy);
 
 // Returns no cases if --gtest_filter names only tests of other fixtures. Each test runs in its own
 // process, and registering thousands of others would cost more than most tests do.
@@ -46,7 +46,7 @@ class QueueTest : public testing::TestWithParam<Case> {
 protected:
     void SetUp() override;
 
-    [[nodiscard]] Form form() const { return GetParam().form; }
+    [[nodiscard]] ClaimStrategy strategy() const { return GetParam().strategy; }
     [[nodiscard]] bool postgres() const { return GetParam().server == Server::postgres; }
     [[nodiscard]] bool sqlite() const { return GetParam().server == Server::sqlite; }
     [[nodiscard]] bool mysql() const { return !postgres() && !sqlite(); } // or MariaDB
@@ -54,9 +54,9 @@ protected:
         const char* postgres, const char* sqlite, const char* mysql) const {
         return test::of(GetParam().server, postgres, sqlite, mysql);
     }
-    [[nodiscard]] bool lease() const { return form() == Form::lease; }
-    [[nodiscard]] bool row_lock() const { return form() == Form::row_lock; }
-    [[nodiscard]] bool advisory() const { return form() == Form::advisory; }
+    [[nodiscard]] bool lease() const { return strategy() == ClaimStrategy::lease; }
+    [[nodiscard]] bool row_lock() const { return strategy() == ClaimStrategy::row_lock; }
+    [[nodiscard]] bool advisory() const { return strategy() == ClaimStrategy::advisory; }
 
     [[nodiscard]] TestDatabase& database() { return *database_; }
     [[nodiscard]] Session& session() { return database_->session(); }
@@ -80,7 +80,7 @@ protected:
 
     // The standard table as this case's form reads it.
     [[nodiscard]] rowq::Table<void> jobs(const Roles& roles = {}) const {
-        return describe(form(), roles);
+        return describe(strategy(), roles);
     }
 
     // Told to `recorder`; a short grace, so that what hangs ends.

@@ -127,7 +127,7 @@ TEST(ErrorCodes, have_the_names_of_their_enumerators) {
     const std::map<ErrorCode, std::string_view> names{
         {ErrorCode::connect, "connect"},
         {ErrorCode::schema, "schema"},
-        {ErrorCode::declaration, "declaration"},
+        {ErrorCode::invalid_config, "invalid_config"},
         {ErrorCode::dialect, "dialect"},
         {ErrorCode::server_too_old, "server_too_old"},
         {ErrorCode::already_subscribed, "already_subscribed"},

@@ -21,7 +21,7 @@ class FakeState final : public DeliveryState {
 public:
     using DeliveryState::DeliveryState;
     void settle(Outcome) override {}
-    void settle_async(Outcome, Verdict) override {}
+    void settle_async(Outcome, SettledCallback) override {}
     void fail(const std::exception&) override {}
     void give_up() noexcept override {}
     [[nodiscard]] std::stop_token stop_token() const override { return {}; }

@@ -44,7 +44,7 @@ TEST(AfterUndecodable, DeadLetterElseDelayElseSkipByDefault) {
     EXPECT_EQ(after_undecodable(without_delay, options, 1, 0), std::nullopt);
     options.dead_letter = "failed";
     EXPECT_EQ(after_undecodable(without_delay, options, 1, 0), dead_letter());
-    options.on_undecodable = ack();
+    options.on_decode_error = ack();
     EXPECT_EQ(after_undecodable(with_delay, options, 1, 0), ack());
 }
 

@@ -9,14 +9,14 @@
 namespace rowq::test { namespace {
 
 constexpr auto grouped =
-    rowq::table("grouped").id("id", generated).group("queue").payload("payload");
-constexpr auto other = rowq::table("other").id("id", generated).group("queue").payload("payload");
+    rowq::table("grouped").id("id", generated).queue("queue").payload("payload");
+constexpr auto other = rowq::table("other").id("id", generated).queue("queue").payload("payload");
 constexpr auto single = rowq::table("single").id("id", generated).payload("payload");
 
 std::string found(const Routes& routes, std::string_view name) {
     try {
         const auto route = routes.find(name);
-        return std::string(route.table.description().table.view()) + "/" + route.group;
+        return std::string(route.table.description().table.view()) + "/" + route.queue;
     } catch (const Error& error) {
         return std::string(to_string(error.code())) + ": " + std::string(error.text());
     }

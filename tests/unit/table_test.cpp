@@ -16,7 +16,7 @@ std::string refusal(const std::function<void()>& build) {
     try {
         build();
     } catch (const Error& error) {
-        EXPECT_EQ(error.code(), ErrorCode::declaration);
+        EXPECT_EQ(error.code(), ErrorCode::invalid_config);
         return error.what();
     }
     return "nothing";
@@ -70,10 +70,10 @@ TEST(ColumnNames, are_refused_where_no_database_takes_them) {
 
 TEST(Columns, play_one_role_each_and_each_role_once) {
     EXPECT_EQ(
-        refusal([] { static_cast<void>(jobs().group("id")); }),
+        refusal([] { static_cast<void>(jobs().queue("id")); }),
         "column \"id\": the column is named twice (table \"jobs\")");
     const std::string twice = "column \"b\": the role is given twice (table \"jobs\")";
-    EXPECT_EQ(refusal([] { static_cast<void>(jobs().group("a").group("b")); }), twice);
+    EXPECT_EQ(refusal([] { static_cast<void>(jobs().queue("a").queue("b")); }), twice);
     EXPECT_EQ(refusal([] { static_cast<void>(jobs().priority("a").priority("b")); }), twice);
     EXPECT_EQ(refusal([] { static_cast<void>(jobs().retry_after("a").retry_after("b")); }), twice);
     EXPECT_EQ(refusal([] { static_cast<void>(jobs().attempt("a").attempt("b")); }), twice);
@@ -141,13 +141,13 @@ TEST(LockKeys, are_text_with_columns_in_braces) {
 TEST(Descriptions, are_the_same_as_constants_and_at_run_time) {
     static constexpr auto constant = rowq::table("app.jobs")
                                          .id("id", generated)
-                                         .group("queue")
+                                         .queue("queue")
                                          .locked_until("lease")
                                          .payload("payload");
     const std::string names[] = {"app.jobs", "id", "queue", "lease", "payload"};
     const auto built = rowq::table(names[0])
                            .id(names[1], generated)
-                           .group(names[2])
+                           .queue(names[2])
                            .locked_until(names[3])
                            .payload(names[4]);
     const detail::Table a(constant.description()), b(built.description());
@@ -165,7 +165,7 @@ TEST(Descriptions, are_the_same_as_constants_and_at_run_time) {
 TEST(Descriptions, tell_each_role_its_column) {
     using detail::Role;
     const detail::Table table(jobs()
-                                  .group("queue", generated)
+                                  .queue("queue", generated)
                                   .priority("weight")
                                   .retry_after("due", generated)
                                   .attempt("tries", generated)
@@ -176,7 +176,7 @@ TEST(Descriptions, tell_each_role_its_column) {
     EXPECT_EQ(table.schema(), "");
     EXPECT_EQ(table.relation(), "jobs");
     EXPECT_EQ(table.column(Role::id), "id");
-    EXPECT_EQ(table.column(Role::group), "queue");
+    EXPECT_EQ(table.column(Role::queue), "queue");
     EXPECT_EQ(table.column(Role::priority), "weight");
     EXPECT_EQ(table.column(Role::retry_after), "due");
     EXPECT_EQ(table.column(Role::attempt), "tries");
@@ -185,7 +185,7 @@ TEST(Descriptions, tell_each_role_its_column) {
     EXPECT_EQ(table.column(Role::payload), "body");
     EXPECT_FALSE(table.has(Role::locked_until));
     EXPECT_FALSE(table.find(Role::id)->generated);
-    EXPECT_TRUE(table.find(Role::group)->generated);
+    EXPECT_TRUE(table.find(Role::queue)->generated);
     EXPECT_FALSE(table.find(Role::priority)->generated);
     EXPECT_EQ(
         refusal([&] { static_cast<void>(table.column(Role::locked_until)); }),
@@ -193,19 +193,21 @@ TEST(Descriptions, tell_each_role_its_column) {
 }
 
 TEST(Descriptions, select_the_form_by_what_they_hold) {
-    using detail::Form;
-    EXPECT_EQ(detail::Table(jobs().description()).form(), Form::row_lock);
-    EXPECT_EQ(detail::Table(jobs().locked_until("l").description()).form(), Form::lease);
-    EXPECT_EQ(detail::Table(jobs().lock_key("k").description()).form(), Form::advisory);
-    EXPECT_EQ(to_string(Form::row_lock), "row lock");
-    EXPECT_EQ(to_string(Form::lease), "lease");
-    EXPECT_EQ(to_string(Form::advisory), "advisory lock");
+    using detail::ClaimStrategy;
+    EXPECT_EQ(detail::Table(jobs().description()).strategy(), ClaimStrategy::row_lock);
+    EXPECT_EQ(
+        detail::Table(jobs().locked_until("l").description()).strategy(), ClaimStrategy::lease);
+    EXPECT_EQ(
+        detail::Table(jobs().lock_key("k").description()).strategy(), ClaimStrategy::advisory);
+    EXPECT_EQ(to_string(ClaimStrategy::row_lock), "row lock");
+    EXPECT_EQ(to_string(ClaimStrategy::lease), "lease");
+    EXPECT_EQ(to_string(ClaimStrategy::advisory), "advisory lock");
 }
 
 TEST(Descriptions, name_roles_as_the_builder_does) {
     using detail::Role;
     const std::vector<std::string_view> names{
-        "id",           "group",         "priority", "retry_after", "attempt", "locked_until",
+        "id",           "queue",         "priority", "retry_after", "attempt", "locked_until",
         "processed_at", "partition_key", "headers",  "payload",     "data"};
     for (std::size_t i = 0; i < names.size(); ++i)
         EXPECT_EQ(to_string(static_cast<Role>(i)), names[i]);

@@ -29,7 +29,7 @@ using ::sqlite3_stmt;
 #include <soci/sqlite3/soci-sqlite3.h>
 #endif
 
-/// Lets Publisher::push() take a soci::session. Throws `declaration` for one of another backend.
+/// Lets Publisher::push() take a soci::session. Throws `invalid_config` for one of another backend.
 template <>
 struct rowq::detail::SessionOf<soci::session> {
     [[nodiscard]] static NativeSession of(soci::session& session) {
@@ -48,6 +48,7 @@ struct rowq::detail::SessionOf<soci::session> {
             return {"sqlite3", static_cast<soci::sqlite3_session_backend*>(backend)->conn_};
 #endif
         throw Error(
-            ErrorCode::declaration, "rowq knows no way to the session of SOCI's backend " + name);
+            ErrorCode::invalid_config,
+            "rowq knows no way to the session of SOCI's backend " + name);
     }
 };

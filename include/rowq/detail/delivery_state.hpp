@@ -22,7 +22,7 @@ struct Content {
     int attempt = 0;
     bool lease_expired = false;  // the claim took over an expired lease
     bool attempt_spared = false; // the claim counted no attempt, so the job must not run
-    std::string group;
+    std::string queue;
     std::optional<std::string> partition_key; // as text
     std::string headers = "{}";
     Value payload;
@@ -38,10 +38,10 @@ public:
     DeliveryState& operator=(const DeliveryState&) = delete;
 
     // Told once, by whichever thread: null, or why the settlement was refused.
-    using Verdict = std::function<void(const Error*)>;
+    using SettledCallback = std::function<void(const Error*)>;
 
     virtual void settle(Outcome outcome) = 0;
-    virtual void settle_async(Outcome outcome, Verdict verdict) = 0;
+    virtual void settle_async(Outcome outcome, SettledCallback on_settled) = 0;
     virtual void fail(const std::exception& error) = 0; // settled as after a handler that threw
     virtual void give_up() noexcept = 0;                // dropped unsettled: the row returns
 

@@ -14,7 +14,7 @@ namespace rowq::detail {
 /// The behaviour a column switches on. `data` is a row-mode column without a behaviour.
 enum class Role : std::uint8_t {
     id,
-    group,
+    queue,
     priority,
     retry_after,
     attempt,

@@ -45,7 +45,7 @@ bool expects_lock_timeout(const Frame& frame) {
 }
 
 bool waits_out(const Frame& frame, const Error& error) {
-    return frame.lock_wait != nullptr && error.refusal() == Refusal::locked;
+    return frame.lock_wait != nullptr && error.cause() == ErrorCause::lock_not_available;
 }
 
 } // namespace
@@ -390,13 +390,13 @@ void MysqlConnection::fail(const MysqlFailure& failure, bool may_be_committed) {
     if (late)
         throw ended(
             fmt::format("was given up: no answer within {} ms", limit_.count()), may_be_committed,
-            Refusal::timeout);
+            ErrorCause::timeout);
     throw ended("broke", may_be_committed);
 }
 
-Error MysqlConnection::ended(std::string_view how, bool outcome_unknown, Refusal refusal) const {
+Error MysqlConnection::ended(std::string_view how, bool outcome_unknown, ErrorCause refusal) const {
     Error::Details details;
-    details.refusal = refusal;
+    details.cause = refusal;
     details.connection_lost = true;
     details.retryable = true;
     details.outcome_unknown = outcome_unknown;

@@ -95,7 +95,8 @@ private:
     [[noreturn]] void fail(bool may_be_committed);
     [[noreturn]] void fail(const MysqlFailure& failure, bool may_be_committed);
     [[nodiscard]] Error ended(
-        std::string_view how, bool outcome_unknown = false, Refusal refusal = Refusal::other) const;
+        std::string_view how, bool outcome_unknown = false,
+        ErrorCause refusal = ErrorCause::other) const;
 
     MysqlBoundStatements bound_; // destroyed after handle_, so that closing them sends nothing
     MysqlShared& shared_;

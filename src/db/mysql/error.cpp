@@ -27,7 +27,7 @@ bool is_one_of(unsigned number, const std::array<unsigned, N>& numbers) {
     return std::ranges::find(numbers, number) != numbers.end();
 }
 
-Refusal meaning_of(unsigned number) {
+ErrorCause meaning_of(unsigned number) {
     constexpr std::array conflicts{
         unsigned{ER_LOCK_DEADLOCK}, changed_since_read, unsigned{ER_XA_RBDEADLOCK},
         unsigned{ER_TABLE_DEF_CHANGED}};
@@ -39,11 +39,11 @@ Refusal meaning_of(unsigned number) {
         unsigned{ER_DBACCESS_DENIED_ERROR}, unsigned{ER_ACCESS_DENIED_ERROR},
         unsigned{ER_TABLEACCESS_DENIED_ERROR}, unsigned{ER_COLUMNACCESS_DENIED_ERROR},
         unsigned{ER_SPECIFIC_ACCESS_DENIED_ERROR}};
-    if (is_one_of(number, conflicts)) return Refusal::conflict;
-    if (is_one_of(number, locked)) return Refusal::locked;
-    if (is_one_of(number, duplicates)) return Refusal::duplicate;
-    if (is_one_of(number, rights)) return Refusal::no_right;
-    return Refusal::other;
+    if (is_one_of(number, conflicts)) return ErrorCause::conflict;
+    if (is_one_of(number, locked)) return ErrorCause::lock_not_available;
+    if (is_one_of(number, duplicates)) return ErrorCause::duplicate;
+    if (is_one_of(number, rights)) return ErrorCause::permission_denied;
+    return ErrorCause::other;
 }
 
 bool is_not_as_described(unsigned number) {
@@ -105,10 +105,10 @@ Error::Details details_of(const MysqlFailure& failure) {
     Error::Details details;
     details.sqlstate = failure.state;
     details.server_text = fmt::format("{} ({})", told(failure), failure.number);
-    details.refusal = is_read_only(failure) ? Refusal::read_only : meaning_of(failure.number);
-    details.retryable = details.refusal == Refusal::conflict ||
-                        details.refusal == Refusal::read_only ||
-                        details.refusal == Refusal::locked || will_pass(failure.number);
+    details.cause = is_read_only(failure) ? ErrorCause::read_only : meaning_of(failure.number);
+    details.retryable =
+        details.cause == ErrorCause::conflict || details.cause == ErrorCause::read_only ||
+        details.cause == ErrorCause::lock_not_available || will_pass(failure.number);
     return details;
 }
 
@@ -140,7 +140,7 @@ bool ends_session(const MysqlFailure& failure) noexcept {
 Error refused(const MysqlFailure& failure, bool preparing) {
     const auto why = reason(failure.number);
     const bool by_text = preparing && failure.state.starts_with("42") &&
-                         meaning_of(failure.number) == Refusal::other;
+                         meaning_of(failure.number) == ErrorCause::other;
     const auto code =
         by_text || is_not_as_described(failure.number) ? ErrorCode::schema : ErrorCode::database;
     return {
@@ -155,7 +155,8 @@ Error cannot_connect(std::string_view name, const MysqlFailure& failure, std::st
     if (failure.number == ER_BAD_DB_ERROR) why = ": there is no such database";
     if (failure.number == ER_CON_COUNT_ERROR) why = ": all connections of the server are in use";
     if (failure.number == CR_SSL_CONNECTION_ERROR) why = ": no TLS as the address asks for it";
-    details.retryable = details.refusal != Refusal::no_right && failure.number != ER_BAD_DB_ERROR &&
+    details.retryable = details.cause != ErrorCause::permission_denied &&
+                        failure.number != ER_BAD_DB_ERROR &&
                         failure.number != CR_SSL_CONNECTION_ERROR;
     return {
         ErrorCode::connect, fmt::format("cannot connect to {}{}", name, why), std::move(details)};

@@ -84,7 +84,7 @@ void MysqlUserSession::fail(const MysqlFailure& failure, bool commits) const {
     const auto error = refused(failure);
     auto details = error.details();
     if (!ends_session(failure)) {
-        if (details.refusal != Refusal::conflict || !in_transaction()) throw Error(error);
+        if (details.cause != ErrorCause::conflict || !in_transaction()) throw Error(error);
         throw Error(
             error.code(), error.text() + "; the server has rolled back the whole transaction",
             std::move(details));
@@ -99,7 +99,7 @@ void MysqlUserSession::fail(const MysqlFailure& failure, bool commits) const {
 std::unique_ptr<UserSession> borrow_mysql(MYSQL* connection) {
     const auto refuse = [](std::string_view why) {
         throw Error(
-            ErrorCode::declaration,
+            ErrorCode::invalid_config,
             std::string("the session cannot be written through: ").append(why));
     };
     if (mysql_get_socket(connection) == MARIADB_INVALID_SOCKET) refuse("it is not connected");

@@ -8,7 +8,7 @@
 
 namespace rowq::detail::db {
 
-// Throws `declaration` for one that is not connected or has results to be read.
+// Throws `invalid_config` for one that is not connected or has results to be read.
 [[nodiscard]] std::unique_ptr<UserSession> borrow_mysql(MYSQL* connection);
 
 } // namespace rowq::detail::db

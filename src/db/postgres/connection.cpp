@@ -147,17 +147,17 @@ PostgresConnection::Statement PostgresConnection::described(
 void PostgresConnection::send(
     const Statement& statement, const Call& call, const PgLaidOut& parameters) {
     const int count = static_cast<int>(call.parameters.size());
-    const int form = statement.reads_binary ? 1 : 0;
+    const int strategy = statement.reads_binary ? 1 : 0;
     std::string changed;
     if (statement.name.empty() || session_state_.distrusts_prepared())
         sent(PQsendQueryParams(
             handle_.get(), shared_.written(*call.query, changed).c_str(), count,
             statement.parameters.data(), parameters.values, parameters.lengths, parameters.formats,
-            form));
+            strategy));
     else
         sent(PQsendQueryPrepared(
             handle_.get(), statement.name.c_str(), count, parameters.values, parameters.lengths,
-            parameters.formats, form));
+            parameters.formats, strategy));
 }
 
 void PostgresConnection::send_verb(const Query& verb) {
@@ -208,11 +208,11 @@ void PostgresConnection::refuse(const Collected& collected, bool preparing) {
     // Types may have been others when the statement was described: look again before the next use.
     if (stale_ || state.starts_with("42") || state.starts_with("22")) forget_statements();
     const Error error = preparing ? refused_text(failure) : refused(failure);
-    if (error.refusal() == Refusal::read_only && in_transaction() &&
+    if (error.cause() == ErrorCause::read_only && in_transaction() &&
         !shared_.pools_transactions() && reports_writable(handle_.get())) {
         // Not a failover: a handler has made its own transaction read-only.
         auto details = error.details();
-        details.refusal = Refusal::other;
+        details.cause = ErrorCause::other;
         details.retryable = false;
         throw Error(error.code(), error.text(), std::move(details));
     }
@@ -248,7 +248,7 @@ void PostgresConnection::lose(const Collected& collected, const Trip& trip) {
             may_have_committed = false;
     }
     details.outcome_unknown = may_have_committed;
-    if (late) details.refusal = Refusal::timeout;
+    if (late) details.cause = ErrorCause::timeout;
     throw Error(error.code(), error.text(), std::move(details));
 }
 

@@ -38,13 +38,13 @@ constexpr std::array<std::string_view, 8> not_as_described{"42P01", "42703", "42
 
 constexpr std::array<std::string_view, 4> duplicates{"23505", "42P06", "42P07", "42710"};
 
-Refusal meaning_of(std::string_view state) {
-    if (state == "40001" || state == "40P01") return Refusal::conflict;
-    if (state == "55P03") return Refusal::locked;
-    if (state == "25006") return Refusal::read_only;
-    if (is_one_of(state, duplicates)) return Refusal::duplicate;
-    if (state == "42501" || state.starts_with("28")) return Refusal::no_right;
-    return Refusal::other;
+ErrorCause meaning_of(std::string_view state) {
+    if (state == "40001" || state == "40P01") return ErrorCause::conflict;
+    if (state == "55P03") return ErrorCause::lock_not_available;
+    if (state == "25006") return ErrorCause::read_only;
+    if (is_one_of(state, duplicates)) return ErrorCause::duplicate;
+    if (state == "42501" || state.starts_with("28")) return ErrorCause::permission_denied;
+    return ErrorCause::other;
 }
 
 bool has_session_ended(std::string_view state) {
@@ -83,7 +83,7 @@ Error::Details details_of(const PGresult& answer) {
     details.server_text = server_text_of(answer);
     details.outcome_unknown = details.sqlstate == "40003"; // a distributed server's commit
     details.retryable = details.outcome_unknown || is_one_of(details.sqlstate, worth_retrying);
-    details.refusal = meaning_of(details.sqlstate);
+    details.cause = meaning_of(details.sqlstate);
     return details;
 }
 
@@ -129,7 +129,7 @@ Error refused(const PGresult& answer) {
     details.retryable = details.retryable || is_stale_statement(answer);
     // A migration changed the type of a result column: running the transaction again succeeds.
     if (details.sqlstate == "0A000" && is_stale_statement(answer)) {
-        details.refusal = Refusal::conflict;
+        details.cause = ErrorCause::conflict;
         return refusal(ErrorCode::schema, std::move(details));
     }
     const auto code =
@@ -169,11 +169,11 @@ Error cannot_connect(std::string_view name, std::string text) {
     if (state == "53300") why = ": all connections of the server are in use";
     if (state == "57P03") why = ": the server is starting or stopping";
     details.retryable = !state.starts_with("28") && state != "3D000";
-    details.refusal = meaning_of(state);
+    details.cause = meaning_of(state);
     // libpq gives no SQLSTATE when target_session_attrs rejects a host.
     for (const char* rejection : {"session is read-only", "server is in hot standby mode"}) {
         if (details.retryable && text.find(rejection) != std::string::npos)
-            details.refusal = Refusal::read_only;
+            details.cause = ErrorCause::read_only;
     }
     details.server_text = one_line(std::move(text));
     return {

@@ -207,7 +207,7 @@ void PostgresUserSession::command(std::string_view text) {
 
 [[noreturn]] void refuse(std::string_view why) {
     throw Error(
-        ErrorCode::declaration, fmt::format("the session cannot be written through: {}", why));
+        ErrorCode::invalid_config, fmt::format("the session cannot be written through: {}", why));
 }
 
 } // namespace

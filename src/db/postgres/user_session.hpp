@@ -10,7 +10,7 @@
 
 namespace rowq::detail::db {
 
-// dialect: of the user's, or null. Throws `declaration` for one that is broken, in pipeline mode, or amid a command.
+// dialect: of the user's, or null. Throws `invalid_config` for one that is broken, in pipeline mode, or amid a command.
 [[nodiscard]] std::unique_ptr<UserSession> borrow_postgres(
     PGconn* connection, const PostgresDialect* dialect);
 

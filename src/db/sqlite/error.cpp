@@ -18,30 +18,30 @@ namespace rowq::detail::db {
 namespace {
 
 // Of conflicts there are none: writers take turns.
-Refusal meaning_of(int code) {
+ErrorCause meaning_of(int code) {
     switch (code) {
     case SQLITE_CONSTRAINT_PRIMARYKEY:
     case SQLITE_CONSTRAINT_ROWID:
-    case SQLITE_CONSTRAINT_UNIQUE: return Refusal::duplicate;
+    case SQLITE_CONSTRAINT_UNIQUE: return ErrorCause::duplicate;
     default: break;
     }
     switch (code & 0xff) {
     case SQLITE_AUTH:
     case SQLITE_PERM:
-    case SQLITE_READONLY: return Refusal::no_right;
+    case SQLITE_READONLY: return ErrorCause::permission_denied;
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
     case SQLITE_PROTOCOL: // a lost race for the write-ahead log's locks
-        return Refusal::locked;
-    case SQLITE_INTERRUPT: return Refusal::timeout;
-    default: return Refusal::other;
+        return ErrorCause::lock_not_available;
+    case SQLITE_INTERRUPT: return ErrorCause::timeout;
+    default: return ErrorCause::other;
     }
 }
 
 Error::Details details_of(sqlite3* db, int code) {
     Error::Details details;
     details.sqlstate = std::to_string(code);
-    details.refusal = meaning_of(code);
+    details.cause = meaning_of(code);
     details.server_text = db != nullptr ? sqlite3_errmsg(db) : sqlite3_errstr(code);
     switch (code & 0xff) {
     case SQLITE_BUSY:

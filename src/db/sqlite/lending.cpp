@@ -45,7 +45,7 @@ private:
             if (session != nullptr) {
                 Error::Details details;
                 details.retryable = true;
-                details.refusal = Refusal::conflict;
+                details.cause = ErrorCause::conflict;
                 throw Error(
                     ErrorCode::database,
                     "SQLite undid the transaction together with others that failed", details);

@@ -69,7 +69,7 @@ Results SqliteWriter::read(const void* owner, const Work& work, SqliteLimits lim
 void SqliteWriter::check_may_wait() const {
     if (borrower_.load() == std::this_thread::get_id())
         throw Error(
-            ErrorCode::declaration,
+            ErrorCode::invalid_config,
             "this thread has a transaction open, and SQLite takes one at a time: write through the transaction");
 }
 

@@ -60,7 +60,7 @@ public:
     void cancel(const void* owner) noexcept;
 
     // Durability is that of the strictest of all who share the writer. Empty: SQLite's own default.
-    // Throws `declaration` to who has borrowed the session.
+    // Throws `invalid_config` to who has borrowed the session.
     void check_may_wait() const;
 
     void require_synchronous(std::optional<int> level);

@@ -55,7 +55,7 @@ Statement mysql_obstacles(
     const std::string alter = "ALTER TABLE " + dialect.quote_table(table.name());
     Writer text(dialect);
     other_engine(text, dialect, table);
-    if (!dead_letter.empty() && !table.has(Role::group))
+    if (!dead_letter.empty() && !table.has(Role::queue))
         other_engine(text, dialect, Table(rowq::table(dead_letter).id("id").description()));
     text << "SELECT 'binlog_format is STATEMENT, with which the "
             "server refuses writes at READ COMMITTED: SET GLOBAL binlog_format = ROW' FROM DUAL "
@@ -83,7 +83,7 @@ std::vector<std::string> mysql_type_problems(const Table& table, const Catalog& 
              "varchar", "char", "uuid"},
             "an integer type or varchar");
     check.need_not_null(Role::id);
-    check.need(Role::group, {"varchar", "char"}, "varchar");
+    check.need(Role::queue, {"varchar", "char"}, "varchar");
     check.need(Role::priority, {"smallint", "int", "bigint"}, "an integer type");
     // A row that is retried at once reaches the end of smallint within minutes, and no claim gets past it.
     check.need(

@@ -28,7 +28,7 @@ std::vector<ResultColumn> content(const Table& table, const Pieces& pieces, bool
 // and settlements would wait.
 std::vector<ResultColumn> claimed_columns(const Table& table, const Pieces& pieces) {
     auto columns = content(table, pieces, false);
-    if (table.form() == Form::lease)
+    if (table.strategy() == ClaimStrategy::lease)
         std::erase_if(columns, [](const auto& c) { return c.output != Output::id; });
     if (table.has(Role::priority))
         columns.push_back({pieces.column(Role::priority), Output::priority});
@@ -133,7 +133,7 @@ std::string lock_group(const Table& table) {
 Statement take_group(const Dialect& dialect, const Table& table, const Pieces& pieces) {
     Writer text(dialect);
     text << "SELECT MAX(" << lock_group(table) << ") INTO @rowq_group_taken FROM (SELECT COALESCE("
-         << Parameter::group << ", " << pieces.column(Role::group) << ") AS rowq_group";
+         << Parameter::group << ", " << pieces.column(Role::queue) << ") AS rowq_group";
     if (const auto* queue = table.queue_column())
         text << ", COALESCE(" << Parameter::queue << ", " << dialect.quote(*queue)
              << ") AS rowq_queue";
@@ -145,7 +145,7 @@ Statement take_group(const Dialect& dialect, const Table& table, const Pieces& p
 
 // The next so many groups behind a place, by a look into the index each; few, for all are found before the first is tried.
 void next_groups(Writer& text, const Dialect& dialect, const Table& table, const Pieces& pieces) {
-    const std::string group = pieces.column(Role::group);
+    const std::string group = pieces.column(Role::queue);
     // Finished rows distort the statistics, and the server then reads each group to its end instead
     // of skipping to the next. So a page is a limited number of unfinished rows, not of groups.
     const bool by_rows = pieces.claims_skip_finished();
@@ -159,7 +159,7 @@ void next_groups(Writer& text, const Dialect& dialect, const Table& table, const
     if (by_rows)
         text << " AND " << pieces.unfinished() << " AND " << group << " IS NOT NULL ORDER BY "
              << group << " LIMIT 200) AS rowq_page";
-    const bool many = table.form() == Form::lease; // else a claim takes one
+    const bool many = table.strategy() == ClaimStrategy::lease; // else a claim takes one
     text << " ORDER BY " << (by_rows ? "rowq_group" : group) << " LIMIT " << (many ? "100" : "20")
          << ") AS rowq_groups";
 }
@@ -173,7 +173,7 @@ void no_lease(Writer& text, const Pieces& own, bool ended_too) {
     text << (ended_too ? " AND " : " AND COALESCE(") << "(SELECT " << lease << " FROM "
          << own.leased_rows();
     own.unfinished_rows(text, " WHERE ");
-    text << " ORDER BY " << own.column(Role::group) << " DESC, " << lease << " DESC LIMIT 1)";
+    text << " ORDER BY " << own.column(Role::queue) << " DESC, " << lease << " DESC LIMIT 1)";
     if (ended_too)
         text << " IS NULL";
     else
@@ -190,7 +190,7 @@ Statement due_heads(
     own.head(text, "");
     text << " AS rowq_head FROM ";
     next_groups(text, dialect, table, pieces);
-    const auto* group = catalog.find(table.column(Role::group));
+    const auto* group = catalog.find(table.column(Role::queue));
     text << " WHERE rowq_group IN (" << Parameter::ids
          << dialect.list_suffix(group == nullptr ? "" : group->type)
          << "...)) AS rowq_heads STRAIGHT_JOIN " << rows_by_id(table, catalog, pieces) << " ON "
@@ -213,7 +213,7 @@ void add_groups(
     free << "CASE WHEN ";
     const auto own = pieces.of_group("rowq_group");
     own.due_head(free, "");
-    if (table.form() == Form::lease) {
+    if (table.strategy() == ClaimStrategy::lease) {
         no_lease(free, own, false);
         statements.due_heads = due_heads(dialect, table, catalog, pieces);
     }
@@ -311,17 +311,19 @@ void add_mysql_claims(
     if (table.fifo()) {
         if (!table.all_groups())
             statements.before_claim.push_back(take_group(dialect, table, pieces));
-        if (table.form() == Form::lease)
+        if (table.strategy() == ClaimStrategy::lease)
             statements.before_claim.push_back(clear_ended(dialect, table, catalog, pieces));
     }
     if (table.all_groups()) add_groups(statements, dialect, table, catalog, pieces, dead_letter);
-    if (table.form() == Form::row_lock)
+    if (table.strategy() == ClaimStrategy::row_lock)
         statements.claim = due_rows(dialect, table, catalog, pieces);
-    if (table.form() == Form::row_lock && from_a_place && has_places(table, catalog, pieces))
+    if (table.strategy() == ClaimStrategy::row_lock && from_a_place &&
+        has_places(table, catalog, pieces))
         statements.claim_behind = due_rows(dialect, table, catalog, pieces, From::place);
     if (table.keeps_apart()) statements.claim_found = lock_found(dialect, table, pieces);
-    if (table.form() == Form::advisory) add_mysql_key_claims(statements, dialect, table, pieces);
-    if (table.form() != Form::lease) return;
+    if (table.strategy() == ClaimStrategy::advisory)
+        add_mysql_key_claims(statements, dialect, table, pieces);
+    if (table.strategy() != ClaimStrategy::lease) return;
     const std::string rows = rows_by_id(table, catalog, pieces);
     statements.candidates = due_rows(dialect, table, catalog, pieces);
     if (has_places(table, catalog, pieces))

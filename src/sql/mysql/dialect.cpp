@@ -78,7 +78,7 @@ public:
             {}};
     }
     Statement server_clock() const override { return {"SELECT UTC_TIMESTAMP(6)", {}, {}}; }
-    Statement time_limits(Form) const override { return {}; }
+    Statement time_limits(ClaimStrategy) const override { return {}; }
     std::string grant_to_look(const Table&) const override { return {}; }
     Statement missing_rights(const Table&, const Catalog&, std::string_view) const override {
         return {};
@@ -164,8 +164,8 @@ Statements Mysql::statements(
     s.unfinished = pieces.of_subscription(dead_letter).unfinished("");
     s.due_groups = due_groups(table, catalog, dead_letter);
     if (!dead_letter.empty()) {
-        if (table.moves_dead_letters_to_group())
-            s.dead_letter.push_back(pieces.dead_letter_to_group());
+        if (table.moves_dead_letters_to_queue())
+            s.dead_letter.push_back(pieces.dead_letter_to_queue());
         else
             s.dead_letter = pieces.dead_letter_to_table(catalog, dead_letter);
     }
@@ -174,7 +174,7 @@ Statements Mysql::statements(
 
 std::vector<std::string> Mysql::advice(const Table& table, const Catalog& catalog) const {
     auto texts = index_advice(table, catalog);
-    if (!serves_claim_order(*this, table, catalog) && table.form() != Form::advisory)
+    if (!serves_claim_order(*this, table, catalog) && table.strategy() != ClaimStrategy::advisory)
         texts.front() =
             "no index serves the claim order, so a claim locks all due rows and other workers find "
             "none; add: " +
@@ -207,7 +207,7 @@ std::vector<std::string> Mysql::init_ddl(const InitOptions& options) const {
                        "    priority int NOT NULL DEFAULT 0,\n"
                        "    retry_after datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),\n"
                        "    attempt int NOT NULL DEFAULT 1,\n";
-    if (options.form == Form::lease) text += "    locked_until datetime(6),\n";
+    if (options.strategy == ClaimStrategy::lease) text += "    locked_until datetime(6),\n";
     text += "    headers json NOT NULL DEFAULT ('{}'),\n"
             "    payload longtext NOT NULL,\n"
             "    created_at datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),\n"

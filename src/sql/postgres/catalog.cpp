@@ -48,7 +48,7 @@ std::vector<std::string> postgres_type_problems(const Table& table, const Catalo
         {"smallint", "integer", "bigint", "text", "character varying", "character", "uuid"},
         "an integer type, text or uuid");
     check.need_not_null(Role::id);
-    check.need(Role::group, {"text", "character varying", "character", "uuid"}, "text");
+    check.need(Role::queue, {"text", "character varying", "character", "uuid"}, "text");
     check.need(
         Role::partition_key,
         {"text", "character varying", "character", "uuid", "smallint", "integer", "bigint"},

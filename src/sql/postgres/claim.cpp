@@ -192,16 +192,16 @@ void add_postgres_claims(
     const Pieces pieces(dialect, table, catalog, false);
     const PostgresDueRows due(dialect, table, catalog);
     const auto claim = [&](const Select& select_due) {
-        switch (table.form()) {
-        case Form::row_lock: return claim_rows(dialect, table, pieces, select_due);
-        case Form::lease: return claim_leases(dialect, table, pieces, select_due);
-        case Form::advisory: return claim_key(dialect, table, catalog, pieces, select_due);
+        switch (table.strategy()) {
+        case ClaimStrategy::row_lock: return claim_rows(dialect, table, pieces, select_due);
+        case ClaimStrategy::lease: return claim_leases(dialect, table, pieces, select_due);
+        case ClaimStrategy::advisory: return claim_key(dialect, table, catalog, pieces, select_due);
         }
-        throw Error(ErrorCode::declaration, "no claim for this form");
+        throw Error(ErrorCode::invalid_config, "no claim for this form");
     };
     if (table.all_groups()) {
         const PostgresFoundGroups found(table, catalog);
-        if (table.form() == Form::lease)
+        if (table.strategy() == ClaimStrategy::lease)
             statements.before_claim.push_back(found.clear_ended(dialect, pieces));
         statements.claim =
             claim([&](Writer& text, auto&&... what) { found.due_heads(text, pieces, what...); });
@@ -209,7 +209,7 @@ void add_postgres_claims(
     }
     if (table.fifo()) {
         statements.before_claim.push_back(postgres_take_group(dialect, pieces));
-        if (table.form() == Form::lease)
+        if (table.strategy() == ClaimStrategy::lease)
             statements.before_claim.push_back(postgres_clear_ended(dialect, pieces));
         statements.claim =
             claim([&](Writer& text, auto&&... what) { postgres_due_head(text, pieces, what...); });
@@ -217,18 +217,18 @@ void add_postgres_claims(
     }
     statements.claim = claim([&](auto&&... what) { due.first(what...); });
     if (table.keeps_apart()) statements.claim_found = claim_found(dialect, table, pieces);
-    if (table.form() == Form::advisory && table.has(Role::attempt)) {
+    if (table.strategy() == ClaimStrategy::advisory && table.has(Role::attempt)) {
         statements.lock_next.push_back(claim_key(
             dialect, table, catalog, pieces, [&](auto&&... what) { due.first(what...); }, true));
         statements.take = pieces.count_attempt();
     }
-    if (table.form() == Form::lease)
+    if (table.strategy() == ClaimStrategy::lease)
         statements.candidates =
             due_places(dialect, table, pieces, [&](auto&&... what) { due.first(what...); });
     if (!due.has_places() || table.keyed()) return;
     const Select behind = [&](auto&&... what) { due.behind(what...); };
     statements.claim_behind = claim(behind);
-    if (table.form() != Form::lease) return;
+    if (table.strategy() != ClaimStrategy::lease) return;
     statements.candidates_behind = due_places(dialect, table, pieces, behind);
 }
 

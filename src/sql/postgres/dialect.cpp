@@ -89,7 +89,7 @@ public:
     Statement listen(std::string_view channel) const override {
         return {"LISTEN " + quote(channel), {}, {}};
     }
-    Statement time_limits(Form form) const override;
+    Statement time_limits(ClaimStrategy strategy) const override;
     std::string grant_to_look(const Table& table) const override {
         return table.schema().empty() ? "" : "GRANT USAGE ON SCHEMA " + quote(table.schema());
     }
@@ -111,9 +111,9 @@ private:
 };
 
 // A row lock is held in an idle transaction, a key by an idle session. Servers that do not know a setting have no row for it.
-Statement Postgres::time_limits(Form form) const {
-    if (form == Form::lease) return {};
-    const std::string names = form == Form::advisory
+Statement Postgres::time_limits(ClaimStrategy strategy) const {
+    if (strategy == ClaimStrategy::lease) return {};
+    const std::string names = strategy == ClaimStrategy::advisory
                                   ? "'idle_session_timeout'"
                                   : "'idle_in_transaction_session_timeout', 'transaction_timeout'";
     return {
@@ -166,15 +166,15 @@ Statements Postgres::statements(
     if (table.all_groups()) add_postgres_groups(s, *this, table, catalog, dead_letter);
     if (!dead_letter.empty())
         s.dead_letter.push_back(
-            table.moves_dead_letters_to_group()
-                ? pieces.dead_letter_to_group()
+            table.moves_dead_letters_to_queue()
+                ? pieces.dead_letter_to_queue()
                 : dead_letter_to_table(table, catalog, dead_letter));
-    if (table.form() == Form::lease) {
+    if (table.strategy() == ClaimStrategy::lease) {
         s.ack_many = postgres_ack_many(*this, table, catalog);
         s.renew = postgres_renew(*this, table, catalog);
         s.renewable = postgres_renewable(*this, table, catalog);
     }
-    if (table.form() == Form::advisory)
+    if (table.strategy() == ClaimStrategy::advisory)
         s.unlock = table.key_lock().unlock.empty()
                        ? unlock()
                        : own_unlock(*this, table.key_lock().unlock, "bigint");
@@ -199,12 +199,12 @@ std::vector<std::string> Postgres::init_ddl(const InitOptions& options) const {
                        "    priority integer NOT NULL DEFAULT 0,\n"
                        "    retry_after timestamptz NOT NULL DEFAULT clock_timestamp(),\n"
                        "    attempt integer NOT NULL DEFAULT 1,\n";
-    if (options.form == Form::lease) text += "    locked_until timestamptz,\n";
+    if (options.strategy == ClaimStrategy::lease) text += "    locked_until timestamptz,\n";
     text += "    headers jsonb NOT NULL DEFAULT '{}',\n"
             "    payload text NOT NULL,\n"
             "    created_at timestamptz NOT NULL DEFAULT clock_timestamp()\n"
             ") WITH (fillfactor = ";
-    text += options.form == Form::lease ? "50" : "70";
+    text += options.strategy == ClaimStrategy::lease ? "50" : "70";
     text += ", autovacuum_vacuum_scale_factor = 0.02,"
             " autovacuum_vacuum_threshold = 1000, autovacuum_analyze_scale_factor = 0.02,"
             " autovacuum_vacuum_cost_delay = 0)";

@@ -20,7 +20,7 @@ void try_group(Writer& text, const Pieces& pieces, Group group) {
 template <class Group>
 void first_group(
     Writer& text, const Pieces& pieces, std::string_view comparison = "", Group to = {}) {
-    const std::string group = pieces.column(Role::group);
+    const std::string group = pieces.column(Role::queue);
     text << "(SELECT " << group << " FROM " << pieces.table() << " WHERE " << pieces.unfinished();
     pieces.in_queue(text, " AND ");
     if (!comparison.empty()) text << " AND " << group << comparison << to;
@@ -120,7 +120,7 @@ std::string postgres_any_length(const CatalogColumn* column) {
 // The setting is empty, not NULL, once another transaction has had one.
 PostgresFoundGroups::PostgresFoundGroups(const Table& table, const Catalog& catalog) {
     list_ = "CAST(NULLIF(current_setting('rowq.groups', true), '') AS " +
-            postgres_any_length(catalog.find(table.column(Role::group))) + "[])";
+            postgres_any_length(catalog.find(table.column(Role::queue))) + "[])";
 }
 
 Statement PostgresFoundGroups::clear_ended(const Dialect& dialect, const Pieces& pieces) const {

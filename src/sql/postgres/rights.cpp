@@ -40,9 +40,9 @@ std::vector<std::string> rights_on_queue(
     for (const Role role :
          {Role::retry_after, Role::attempt, Role::locked_until, Role::processed_at})
         update(role);
-    if (!dead_letter.empty()) update(Role::group);
+    if (!dead_letter.empty()) update(Role::queue);
     if (!updates) needed.add("UPDATE"); // FOR UPDATE asks for it
-    const bool moves = !dead_letter.empty() && !table.has(Role::group);
+    const bool moves = !dead_letter.empty() && !table.has(Role::queue);
     if (moves || !table.has(Role::processed_at)) needed.add("DELETE");
     return std::move(needed.rows);
 }
@@ -69,7 +69,7 @@ Statement postgres_missing_rights(
     const Dialect& dialect, const Table& table, const Catalog& catalog,
     std::string_view dead_letter) {
     auto needed = rights_on_queue(dialect, table, dead_letter);
-    if (!dead_letter.empty() && !table.has(Role::group)) {
+    if (!dead_letter.empty() && !table.has(Role::queue)) {
         const auto more = rights_to_move(dialect, table, catalog, dead_letter);
         needed.insert(needed.end(), more.begin(), more.end());
     }

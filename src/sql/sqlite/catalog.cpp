@@ -104,11 +104,11 @@ std::string type_problem(const CatalogColumn& column, Role role) {
                    : problem(column, role, "a TEXT column");
     case Role::payload:
         return keeps_text(column) ? "" : problem(column, role, "a TEXT or BLOB column");
-    case Role::group:
+    case Role::queue:
     case Role::partition_key:
     case Role::data: return {};
     }
-    throw Error(ErrorCode::declaration, "no type is known for a column of this role");
+    throw Error(ErrorCode::invalid_config, "no type is known for a column of this role");
 }
 
 } // namespace

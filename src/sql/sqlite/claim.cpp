@@ -71,12 +71,13 @@ DueRows::DueRows(
 // Leases are taken without a second look, so all that a handler needs is read at once.
 std::vector<ResultColumn> DueRows::columns() const {
     std::vector<ResultColumn> columns{{pieces_.column(Role::id), Output::id}};
-    if (table_.form() == Form::lease) {
+    if (table_.strategy() == ClaimStrategy::lease) {
         columns = pieces_.results(0);
         std::erase_if(columns, [](const auto& c) { return c.output == Output::token; });
     }
-    if (table_.form() == Form::advisory) columns.push_back({pieces_.lock_key(), Output::key});
-    if (table_.all_groups() && table_.form() == Form::row_lock)
+    if (table_.strategy() == ClaimStrategy::advisory)
+        columns.push_back({pieces_.lock_key(), Output::key});
+    if (table_.all_groups() && table_.strategy() == ClaimStrategy::row_lock)
         columns.push_back(pieces_.group_result());
     if (table_.has(Role::priority))
         columns.push_back({pieces_.column(Role::priority), Output::priority});
@@ -170,14 +171,15 @@ Statement DueRows::next_priority() const {
 Statement still_due(
     const Dialect& dialect, const Table& table, const Pieces& pieces, std::string_view readable) {
     auto columns = pieces.results(0);
-    if (table.form() == Form::advisory) columns.push_back({pieces.lock_key(), Output::key});
+    if (table.strategy() == ClaimStrategy::advisory)
+        columns.push_back({pieces.lock_key(), Output::key});
     Writer text(dialect);
     text << "SELECT " << expressions(columns) << " FROM (SELECT value AS rowq_id FROM json_each("
          << Parameter::ids << ")) CROSS JOIN " << pieces.table()
          << (table.all_groups() ? " AS rowq_row WHERE " : " WHERE ") << pieces.column(Role::id)
          << " = rowq_id";
     const auto own =
-        table.all_groups() ? pieces.of_group("rowq_row." + pieces.column(Role::group)) : pieces;
+        table.all_groups() ? pieces.of_group("rowq_row." + pieces.column(Role::queue)) : pieces;
     own.due(text, " AND ");
     if (table.fifo()) {
         text << " AND " << pieces.column(Role::id) << " = ";
@@ -187,8 +189,8 @@ Statement still_due(
 }
 
 Statement take(const Dialect& dialect, const Table& table, const Pieces& pieces) {
-    const bool lease = table.form() == Form::lease;
-    const bool counts = table.form() != Form::row_lock && table.has(Role::attempt);
+    const bool lease = table.strategy() == ClaimStrategy::lease;
+    const bool counts = table.strategy() != ClaimStrategy::row_lock && table.has(Role::attempt);
     if (!lease && !counts) return {};
     Writer text(dialect);
     text << "UPDATE " << pieces.table() << " SET ";
@@ -213,7 +215,7 @@ Statement clear_ended(const Dialect& dialect, const Pieces& pieces) {
 Statement free_groups(
     const Dialect& dialect, const Pieces& pieces, std::string_view readable,
     std::string_view dead_letter, bool behind) {
-    const std::string group = pieces.column(Role::group);
+    const std::string group = pieces.column(Role::queue);
     const std::string first = " ORDER BY " + group + " LIMIT 1)";
     Writer text(dialect);
     const auto next = [&]() -> Writer& {
@@ -250,7 +252,7 @@ void add_sqlite_claim(
     }
     const DueRows due(dialect, table, catalog, readable);
     if (table.fifo()) {
-        if (table.form() == Form::lease)
+        if (table.strategy() == ClaimStrategy::lease)
             statements.before_claim.push_back(clear_ended(dialect, pieces));
         statements.candidates = due.head();
     } else {
@@ -258,7 +260,7 @@ void add_sqlite_claim(
         statements.candidates_behind = due.behind();
         statements.next_priority = due.next_priority();
     }
-    if (table.form() != Form::lease)
+    if (table.strategy() != ClaimStrategy::lease)
         statements.still_due = still_due(dialect, table, pieces, readable);
     statements.take = take(dialect, table, pieces);
 }

@@ -69,7 +69,7 @@ public:
         return sqlite_list(tokens);
     }
     Statement server_clock() const override { return {}; }
-    Statement time_limits(Form) const override { return {}; }
+    Statement time_limits(ClaimStrategy) const override { return {}; }
     std::string grant_to_look(const Table&) const override { return {}; }
     Statement missing_rights(const Table&, const Catalog&, std::string_view) const override {
         return {};
@@ -140,13 +140,13 @@ Statements Sqlite::statements(
     s.due_groups = all.due_groups(std::move(groups), readable);
     s.unreadable = unreadable(all, catalog, readable);
     if (!dead_letter.empty()) {
-        if (table.moves_dead_letters_to_group())
-            s.dead_letter.push_back(pieces.dead_letter_to_group());
+        if (table.moves_dead_letters_to_queue())
+            s.dead_letter.push_back(pieces.dead_letter_to_queue());
         else
             s.dead_letter = pieces.dead_letter_to_table(catalog, dead_letter);
     }
     add_sqlite_claim(s, *this, table, catalog, readable, dead_letter);
-    if (table.form() == Form::lease) s.renew = renew(table);
+    if (table.strategy() == ClaimStrategy::lease) s.renew = renew(table);
     return s;
 }
 
@@ -170,7 +170,7 @@ std::vector<std::string> Sqlite::init_ddl(const InitOptions& options) const {
                        now +
                        ",\n"
                        "    attempt INTEGER NOT NULL DEFAULT 1,\n";
-    if (options.form == Form::lease) text += "    locked_until TEXT,\n";
+    if (options.strategy == ClaimStrategy::lease) text += "    locked_until TEXT,\n";
     text += "    headers TEXT NOT NULL DEFAULT '{}',\n"
             "    payload TEXT NOT NULL,\n"
             "    created_at TEXT NOT NULL DEFAULT " +

@@ -6,13 +6,13 @@
 namespace rowq {
 
 /// What a subscription sends in place of its own statements: any of them, each a single statement in the words of the database, which may call
-/// functions. Parameters stand as names in braces, outside quotes and comments: `{id}`, `{group}`, `{now}`, and those named below. Each statement is
+/// functions. Parameters stand as names in braces, outside quotes and comments: `{id}`, `{queue}`, `{now}`, and those named below. Each statement is
 /// prepared when the subscription opens, so that a mistake is told at once.
 ///
 /// A settlement runs in the transaction that commits it, once the row is known to be this delivery's: in the lease form rowq first clears the lease under its
 /// token. It must change or return at least one row; else it counts as refused, and the row comes back. Rows that go back
 /// unstarted, and deliveries that are dropped, are returned by rowq's own statements.
-struct OwnSql {
+struct CustomSql {
     /// A further condition for rows to be claimed and to count as unfinished, such as `status = 'new'`. No parameters; columns
     /// without their table's name.
     std::string where = {};

@@ -4,8 +4,8 @@
 //
 // The undisturbed rate is measured beside the others in each round. What holds rows is another process, as far as rowq can see, or, on
 // SQLite, the measured broker itself.
-#include "claim/holding.hpp"
-#include "db/ofd_holds.hpp"
+#include "claim/file_lock/file_lock_claims.hpp"
+#include "db/ofd_file_locks.hpp"
 #include "options.hpp"
 #include "results.hpp"
 
@@ -48,16 +48,16 @@ Holder hold_in_postgres(TestDatabase& database, ClaimStrategy strategy) {
 Holder hold_in_sqlite(const TestDatabase& database, ClaimStrategy strategy) {
     struct Held {
         explicit Held(const std::string& path) : holds(path) {}
-        db::OfdHolds holds;
-        std::vector<db::Hold> rows;
+        db::OfdFileLocks holds;
+        std::vector<db::FileLock> rows;
     };
     const auto held = std::make_shared<Held>(database.url().substr(database.url().find(':') + 1));
     for (long long id = 1; id <= held_rows; ++id) {
         const std::string text = std::to_string(id);
         const auto number = strategy == ClaimStrategy::row_lock
-                                ? claim::hold_number({"row:jobs\n", text})
-                                : claim::hold_number({"key:accounts-", text});
-        held->rows.push_back(held->holds.try_hold(number).value());
+                                ? claim::lock_number({"row:jobs\n", text})
+                                : claim::lock_number({"key:accounts-", text});
+        held->rows.push_back(held->holds.try_lock(number).value());
     }
     return held;
 }

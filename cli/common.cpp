@@ -2,7 +2,7 @@
 #include "common.hpp"
 
 #include "config.hpp"
-#include "ops/look.hpp"
+#include "ops/inspect.hpp"
 #include "query/server_clock.hpp"
 #include "sql/dialect.hpp"
 #include "table/one_line.hpp"

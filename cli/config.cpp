@@ -38,7 +38,7 @@ namespace {
 using detail::Role;
 
 constexpr std::int64_t most_workers = 10'000;
-constexpr std::int64_t most_rows = 1'000'000;
+constexpr std::int64_t max_rows = 1'000'000;
 
 [[noreturn]] void refuse(
     const std::string& file, const toml::source_region& where, std::string_view text) {
@@ -175,8 +175,8 @@ void read_subscription(Config& config, Entry& entry) {
         .exec = entry.text("exec").value_or(""),
         .queue = entry.text("queue"),
         .workers = static_cast<std::size_t>(entry.count("workers", most_workers).value_or(1)),
-        .batch = entry.count("batch", most_rows),
-        .max_attempts = entry.count("max_attempts", most_rows),
+        .batch = entry.count("batch", max_rows),
+        .max_attempts = entry.count("max_attempts", max_rows),
         .dead_letter = entry.text("dead_letter").value_or(""),
         .lease = entry.span("lease"),
         .timeout = entry.span("timeout"),

@@ -38,8 +38,8 @@ CommandEnd run_command(
         if (poll(&wait, 1, static_cast<int>(between_looks.count())) > 0) continue;
         const auto now = Clock::now();
         end.timed_out = end.timed_out || (command.timeout && now - started >= *command.timeout);
-        end.told_to_end = end.told_to_end || urgency() == Urgency::end;
-        if (!kill_at && (end.timed_out || end.told_to_end)) {
+        end.terminated = end.terminated || urgency() == Urgency::end;
+        if (!kill_at && (end.timed_out || end.terminated)) {
             signal_session(process, SIGTERM);
             kill_at = now + kill_after;
         }

@@ -25,7 +25,7 @@ struct CommandEnd {
     int exit_code = 0; // if it exited
     int signal = 0;    // if a signal ended it
     bool timed_out = false;
-    bool told_to_end = false;
+    bool terminated = false;
 };
 
 // How urgently a running command should end; asked several times a second.

@@ -1,6 +1,6 @@
 // rowq init: the recommended table, created or printed.
 #include "commands.hpp"
-#include "ops/look.hpp"
+#include "ops/inspect.hpp"
 
 #include <rowq/error.hpp>
 

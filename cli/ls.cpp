@@ -1,7 +1,7 @@
 // rowq ls: rows in claim order.
 #include "commands.hpp"
 #include "db/values.hpp"
-#include "ops/look.hpp"
+#include "ops/inspect.hpp"
 #include "table/one_line.hpp"
 
 #include <rowq/clock.hpp>
@@ -16,7 +16,7 @@ namespace rowq::cli {
 
 namespace {
 
-constexpr std::size_t longest_preview = 60; // bytes
+constexpr std::size_t max_preview = 60; // bytes
 
 struct LsCommand {
     std::string state;
@@ -44,7 +44,7 @@ void print_rows(
              row.attempt ? std::to_string(*row.attempt) : "-",
              row.due ? distance(*row.due - now) : "-"});
         if (command.payload)
-            cells.back().push_back(detail::shortened(row.payload.value_or(""), longest_preview));
+            cells.back().push_back(detail::shortened(row.payload.value_or(""), max_preview));
     }
     if (json) return;
     std::vector<std::string> head{"ID", "QUEUE", "STATE", "ATTEMPT", "DUE"};

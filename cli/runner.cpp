@@ -36,7 +36,7 @@ bool ended_by_shutdown(const CommandEnd& end, const Delivery& delivery) {
     constexpr int shell_sigterm_status = 128 + SIGTERM;
     constexpr std::chrono::milliseconds max_signal_delay{500};
     const bool terminated =
-        end.told_to_end || end.signal == SIGTERM || end.exit_code == shell_sigterm_status;
+        end.terminated || end.signal == SIGTERM || end.exit_code == shell_sigterm_status;
     if (!terminated || end.timed_out || delivery.lost()) return false;
     const auto stop = delivery.stop_token();
     std::mutex mutex;
@@ -109,7 +109,7 @@ Outcome Runner::run(const Command& command, std::span<const Delivery> deliveries
 Outcome Runner::outcome_of(const CommandEnd& end) const {
     if (end.timed_out)
         throw std::runtime_error(fmt::format("timed out after {} ms", options_.timeout->count()));
-    if (end.told_to_end) throw std::runtime_error("ended before it was done");
+    if (end.terminated) throw std::runtime_error("ended before it was done");
     if (end.signal != 0) throw std::runtime_error(fmt::format("killed by signal {}", end.signal));
     if (end.exit_code == 0) return ack();
     if (end.exit_code == drop_code) return drop();

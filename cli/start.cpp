@@ -32,7 +32,7 @@ namespace rowq::cli {
 
 namespace {
 
-constexpr std::size_t longest_variable = 131'072; // MAX_ARG_STRLEN, with its name and its end
+constexpr std::size_t max_variable = 131'072; // MAX_ARG_STRLEN, with its name and its end
 
 // All signals wait while it lives.
 class SignalsHeld {
@@ -102,7 +102,7 @@ std::vector<std::string> merged_environment(const Command& command) {
     }
     for (const auto& [name, value] : command.environment) merged.push_back(name + "=" + value);
     for (const auto& variable : merged) {
-        if (variable.size() >= longest_variable)
+        if (variable.size() >= max_variable)
             throw std::runtime_error(
                 "the row's " + variable.substr(0, variable.find('=')) +
                 " is longer than the 128 KiB that a command's environment takes");

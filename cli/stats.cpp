@@ -1,6 +1,6 @@
 // rowq stats: how much waits, and for how long.
 #include "commands.hpp"
-#include "ops/look.hpp"
+#include "ops/inspect.hpp"
 
 #include <rowq/clock.hpp>
 

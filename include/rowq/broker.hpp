@@ -77,13 +77,13 @@ namespace db {
 class Database;
 }
 namespace query {
-class Announcer;
+class Notifier;
 }
 
 // For publishers, which share the broker's connections and may outlive it.
 [[nodiscard]] std::weak_ptr<db::Database> database_of(Broker& broker);
 [[nodiscard]] std::shared_ptr<const Clock> clock_of(Broker& broker);
-[[nodiscard]] std::weak_ptr<query::Announcer> announcer_of(Broker& broker);
+[[nodiscard]] std::weak_ptr<query::Notifier> notifier_of(Broker& broker);
 // Broker::wake() on every broker of the process.
 void wake_process(std::string_view table, std::string_view queue);
 } // namespace detail

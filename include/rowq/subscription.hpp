@@ -25,12 +25,12 @@ struct SubscriptionOptions {
     std::string dead_letter;
     std::chrono::milliseconds poll_interval{1'000};
     std::chrono::milliseconds first_backoff{1'000};
-    std::chrono::milliseconds longest_backoff{300'000};
+    std::chrono::milliseconds max_backoff{300'000};
     std::function<Outcome(const std::exception&, const Delivery&)> on_failure;
     std::optional<Outcome> on_decode_error;
     bool drain = false;
     bool ordered_by_key = false;
-    CustomSql own;
+    CustomSql custom;
 };
 } // namespace detail
 
@@ -85,7 +85,7 @@ public:
     /// to a half. Defaults: 1 s and 5 min.
     Subscription& backoff(std::chrono::milliseconds first, std::chrono::milliseconds longest) {
         options_->first_backoff = first;
-        options_->longest_backoff = longest;
+        options_->max_backoff = longest;
         return *this;
     }
 
@@ -114,7 +114,7 @@ public:
     Subscription& ordered_by_key(bool on = true) { return options_->ordered_by_key = on, *this; }
 
     /// Statements of your own in place of some of rowq's. Default: none.
-    Subscription& sql(CustomSql own) { return options_->own = std::move(own), *this; }
+    Subscription& sql(CustomSql custom) { return options_->custom = std::move(custom), *this; }
 
 private:
     std::shared_ptr<detail::SubscriptionOptions> options_;

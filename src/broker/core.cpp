@@ -3,7 +3,7 @@
 
 #include "broker/signals.hpp"
 #include "claim/callback_scope.hpp"
-#include "claim/opening.hpp"
+#include "claim/preflight/startup_checks.hpp"
 #include "query/server_clock.hpp"
 
 #include <poll.h>
@@ -22,21 +22,21 @@ namespace {
 constexpr std::size_t spare_connections = 2;
 
 // All that lease subscriptions together can make use of: they hold none while a handler runs.
-constexpr std::size_t most_shared = 8;
+constexpr std::size_t max_shared = 8;
 
 // First claims side by side, and how long one may hold up the next subscription's.
 constexpr std::size_t started_together = 32;
 constexpr std::chrono::milliseconds wait_for_start{10};
 
 // Between two looks whether the session that listens still lives: the shortest poll interval within these.
-constexpr std::chrono::milliseconds shortest_look{1'000};
-constexpr std::chrono::milliseconds longest_look{30'000};
+constexpr std::chrono::milliseconds min_look{1'000};
+constexpr std::chrono::milliseconds max_look{30'000};
 
 // From the end of the grace period until nothing of the database is waited for any more: time to release what is still in work.
 constexpr std::chrono::milliseconds time_to_release{3'000};
 
 // Keeps the deadline within the clock's range.
-constexpr std::chrono::milliseconds longest_grace = std::chrono::hours(24 * 365);
+constexpr std::chrono::milliseconds max_grace = std::chrono::hours(24 * 365);
 
 // Calls the application's observer inside a CallbackScope.
 class ScopedObserver final : public Observer {
@@ -98,7 +98,7 @@ std::vector<BrokerCore*>& alive() { return db::process_local<LiveBrokers>().core
 BrokerCore::BrokerCore(std::string_view url, const BrokerOptions& options)
     : options_(checked(options)),
       database_(db::open_database(url, database_options(options_))),
-      announcer_(std::make_shared<query::Announcer>(
+      notifier_(std::make_shared<query::Notifier>(
           *database_, !options.dialect_ || options.dialect_->has_notifications())),
       stop_wanted_(new_stop_event()) {
     if (options_.follows_database_) options_.clock_ = query::server_clock(database_);
@@ -114,13 +114,13 @@ BrokerCore::~BrokerCore() {
     stop_and_wait();
     std::call_once(stopper_started_, [] {}); // a late callback must not start the thread
     if (stopper_.joinable()) stopper_.join();
-    if (watcher_) watcher_->stop();                           // before those it calls back are gone
+    if (monitor_) monitor_->stop();                           // before those it calls back are gone
     for (const auto& consumer : consumers_) consumer->join(); // before the first is gone
     consumers_.clear();
     settler_.reset();
-    keeper_.reset();
-    watcher_.reset();
-    announcer_->finish();
+    renewer_.reset();
+    monitor_.reset();
+    notifier_->finish();
     database_->close();
     close(stop_wanted_);
 }
@@ -151,9 +151,9 @@ void BrokerCore::add(consume::SubscriptionConfig config) {
         refuse(
             ErrorCode::already_subscribed,
             "this broker reads the queue already: raise workers() instead");
-    if (!watcher_) watcher_ = std::make_unique<claim::Watcher>();
+    if (!monitor_) monitor_ = std::make_unique<claim::DisconnectMonitor>();
     if (!settler_) settler_ = std::make_unique<claim::Settler>(*database_);
-    if (!keeper_) keeper_ = std::make_unique<claim::Keeper>(*options_.clock_);
+    if (!renewer_) renewer_ = std::make_unique<claim::LeaseRenewer>(*options_.clock_);
     const auto& added = subscriptions_.emplace_back(std::move(config));
     queues_[{added.table.name(), added.queue}] = nullptr;
 }
@@ -166,7 +166,7 @@ std::size_t BrokerCore::connections() const noexcept {
     std::size_t shared = 0;
     for (const auto& config : subscriptions_) {
         const ClaimStrategy strategy = config.table.strategy();
-        if (database_->holds() != nullptr ||
+        if (database_->file_locks() != nullptr ||
             (strategy == ClaimStrategy::lease && !config.handler.writes)) {
             shared += for_claims;
         } else if (strategy == ClaimStrategy::advisory && config.handler.call_batch) {
@@ -178,7 +178,7 @@ std::size_t BrokerCore::connections() const noexcept {
             if (strategy == ClaimStrategy::lease) held += for_claims;
         }
     }
-    return spare_connections + held + std::min(shared, most_shared);
+    return spare_connections + held + std::min(shared, max_shared);
 }
 
 // Runs the startup checks of a subscription, and throws the first that fails.
@@ -196,7 +196,7 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(const consume::SubscriptionC
     auto consumer = std::make_unique<consume::Consumer>(
         config, std::move(opened.queue),
         consume::BrokerContext{
-            *options_.observer_, *watcher_, *settler_, *keeper_, threads_, idle_workers_,
+            *options_.observer_, *monitor_, *settler_, *renewer_, threads_, idle_workers_,
             [this] { drained(); },
             [this](std::string_view table, std::string_view group) { wake(table, group); }});
     consumer->reporter().report({.kind = Event::Kind::opened});
@@ -241,17 +241,18 @@ void BrokerCore::start() {
 void BrokerCore::listen() {
     const auto& dialect = sql::dialect_for(database_->kind());
     std::set<std::string> channels;
-    auto interval = longest_look;
+    auto interval = max_look;
     for (const auto& consumer : consumers_) {
         channels.insert(query::channel_of(consumer->config().table.name()));
         interval = std::min(interval, consumer->config().options->poll_interval);
     }
     if (channels.empty()) return;
     if (dialect.announce().empty()) return watch();
-    if (database_->server().shares_sessions) return go_deaf(broker::Listener::deafness);
+    if (database_->server().shares_sessions)
+        return fall_back_to_polling(broker::Listener::poll_only_warning);
     if (!database_->server().notifies) return adapt_polling();
     listener_ = std::make_unique<broker::Listener>(
-        *database_, dialect, channels, std::max(interval, shortest_look),
+        *database_, dialect, channels, std::max(interval, min_look),
         broker::Listener::Reports{
             .wake = [this](auto channel, auto group) { wake_channel(channel, group); },
             .lost =
@@ -259,7 +260,7 @@ void BrokerCore::listen() {
                     options_.observer_->on(
                         {.kind = Event::Kind::error, .text = error.what(), .error = &error});
                 },
-            .deaf = [this](std::string_view why) { go_deaf(why); }});
+            .poll_only = [this](std::string_view why) { fall_back_to_polling(why); }});
 }
 
 void BrokerCore::watch() {
@@ -267,11 +268,11 @@ void BrokerCore::watch() {
         changes_ = database_->changes();
         if (!changes_) adapt_polling();
     } catch (const Error& error) {
-        go_deaf(error.what());
+        fall_back_to_polling(error.what());
     }
 }
 
-void BrokerCore::go_deaf(std::string_view why) const {
+void BrokerCore::fall_back_to_polling(std::string_view why) const {
     options_.observer_->on({.kind = Event::Kind::warning, .text = why});
     adapt_polling();
 }
@@ -321,8 +322,7 @@ void BrokerCore::stop_and_wait() {
     request_stop();
     for (const auto& consumer : consumers_) consumer->stop_scheduling();
     tell(Event::Kind::stopping);
-    const auto deadline =
-        std::chrono::steady_clock::now() + std::min(options_.grace_, longest_grace);
+    const auto deadline = std::chrono::steady_clock::now() + std::min(options_.grace_, max_grace);
     database_->end_waits_at(deadline + time_to_release);
     for (const auto& consumer : consumers_) consumer->interrupt_handlers();
     for (const auto& consumer : consumers_) consumer->release_unstarted();
@@ -339,7 +339,7 @@ void BrokerCore::stop_and_wait() {
     if (claims) database_->end_waits_at(std::chrono::steady_clock::now());
     poller_.reset();
     listener_.reset();
-    announcer_->finish();
+    notifier_->finish();
     database_->close();
     tell(Event::Kind::stopped, released);
 }

@@ -3,12 +3,12 @@
 
 #include "broker/idle_poller.hpp"
 #include "broker/listener.hpp"
-#include "claim/keeper.hpp"
-#include "claim/settler.hpp"
+#include "claim/lease/lease_renewer.hpp"
+#include "claim/settle/settler.hpp"
 #include "consume/consumer.hpp"
 #include "db/database.hpp"
 #include "db/fork.hpp"
-#include "query/announcer.hpp"
+#include "query/notifier.hpp"
 
 #include <rowq/broker.hpp>
 
@@ -53,8 +53,8 @@ public:
     [[nodiscard]] const std::shared_ptr<const Clock>& clock() const noexcept {
         return options_.clock_;
     }
-    [[nodiscard]] const std::shared_ptr<query::Announcer>& announcer() const noexcept {
-        return announcer_;
+    [[nodiscard]] const std::shared_ptr<query::Notifier>& notifier() const noexcept {
+        return notifier_;
     }
 
 private:
@@ -65,7 +65,7 @@ private:
     void stop_and_wait();
     void listen();
     void watch();
-    void go_deaf(std::string_view why) const;
+    void fall_back_to_polling(std::string_view why) const;
     void adapt_polling() const;
     void wake_channel(std::string_view channel, std::string_view group);
     void drained() noexcept;
@@ -75,11 +75,11 @@ private:
     db::OwningProcess process_;
     BrokerOptions options_;
     std::shared_ptr<db::Database> database_; // lent to pushes under way
-    std::shared_ptr<query::Announcer> announcer_;
+    std::shared_ptr<query::Notifier> notifier_;
     int stop_wanted_ = -1; // an eventfd, so that a signal handler can write to it
-    std::unique_ptr<claim::Watcher> watcher_;
+    std::unique_ptr<claim::DisconnectMonitor> monitor_;
     std::unique_ptr<claim::Settler> settler_;
-    std::unique_ptr<claim::Keeper> keeper_;
+    std::unique_ptr<claim::LeaseRenewer> renewer_;
     consume::ThreadPool threads_;
     std::atomic<std::size_t> idle_workers_ = 0;
     std::map<std::string, std::shared_ptr<claim::TableGate>> gates_;

@@ -1,7 +1,7 @@
 // A session that listens, from its first sign of life to its end.
 #include "broker/listener.hpp"
 
-#include "query/announcer.hpp"
+#include "query/notifier.hpp"
 
 #include <fmt/format.h>
 
@@ -17,10 +17,10 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto first_pause = 100ms;
-constexpr auto longest_pause = 5'000ms;
+constexpr auto max_pause = 5'000ms;
 
 // From what a session says to itself until it hears it.
-constexpr auto longest_way = 5s;
+constexpr auto max_way = 5s;
 
 // How often to check whether the pool has seen a demotion, and the backoff limit during one.
 constexpr auto failover_check_interval = 1'000ms;
@@ -41,7 +41,7 @@ std::string name_of_its_own() {
 
 } // namespace
 
-constexpr std::string_view Listener::deafness =
+constexpr std::string_view Listener::poll_only_warning =
     "what other processes announce does not arrive, as behind a proxy that shares sessions (PgBouncer's "
     "transaction pooling): rows that they write are found by polling";
 
@@ -87,7 +87,7 @@ void Listener::run(std::unique_ptr<db::Connection> session, const std::stop_toke
             }
             if (hear(*session, stop)) return;
             // One missed probe may be a stalled server. Keep trying after the report, too.
-            if (++missed_probes_ == 2) reports_.deaf(deafness);
+            if (++missed_probes_ == 2) reports_.poll_only(poll_only_warning);
         } catch (const Error& error) {
             if (pause_ == first_pause) reports_.lost(error); // and could not be replaced at once
             if (error.cause() == ErrorCause::read_only)
@@ -95,7 +95,7 @@ void Listener::run(std::unique_ptr<db::Connection> session, const std::stop_toke
         }
         session.reset();
         stopped_.wait(-1, std::chrono::steady_clock::now() + pause_);
-        pause_ = std::clamp<std::chrono::milliseconds>(pause_ * 2, first_pause, longest_pause);
+        pause_ = std::clamp<std::chrono::milliseconds>(pause_ * 2, first_pause, max_pause);
     }
 }
 
@@ -107,7 +107,7 @@ bool Listener::hear(db::Connection& session, const std::stop_token& stop) {
     const auto since = std::chrono::steady_clock::now();
     static_cast<void>(session.run(std::array{announce_.call(to_itself)}));
     auto next_look = std::chrono::steady_clock::now() +
-                     std::min<std::chrono::milliseconds>(longest_way, 2 * interval_);
+                     std::min<std::chrono::milliseconds>(max_way, 2 * interval_);
     while (!stop.stop_requested()) {
         if (wake(session.notifications())) {
             hears = true;

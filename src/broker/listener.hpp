@@ -26,13 +26,13 @@ class Listener {
 public:
     struct Reports {
         std::function<void(std::string_view channel, std::string_view group)>
-            wake;                                   // empty group: all
-        std::function<void(const Error&)> lost;     // once an outage
-        std::function<void(std::string_view)> deaf; // why notifications do not arrive
+            wake;                                        // empty group: all
+        std::function<void(const Error&)> lost;          // once an outage
+        std::function<void(std::string_view)> poll_only; // why notifications do not arrive
     };
 
     // Why nothing arrives behind a proxy that shares sessions.
-    static const std::string_view deafness;
+    static const std::string_view poll_only_warning;
 
     // interval: between two looks whether the session still lives.
     Listener(

@@ -17,13 +17,13 @@ namespace rowq::detail::broker {
 
 namespace {
 
-constexpr std::size_t most_brokers = 16;
+constexpr std::size_t max_brokers = 16;
 constexpr std::array signals{SIGINT, SIGTERM};
 
 // What a signal handler can reach is global by nature; empty whenever no broker runs.
 struct SignalGuardMutex : std::mutex {};
-std::atomic<pid_t> signal_owner{0};                     // the process that `listeners` belongs to
-std::array<std::atomic<int>, most_brokers> listeners{}; // descriptor + 1; 0: free
+std::atomic<pid_t> signal_owner{0};                    // the process that `listeners` belongs to
+std::array<std::atomic<int>, max_brokers> listeners{}; // descriptor + 1; 0: free
 std::atomic<int> arrived{0};
 std::array<struct sigaction, signals.size()> former{};
 

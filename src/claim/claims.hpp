@@ -1,9 +1,9 @@
 // The claims of one subscription: how rows come into work and leave it again, whatever the form.
 #pragma once
 
+#include "claim/cancellation.hpp"
+#include "claim/disconnect_monitor.hpp"
 #include "claim/queue.hpp"
-#include "claim/signal.hpp"
-#include "claim/watcher.hpp"
 #include "db/open_transaction.hpp"
 
 #include <rowq/detail/delivery_state.hpp>
@@ -41,14 +41,14 @@ public:
     [[nodiscard]] bool wrote() const { return transaction && transaction->begun(); }
 
     Content content;
-    std::shared_ptr<Signal> signal = std::make_shared<Signal>();
+    std::shared_ptr<Cancellation> signal = std::make_shared<Cancellation>();
 };
 
 struct Claimed {
-    db::Few<std::unique_ptr<Held>, 1> rows; // in claim order
-    bool full = false;                      // as many as were asked for: there may be more
-    bool everywhere = true;                 // looked for; else only where `wake` told of rows
-    bool blocked = false; // deliveries in work here may hold the keys that it lacked
+    db::SmallVector<std::unique_ptr<Held>, 1> rows; // in claim order
+    bool full = false;                              // as many as were asked for: there may be more
+    bool everywhere = true; // looked for; else only where `wake` told of rows
+    bool blocked = false;   // deliveries in work here may hold the keys that it lacked
 };
 
 // Where a settlement leaves its row.
@@ -81,15 +81,15 @@ public:
     [[nodiscard]] virtual Claimed claim(std::size_t n, std::stop_token stop) = 0;
 
     // Rows, at most, that may be claimed before a worker is free for them. Where there are any, rows are settled while their workers go on.
-    [[nodiscard]] virtual std::size_t most_ahead() const noexcept { return 0; }
-    [[nodiscard]] bool runs_ahead() const noexcept { return most_ahead() > 0; }
+    [[nodiscard]] virtual std::size_t max_prefetch() const noexcept { return 0; }
+    [[nodiscard]] bool prefetches() const noexcept { return max_prefetch() > 0; }
 
     // Tells `owner` when it is committed, or an Error; the row is then no longer in work here: it comes back by itself. Returns before or after.
     // hurries: the caller had rather wait for it than have it wait for others.
-    virtual void settle(Finished finished, bool hurries) = 0;
+    virtual void settle(Finished finished, bool flush_now) = 0;
 
     // The same for what one claim has brought, in one commit where the form can; each row ends for itself.
-    virtual void settle_batch(std::vector<Finished> batch, bool hurries);
+    virtual void settle_batch(std::vector<Finished> batch, bool flush_now);
 
     // Both, in one round trip where the form can. Empty: no claim was made, since the settlement failed or has no verdict yet. Throws what the claim throws; the settlement's
     // verdict is told in any case.
@@ -97,13 +97,13 @@ public:
         Finished finished, std::stop_token stop);
 
     // The row returns at once; one that was never started gets its attempt back.
-    virtual void give_back(Held& held, bool unstarted) = 0;
+    virtual void release(Held& held, bool unstarted) = 0;
 
     // A row may have entered the queue, or come back to it; its group, where somebody tells.
     virtual void wake(std::string_view) {}
 
     // The next claim looks for rows that nobody has told of, too.
-    virtual void look_everywhere() {}
+    virtual void poll_all_groups() {}
 
     // No statement is repeated and no lease renewed from here on.
     virtual void abandon() noexcept {}
@@ -119,10 +119,11 @@ struct Reports {
     std::function<void(const Id&, std::string_view)> warning = {};
 };
 
-class Keeper;
+class LeaseRenewer;
 class Settler;
 
 [[nodiscard]] std::unique_ptr<Claims> make_claims(
-    const Queue& queue, Watcher& watcher, Settler& settler, Keeper& keeper, Reports reports);
+    const Queue& queue, DisconnectMonitor& monitor, Settler& settler, LeaseRenewer& renewer,
+    Reports reports);
 
 } // namespace rowq::detail::claim

@@ -51,8 +51,8 @@ struct QueueStatements {
     Prepared ack_found;
     Prepared retry;
     Prepared retry_after;
-    Prepared give_back;
-    Prepared give_back_later;
+    Prepared release;
+    Prepared release_later;
     std::vector<Prepared> dead_letter;
     Prepared look;
     Prepared renew;
@@ -65,8 +65,8 @@ struct QueueStatements {
     Prepared passed_over;
 
     // Those of the user's.
-    std::array<Prepared, 5> own; // settlements by Outcome::Kind; empty: rowq's
-    Prepared own_renew;
+    std::array<Prepared, 5> custom; // settlements by Outcome::Kind; empty: rowq's
+    Prepared custom_renew;
     Prepared fetch; // what handlers get, where the claim's rows do not have it
 };
 
@@ -131,7 +131,7 @@ struct Queue {
     std::chrono::microseconds lease_step{1}; // of the column that holds its end
 
     // The earliest end among the leases of this subscription's unsettled jobs; written by its
-    // Keeper::Line. Claims take over only leases that ended earlier, and so never their own.
+    // Keeper::LeaseSet. Claims take over only leases that ended earlier, and so never their own.
     std::shared_ptr<std::atomic<Timestamp>> oldest_lease =
         std::make_shared<std::atomic<Timestamp>>(Timestamp::max());
 
@@ -151,7 +151,7 @@ struct Queue {
     }
 
     // What a claim sends: its own statement last, which answers. first: what finds the groups that it claims from.
-    using ClaimCalls = db::Few<db::Call, 4>;
+    using ClaimCalls = db::SmallVector<db::Call, 4>;
     [[nodiscard]] ClaimCalls calls(
         const Prepared& claim, const Inputs& inputs, std::optional<db::Call> first = {}) const {
         ClaimCalls calls;

@@ -1,7 +1,7 @@
 // Keeps a subscription's statements valid while its table is migrated.
 #include "claim/schema_tracker.hpp"
 
-#include "claim/opening.hpp"
+#include "claim/preflight/startup_checks.hpp"
 
 #include <optional>
 #include <utility>
@@ -43,16 +43,16 @@ public:
         return claim(1, std::move(stop));
     }
 
-    std::size_t most_ahead() const noexcept override { return claims_->most_ahead(); }
-    void settle(Finished finished, bool hurries) override {
-        claims_->settle(std::move(finished), hurries);
+    std::size_t max_prefetch() const noexcept override { return claims_->max_prefetch(); }
+    void settle(Finished finished, bool flush_now) override {
+        claims_->settle(std::move(finished), flush_now);
     }
-    void settle_batch(std::vector<Finished> batch, bool hurries) override {
-        claims_->settle_batch(std::move(batch), hurries);
+    void settle_batch(std::vector<Finished> batch, bool flush_now) override {
+        claims_->settle_batch(std::move(batch), flush_now);
     }
-    void give_back(Held& held, bool unstarted) override { claims_->give_back(held, unstarted); }
+    void release(Held& held, bool unstarted) override { claims_->release(held, unstarted); }
     void wake(std::string_view group) override { claims_->wake(group); }
-    void look_everywhere() override { claims_->look_everywhere(); }
+    void poll_all_groups() override { claims_->poll_all_groups(); }
     void abandon() noexcept override { claims_->abandon(); }
 
 private:

@@ -1,37 +1,37 @@
 // Sessions that hold rows, watched while a handler runs.
 #include "claim/session.hpp"
 
-#include "claim/settling.hpp"
+#include "claim/settle/settlement.hpp"
 
 namespace rowq::detail::claim {
 
-WatchedSession::WatchedSession(db::PooledConnection connection, Watcher& watcher) noexcept
-    : connection_(std::move(connection)), watcher_(&watcher) {}
+WatchedSession::WatchedSession(db::PooledConnection connection, DisconnectMonitor& monitor) noexcept
+    : connection_(std::move(connection)), monitor_(&monitor) {}
 
 WatchedSession::WatchedSession(WatchedSession&& other) noexcept
     : connection_(std::move(other.connection_)),
-      watcher_(other.watcher_),
+      monitor_(other.monitor_),
       watch_(std::exchange(other.watch_, 0)) {}
 
 WatchedSession& WatchedSession::operator=(WatchedSession&& other) noexcept {
     if (this == &other) return *this;
     let_go();
     connection_ = std::move(other.connection_);
-    watcher_ = other.watcher_;
+    monitor_ = other.monitor_;
     watch_ = std::exchange(other.watch_, 0);
     return *this;
 }
 
 void WatchedSession::watch(std::function<void()> on_end) {
     if (watch_ == 0)
-        watch_ = watcher_->watch(connection_->socket(), std::move(on_end));
+        watch_ = monitor_->watch(connection_->socket(), std::move(on_end));
     else
-        watcher_->watch_on(watch_, std::move(on_end));
+        monitor_->watch_on(watch_, std::move(on_end));
 }
 
 void WatchedSession::let_go() noexcept {
     if (watch_ == 0) return;
-    watcher_->forget(std::exchange(watch_, 0), !connection_ || connection_->socket() < 0);
+    monitor_->forget(std::exchange(watch_, 0), !connection_ || connection_->socket() < 0);
 }
 
 void WatchedSession::discard() noexcept {

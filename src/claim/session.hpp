@@ -14,7 +14,7 @@ namespace rowq::detail::claim {
 class WatchedSession {
 public:
     WatchedSession() = default;
-    WatchedSession(db::PooledConnection connection, Watcher& watcher) noexcept;
+    WatchedSession(db::PooledConnection connection, DisconnectMonitor& monitor) noexcept;
     WatchedSession(WatchedSession&& other) noexcept;
     WatchedSession& operator=(WatchedSession&& other) noexcept;
     ~WatchedSession() { let_go(); }
@@ -25,7 +25,7 @@ public:
 
     void watch(std::function<void()> on_end);
     void rest() noexcept {
-        if (watch_ != 0) watcher_->rest(watch_);
+        if (watch_ != 0) monitor_->rest(watch_);
     }
     void discard() noexcept;
 
@@ -33,8 +33,8 @@ private:
     void let_go() noexcept;
 
     db::PooledConnection connection_;
-    Watcher* watcher_ = nullptr;
-    Watcher::Number watch_ = 0;
+    DisconnectMonitor* monitor_ = nullptr;
+    DisconnectMonitor::Number watch_ = 0;
 };
 
 class HeldBySession : public Held {
@@ -74,7 +74,7 @@ void check_settled(
 
 // What is tried, as the verdict that an owner hears.
 template <class Work>
-std::exception_ptr refusal_of(const Work& work) {
+std::exception_ptr failure_of(const Work& work) {
     try {
         work();
         return nullptr;

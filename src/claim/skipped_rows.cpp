@@ -1,7 +1,7 @@
 // Retry schedule for rows that cannot be claimed.
 #include "claim/skipped_rows.hpp"
 
-#include "claim/refused_rows.hpp"
+#include "claim/unclaimable_rows.hpp"
 
 #include <algorithm>
 #include <memory>

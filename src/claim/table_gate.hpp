@@ -44,7 +44,7 @@ public:
     [[nodiscard]] bool locked() const noexcept { return locked_since_.load() != Time::min(); }
 
     // True once for each lock that lasts.
-    [[nodiscard]] bool worth_telling() noexcept {
+    [[nodiscard]] bool should_warn() noexcept {
         const auto since = locked_since_.load();
         return since != Time::min() && Time::clock::now() - since > long_lock &&
                !told_.exchange(true);
@@ -56,13 +56,13 @@ private:
     using Time = std::chrono::steady_clock::time_point;
 
     static constexpr std::chrono::milliseconds pause{100};
-    static constexpr std::chrono::seconds longest_wait{2}; // for an answer; then another asks
+    static constexpr std::chrono::seconds max_wait{2}; // for an answer; then another asks
 
     [[nodiscard]] bool ask() noexcept {
         auto until = closed_until_.load();
         if (until == Time::min()) return true;
         const auto now = Time::clock::now();
-        return until <= now && closed_until_.compare_exchange_strong(until, now + longest_wait);
+        return until <= now && closed_until_.compare_exchange_strong(until, now + max_wait);
     }
     void told_locked(Time since) noexcept {
         if (!locked()) locked_since_ = since;

@@ -92,7 +92,7 @@ void Completer::drop(Job& job) noexcept {
     listener_.on_settling(job, Caller::continues);
     std::exception_ptr failure;
     try {
-        claims_.give_back(*held, job.decision().reason != Decision::Reason::dropped);
+        claims_.release(*held, job.decision().reason != Decision::Reason::dropped);
     } catch (...) {
         failure = std::current_exception();
     }

@@ -26,11 +26,11 @@ SchedulerConfig scheduler_config(
         .workers = options.workers,
         .max_in_flight = options.max_in_flight,
         .batch_size = queue.batch,
-        .max_prefetch = claims.most_ahead(),
-        .max_concurrent_claims = claims.runs_ahead() ? 1 : options.workers,
+        .max_prefetch = claims.max_prefetch(),
+        .max_concurrent_claims = claims.prefetches() ? 1 : options.workers,
         .single_fifo_group = config.reads_one_fifo_group(),
         .has_partition_keys = queue.table.keyed(),
-        .batch_shares_transaction = strategy == ClaimStrategy::row_lock && !claims.runs_ahead(),
+        .batch_shares_transaction = strategy == ClaimStrategy::row_lock && !claims.prefetches(),
         .drains = options.drain,
         .poll_interval = options.poll_interval,
         .poison =
@@ -54,7 +54,7 @@ Consumer::Consumer(const SubscriptionConfig& config, claim::Queue queue, BrokerC
       context_(std::move(context)),
       queue_(std::move(queue)),
       claims_(claim::make_claims(
-          queue_, context_.watcher, context_.settler, context_.keeper, strategy_reports())),
+          queue_, context_.monitor, context_.settler, context_.renewer, strategy_reports())),
       redeliveries_(queue_, config.options->max_attempts.has_value(), reporter_),
       policy_(queue_, *config.options, redeliveries_, reporter_, shutdown_.get_token()),
       completer_(queue_, *config.options, *claims_, policy_, redeliveries_, reporter_, *this),
@@ -147,7 +147,7 @@ void Consumer::run_task(Lock& lock, JobList jobs) {
     std::optional<std::chrono::nanoseconds> handler_time;
     std::optional<Completer::Chained> chained;
     try {
-        db::Few<Execution, 1> executions;
+        db::SmallVector<Execution, 1> executions;
         for (const auto& job : jobs)
             executions.push_back(
                 {.job = &as_job(job), .decision = policy_.before_run(as_job(job))});
@@ -167,7 +167,7 @@ void Consumer::run_task(Lock& lock, JobList jobs) {
 }
 
 void Consumer::prepare_claim(const Scheduler::Claim& claim, Time now) {
-    if (claim.is_poll) claims_->look_everywhere();
+    if (claim.is_poll) claims_->poll_all_groups();
     *queue_.suspect_threshold = claim.isolated ? 0 : claim.suspect_threshold.value_or(0);
     const bool keyed = queue_.table.keyed();
     auto keys = keyed ? scheduler_.jobs().partitions().keys() : std::vector<Id>();
@@ -240,7 +240,7 @@ void Consumer::inspect_queue(bool idle, WakeEpoch epoch) try {
 }
 
 void Consumer::warn_about_table_lock() const {
-    if (!queue_.gate->worth_telling()) return;
+    if (!queue_.gate->should_warn()) return;
     reporter_.warn(fmt::format(
         "another session has had the table locked for more than {} s; claims and settlements are waiting",
         claim::TableGate::long_lock.count()));
@@ -406,7 +406,7 @@ std::size_t Consumer::release_running(Time deadline) {
 // A claim may be stuck behind a table lock. If its job would be held by the connection, closing the
 // connection releases it, so a short wait is enough. A lease would remain.
 bool Consumer::wait_for_claims(Time deadline) {
-    if (!claims_->runs_ahead()) deadline = std::min(deadline, Time::clock::now() + 1s);
+    if (!claims_->prefetches()) deadline = std::min(deadline, Time::clock::now() + 1s);
     Lock lock(mutex_);
     return changed_.wait_until(lock, deadline, [&] { return scheduler_.pending_claims() == 0; });
 }

@@ -21,9 +21,9 @@ namespace rowq::detail::consume {
 // What the consumers of one broker share.
 struct BrokerContext {
     Observer& observer;
-    claim::Watcher& watcher;
+    claim::DisconnectMonitor& monitor;
     claim::Settler& settler;
-    claim::Keeper& keeper;
+    claim::LeaseRenewer& renewer;
     ThreadPool& threads;
     std::atomic<std::size_t>& idle_workers;
     std::function<void()> on_drained; // called by a worker that finds its queue empty

@@ -53,7 +53,7 @@ public:
         const Decision& decision, SettledCallback callback = {});
     [[nodiscard]] const Decision& decision() const noexcept { return decision_; } // after take()
 
-    [[nodiscard]] claim::Signal& signal() const noexcept { return *signal_; }
+    [[nodiscard]] claim::Cancellation& signal() const noexcept { return *signal_; }
     // Whether the lease has run out, which can go unnoticed if this process was suspended.
     [[nodiscard]] bool expired(Timestamp now);
     // Returns a lost job's connection to the pool although its handler is still running.
@@ -104,7 +104,7 @@ private:
     db::OwningProcess process_;
     std::weak_ptr<Completer> completer_;
     std::string table_;
-    std::shared_ptr<claim::Signal> signal_;
+    std::shared_ptr<claim::Cancellation> signal_;
     std::size_t fingerprint_;
     std::chrono::steady_clock::time_point claimed_at_ = std::chrono::steady_clock::now();
     std::atomic<std::thread::id> handler_thread_{};

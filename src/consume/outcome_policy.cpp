@@ -222,11 +222,11 @@ Decision OutcomePolicy::after_decode_error(const Job& job, const std::exception&
     using namespace std::chrono_literals;
     Decision decision;
     if (const auto outcome =
-            after_undecodable(queue_.table, options_, job.attempt(), retry_jitter()))
+            decode_error_outcome(queue_.table, options_, job.attempt(), retry_jitter()))
         decision = after_outcome(job, without_commit(job, *outcome), false);
     else
         redeliveries_.skip(
-            job, std::clamp<std::chrono::milliseconds>(options_.longest_backoff, 1s, 24h));
+            job, std::clamp<std::chrono::milliseconds>(options_.max_backoff, 1s, 24h));
     reporter_.report(
         {.kind = Event::Kind::undecodable, .outcome = decision.outcome, .text = log_text(error)},
         &job);

@@ -27,82 +27,83 @@ public:
     [[nodiscard]] bool enter(const RowPtr& row) {
         const auto& key = row->partition_key();
         if (!key) return true;
-        Line& line = lines_[*key];
-        if (++line.in_hand == 1) {
-            line.first = row.get();
+        Partition& partition = partitions_[*key];
+        if (++partition.in_flight == 1) {
+            partition.first = row.get();
             return true;
         }
-        line.waiting.push_back(row);
+        partition.waiting.push_back(row);
         ++waiting_;
         return false;
     }
 
     // It was claimed with others that it runs with, whatever their keys.
     void join(const Row& row) {
-        if (row.partition_key()) ++lines_[*row.partition_key()].in_hand;
+        if (row.partition_key()) ++partitions_[*row.partition_key()].in_flight;
     }
 
     // It is no longer ready or in work. Returns the next of its key, if that may start now: not past a row that returns to its place.
     [[nodiscard]] RowPtr leave(const Row& row, bool returns) {
-        Line* const line = line_of(row);
-        if (line == nullptr || line->first != &row) return nullptr;
-        line->first = nullptr;
-        if (returns || line->waiting.empty()) return nullptr;
-        auto next = std::move(line->waiting.front());
-        line->waiting.pop_front();
+        Partition* const partition = partition_of(row);
+        if (partition == nullptr || partition->first != &row) return nullptr;
+        partition->first = nullptr;
+        if (returns || partition->waiting.empty()) return nullptr;
+        auto next = std::move(partition->waiting.front());
+        partition->waiting.pop_front();
         --waiting_;
-        line->first = next.get();
+        partition->first = next.get();
         return next;
     }
 
     // It is settled, or back. Returns those that waited behind a row that went back to its place, to follow it there.
     [[nodiscard]] Rows gone(const Row& row) noexcept {
         Rows following;
-        Line* const line = line_of(row);
-        if (line == nullptr) return following;
-        --line->in_hand;
-        if (line->first == nullptr && line->in_hand == line->waiting.size()) take(*line, following);
-        if (line->in_hand == 0) lines_.erase(*row.partition_key());
+        Partition* const partition = partition_of(row);
+        if (partition == nullptr) return following;
+        --partition->in_flight;
+        if (partition->first == nullptr && partition->in_flight == partition->waiting.size())
+            take(*partition, following);
+        if (partition->in_flight == 0) partitions_.erase(*row.partition_key());
         return following;
     }
 
     [[nodiscard]] std::size_t waiting() const noexcept { return waiting_; }
     [[nodiscard]] Rows take_waiting() { // all
         Rows rows;
-        for (auto& [key, line] : lines_) take(line, rows);
+        for (auto& [key, partition] : partitions_) take(partition, rows);
         return rows;
     }
 
     [[nodiscard]] bool has_key_of(const Row& row) const {
-        return row.partition_key() && lines_.contains(*row.partition_key());
+        return row.partition_key() && partitions_.contains(*row.partition_key());
     }
-    [[nodiscard]] bool empty() const noexcept { return lines_.empty(); }
+    [[nodiscard]] bool empty() const noexcept { return partitions_.empty(); }
     [[nodiscard]] std::vector<Id> keys() const {
         std::vector<Id> keys;
-        keys.reserve(lines_.size());
-        for (const auto& [key, line] : lines_) keys.emplace_back(key);
+        keys.reserve(partitions_.size());
+        for (const auto& [key, partition] : partitions_) keys.emplace_back(key);
         return keys;
     }
 
 private:
-    struct Line {
+    struct Partition {
         const Row* first = nullptr; // ready or in work
         Rows waiting;
-        std::size_t in_hand = 0; // those on their way back included
+        std::size_t in_flight = 0; // those on their way back included
     };
 
-    [[nodiscard]] Line* line_of(const Row& row) {
+    [[nodiscard]] Partition* partition_of(const Row& row) {
         if (!row.partition_key()) return nullptr;
-        const auto place = lines_.find(*row.partition_key());
-        return place == lines_.end() ? nullptr : &place->second;
+        const auto place = partitions_.find(*row.partition_key());
+        return place == partitions_.end() ? nullptr : &place->second;
     }
 
-    void take(Line& line, Rows& rows) noexcept {
-        waiting_ -= line.waiting.size();
-        rows.splice(rows.end(), line.waiting);
+    void take(Partition& partition, Rows& rows) noexcept {
+        waiting_ -= partition.waiting.size();
+        rows.splice(rows.end(), partition.waiting);
     }
 
-    std::unordered_map<std::string, Line> lines_;
+    std::unordered_map<std::string, Partition> partitions_;
     std::size_t waiting_ = 0;
 };
 

@@ -32,7 +32,7 @@ bool keeps_place(const Decision& decision, const Table& table) noexcept {
 void RedeliveryGuard::record(const Job& job, const Error* failure) {
     const auto& outcome = job.decision().outcome;
     const bool custom_sql =
-        outcome && !queue_.statements.own[static_cast<std::size_t>(outcome->kind())].empty();
+        outcome && !queue_.statements.custom[static_cast<std::size_t>(outcome->kind())].empty();
     if (outcome == ack() && failure == nullptr && !custom_sql && !active_) return;
 
     std::unique_lock lock(mutex_);

@@ -16,11 +16,11 @@ Outcome after_failure(
     const Table& table, const SubscriptionOptions& options, int attempt, double jitter) noexcept {
     if (!table.has(Role::retry_after)) return retry();
     const std::chrono::duration<double, std::milli> delay(
-        backoff(attempt, options.first_backoff, options.longest_backoff));
+        backoff(attempt, options.first_backoff, options.max_backoff));
     return retry_after(delay * (1 - jitter / 2));
 }
 
-std::optional<Outcome> after_undecodable(
+std::optional<Outcome> decode_error_outcome(
     const Table& table, const SubscriptionOptions& options, int attempt, double jitter) noexcept {
     if (options.on_decode_error) return *options.on_decode_error;
     if (!options.dead_letter.empty()) return dead_letter();

@@ -20,7 +20,7 @@ namespace rowq::detail::consume {
     const Table& table, const SubscriptionOptions& options, int attempt, double jitter) noexcept;
 
 // The outcome for a job that cannot be decoded. Empty: skip the job and leave its row unchanged.
-[[nodiscard]] std::optional<Outcome> after_undecodable(
+[[nodiscard]] std::optional<Outcome> decode_error_outcome(
     const Table& table, const SubscriptionOptions& options, int attempt, double jitter) noexcept;
 
 // The outcome as it is settled: a row that has used up its attempts moves instead of being retried.

@@ -8,7 +8,7 @@ namespace rowq::detail::consume {
 
 namespace {
 
-constexpr std::chrono::seconds longest_idle{1};
+constexpr std::chrono::seconds max_idle{1};
 
 } // namespace
 
@@ -39,7 +39,7 @@ void ThreadPool::run(std::function<void()> task) {
 
 void ThreadPool::serve(Place self) {
     std::unique_lock lock(mutex_);
-    while (changed_.wait_for(lock, longest_idle, [&] { return !tasks_.empty() || stopping_; }) &&
+    while (changed_.wait_for(lock, max_idle, [&] { return !tasks_.empty() || stopping_; }) &&
            !tasks_.empty()) {
         auto task = std::move(tasks_.front());
         tasks_.pop_front();

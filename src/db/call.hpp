@@ -1,7 +1,7 @@
 // A statement on its way to a database, and what comes back.
 #pragma once
 
-#include "db/few.hpp"
+#include "db/small_vector.hpp"
 
 #include <rowq/value.hpp>
 
@@ -35,7 +35,7 @@ private:
     std::size_t hash_ = 0;
 };
 
-using Parameters = Few<Value, 8>;
+using Parameters = SmallVector<Value, 8>;
 
 // One execution. Parameters stand in the order of the text's placeholders. A text parameter may be sent for a column of any type:
 // the server parses it (JSON, UUID, arrays written as the database writes them, times); the driver sends it raw where the server
@@ -70,6 +70,6 @@ struct Result {
 };
 
 // What the calls of a run gave, in their order.
-using Results = Few<Result, 2>;
+using Results = SmallVector<Result, 2>;
 
 } // namespace rowq::detail::db

@@ -3,10 +3,10 @@
 
 #include "db/changes.hpp"
 #include "db/connection.hpp"
-#include "db/holds.hpp"
+#include "db/file_locks.hpp"
 #include "db/kind.hpp"
-#include "db/loan.hpp"
 #include "db/pool.hpp"
+#include "db/pooled_transaction.hpp"
 #include "db/user_session.hpp"
 
 #include <rowq/dialect.hpp>
@@ -76,7 +76,7 @@ public:
 
     // A transaction for work that takes its time. SQLite: the process's one writer, so all other writes wait until it is back; refused to a thread
     // that has it already. Throws Error.
-    [[nodiscard]] virtual std::unique_ptr<Loan> lend(Limits limits) = 0;
+    [[nodiscard]] virtual std::unique_ptr<PooledTransaction> lend(Limits limits) = 0;
 
     // Throws `database` where it was opened to be read only.
     virtual void check_writable() const {}
@@ -103,7 +103,7 @@ public:
     [[nodiscard]] virtual std::unique_ptr<UserSession> borrow(void* handle) = 0;
 
     // Holds on rows and keys for a database without locks; null where sessions lock.
-    [[nodiscard]] virtual Holds* holds() noexcept = 0;
+    [[nodiscard]] virtual FileLocks* file_locks() noexcept = 0;
 
     // Reduces the page cache of an embedded database, for a process that only appends rows.
     virtual void shrink_cache() {}

@@ -21,8 +21,8 @@ using namespace std::chrono_literals;
 using Time = std::chrono::steady_clock::time_point;
 
 constexpr auto first_pause = 200ms; // each is shortened by up to half, at random
-constexpr auto longest_pause = 5'000ms;
-constexpr std::chrono::milliseconds longest_wait =
+constexpr auto max_pause = 5'000ms;
+constexpr std::chrono::milliseconds max_wait =
     std::chrono::hours(24 * 365); // keeps deadlines within the clock's range
 
 // While the URL still leads to a read-only server, a connection is replaced at most this often.
@@ -96,7 +96,7 @@ struct Pool::Shared {
 
 void Pool::Shared::take_place(
     bool spare, const std::stop_token& stop, std::chrono::milliseconds limit) {
-    const auto deadline = std::chrono::steady_clock::now() + std::min(limit, longest_wait);
+    const auto deadline = std::chrono::steady_clock::now() + std::min(limit, max_wait);
     std::unique_lock lock(mutex);
     if (closed || stop.stop_requested()) throw closed_error();
     if (try_take(spare)) return;
@@ -137,8 +137,7 @@ void Pool::Shared::failed(const Error& error) {
     last_error = error;
     const auto now = std::chrono::steady_clock::now();
     if (pause > 0ms && now < next_attempt) return; // one outage, seen by several at once
-    pause =
-        pause == 0ms ? first_pause : std::min<std::chrono::milliseconds>(pause * 2, longest_pause);
+    pause = pause == 0ms ? first_pause : std::min<std::chrono::milliseconds>(pause * 2, max_pause);
     if (error.cause() == ErrorCause::read_only) {
         last_read_only = now;
         pause = std::min(pause, read_only_reconnect_interval);
@@ -200,7 +199,7 @@ PooledConnection Pool::acquire(std::stop_token stop, bool spare) {
 PooledConnection Pool::acquire_spare(std::mutex& line, std::stop_token stop) {
     {
         const std::lock_guard in_line(line);
-        shared_->take_place(true, stop, longest_wait);
+        shared_->take_place(true, stop, max_wait);
     }
     return {*this, shared_->find_or_make(true), true};
 }
@@ -272,7 +271,7 @@ PooledConnection::PooledConnection(PooledConnection&& other) noexcept
 
 PooledConnection& PooledConnection::operator=(PooledConnection&& other) noexcept {
     if (this != &other) {
-        give_back();
+        release();
         pool_ = std::exchange(other.pool_, nullptr);
         connection_ = std::move(other.connection_);
         spare_ = other.spare_;
@@ -280,9 +279,9 @@ PooledConnection& PooledConnection::operator=(PooledConnection&& other) noexcept
     return *this;
 }
 
-PooledConnection::~PooledConnection() { give_back(); }
+PooledConnection::~PooledConnection() { release(); }
 
-void PooledConnection::give_back() noexcept {
+void PooledConnection::release() noexcept {
     if (!connection_) return;
     if (connection_->in_transaction() && connection_->usable()) connection_->rollback();
     connection_->reset_session();

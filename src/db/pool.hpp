@@ -28,7 +28,7 @@ public:
     [[nodiscard]] Connection* operator->() const noexcept { return connection_.get(); }
     [[nodiscard]] explicit operator bool() const noexcept { return connection_ != nullptr; }
 
-    void give_back() noexcept;
+    void release() noexcept;
     void discard() noexcept;
 
 private:

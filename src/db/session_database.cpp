@@ -9,15 +9,16 @@ namespace rowq::detail::db {
 
 namespace {
 
-class SessionLoan final : public Loan {
+class SessionTransaction final : public PooledTransaction {
 public:
-    SessionLoan(PooledConnection connection, Limits limits) : connection_(std::move(connection)) {
+    SessionTransaction(PooledConnection connection, Limits limits)
+        : connection_(std::move(connection)) {
         static_cast<void>(connection_->run({}, {.begin = true, .limits = limits}));
     }
     Connection& session() override { return *connection_; }
     void commit() override {
         static_cast<void>(connection_->run({}, {.commit = true}));
-        connection_.give_back();
+        connection_.release();
     }
 
 private:
@@ -66,8 +67,8 @@ Results SessionDatabase::transact(const Work& work, Limits limits) {
     }
 }
 
-std::unique_ptr<Loan> SessionDatabase::lend(Limits limits) {
-    return std::make_unique<SessionLoan>(pool_.acquire({}, true), limits);
+std::unique_ptr<PooledTransaction> SessionDatabase::lend(Limits limits) {
+    return std::make_unique<SessionTransaction>(pool_.acquire({}, true), limits);
 }
 
 void SessionDatabase::prepare(std::span<const Query> queries) {

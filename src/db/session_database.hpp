@@ -43,13 +43,13 @@ public:
     [[nodiscard]] Server server() override;
     Results read(std::span<const Call> calls, Limits limits) override;
     Results transact(const Work& work, Limits limits) override;
-    [[nodiscard]] std::unique_ptr<Loan> lend(Limits limits) override;
+    [[nodiscard]] std::unique_ptr<PooledTransaction> lend(Limits limits) override;
     void prepare(std::span<const Query> queries) override;
     [[nodiscard]] Pool* pool() noexcept override { return &pool_; }
     [[nodiscard]] std::unique_ptr<Connection> connect_apart() override {
         return driver_->connect().connection;
     }
-    [[nodiscard]] Holds* holds() noexcept override { return nullptr; }
+    [[nodiscard]] FileLocks* file_locks() noexcept override { return nullptr; }
     [[nodiscard]] std::unique_ptr<UserSession> borrow(void* handle) override {
         return driver_->borrow(handle);
     }

@@ -5,7 +5,7 @@
 #include "db/values.hpp"
 #include "query/prepared.hpp"
 #include "sql/dialect.hpp"
-#include "sql/text.hpp"
+#include "sql/sql_builder.hpp"
 
 #include <rowq/error.hpp>
 

@@ -9,7 +9,7 @@ namespace rowq::detail {
 
 namespace {
 
-constexpr std::size_t most_parameters = 30'000; // of a statement; SQLite takes 32,766
+constexpr std::size_t max_parameters = 30'000; // of a statement; SQLite takes 32,766
 
 } // namespace
 
@@ -33,8 +33,8 @@ JoinedInserts::JoinedInserts(
 
 std::size_t JoinedInserts::next(std::size_t rows) const noexcept {
     if (own_.empty()) return 1;
-    std::size_t size = most_rows;
-    while (size > 1 && (size > rows || size * one_.statement().parameters.size() > most_parameters))
+    std::size_t size = max_rows;
+    while (size > 1 && (size > rows || size * one_.statement().parameters.size() > max_parameters))
         size /= 10;
     return size;
 }

@@ -31,7 +31,7 @@ private:
 class JoinedInserts {
 public:
     // The rows of one message, which is one insert where it is full: MySQL and MariaDB copy what is left of a message for each of its statements.
-    static constexpr std::size_t most_rows = 1'000;
+    static constexpr std::size_t max_rows = 1'000;
 
     JoinedInserts(Inserts& inserts, const sql::Dialect& dialect, const sql::InsertShape& shape);
 

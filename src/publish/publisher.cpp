@@ -5,7 +5,7 @@
 #include "db/retrying.hpp"
 #include "db/values.hpp"
 #include "publish/inserts.hpp"
-#include "query/announcer.hpp"
+#include "query/notifier.hpp"
 #include "query/prepared.hpp"
 #include "sql/dialect.hpp"
 #include "table/description.hpp"
@@ -57,7 +57,7 @@ struct PublisherCore::State {
     State(Broker& b, const Description& description, std::string g, bool mode)
         : lent(database_of(b)),
           clock(clock_of(b)),
-          announcer(announcer_of(b)),
+          notifier(notifier_of(b)),
           table(description),
           group(std::move(g)),
           row_mode(mode) {}
@@ -66,7 +66,7 @@ struct PublisherCore::State {
         return Error(code, text).at(table.name(), group.empty() ? table.name() : group);
     }
 
-    void check_declaration() const;
+    void check_config() const;
     [[nodiscard]] std::shared_ptr<db::Database> open() const;
     void check_headers(const std::string& text) const;
     [[nodiscard]] std::vector<Value> written_columns(std::vector<Value> row) const;
@@ -79,7 +79,7 @@ struct PublisherCore::State {
     db::OwningProcess process;
     std::weak_ptr<db::Database> lent; // the broker's
     std::shared_ptr<const Clock> clock;
-    std::weak_ptr<query::Announcer> announcer;
+    std::weak_ptr<query::Notifier> notifier;
     Table table;
     std::string group;
     bool row_mode;
@@ -87,7 +87,7 @@ struct PublisherCore::State {
     Inserts inserts{table};
 };
 
-void PublisherCore::State::check_declaration() const {
+void PublisherCore::State::check_config() const {
     if (table.has(Role::queue) && group.empty())
         throw located(
             ErrorCode::invalid_config, "the table has groups: name the one to publish into");
@@ -239,9 +239,9 @@ std::vector<db::Call> PublisherCore::Push::calls(std::size_t& next) const {
     inputs.row = &written;
     const bool first = next == 0;
     std::vector<db::Call> rows;
-    rows.reserve(std::min(rows_.count - next, JoinedInserts::most_rows));
+    rows.reserve(std::min(rows_.count - next, JoinedInserts::max_rows));
     std::size_t bytes = 0;
-    for (; next < rows_.count && rows.size() < JoinedInserts::most_rows && bytes < most_bytes;
+    for (; next < rows_.count && rows.size() < JoinedInserts::max_rows && bytes < most_bytes;
          ++next) {
         auto values = rows_.row(next);
         if (state_.row_mode) values = state_.written_columns(std::move(values));
@@ -314,7 +314,7 @@ std::vector<Id> PublisherCore::State::write(const Rows& rows, const Run& run) {
 }
 
 std::function<void()> PublisherCore::State::waker() const {
-    return [name = table.name(), queue = group, others = announcer] {
+    return [name = table.name(), queue = group, others = notifier] {
         wake_process(name, queue);
         if (const auto open = others.lock()) open->announce(name, queue);
     };
@@ -323,7 +323,7 @@ std::function<void()> PublisherCore::State::waker() const {
 PublisherCore::PublisherCore(
     Broker& broker, const Description& table, std::string group, bool row_mode)
     : state_(std::make_unique<State>(broker, table, std::move(group), row_mode)) {
-    state_->check_declaration();
+    state_->check_config();
 }
 PublisherCore::PublisherCore(PublisherCore&&) noexcept = default;
 PublisherCore& PublisherCore::operator=(PublisherCore&& other) noexcept {
@@ -355,9 +355,9 @@ std::vector<Id> PublisherCore::push(
 
 std::vector<Id> PublisherCore::push(
     NativeSession session, std::size_t count, const Row& row, const PushOptions& options) {
-    const auto announcer = state_->announcer.lock();
+    const auto notifier = state_->notifier.lock();
     Rows rows{count, row, options};
-    if (announcer) rows.last = announcer->announcement(state_->table.name(), state_->group);
+    if (notifier) rows.last = notifier->announcement(state_->table.name(), state_->group);
     bool committed = false;
     auto ids = state_->write(rows, [&](auto& database, const auto& work) {
         db::check_library(session.library, db::library_of(database.kind()));

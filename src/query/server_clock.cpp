@@ -26,7 +26,7 @@ namespace {
 using std::chrono::microseconds;
 
 constexpr std::chrono::seconds interval{10};
-constexpr std::chrono::seconds longest_answer{5};
+constexpr std::chrono::seconds max_answer{5};
 
 // Of which the quickest counts: a thread may have to wait before it sees its answer.
 constexpr int questions = 3;
@@ -76,7 +76,7 @@ void ServerClock::measure() const {
     const std::array calls{question_.call({})};
     std::optional<microseconds> boot;
     for (int i = 0; i < questions; ++i) {
-        const auto results = database->read(calls, {.answer = longest_answer});
+        const auto results = database->read(calls, {.answer = max_answer});
         const auto here = since_boot();
         const auto server = db::as_timestamp(results.front().at(0, 0)).value();
         boot = std::max(boot, std::optional(server.time_since_epoch() - here));

@@ -1,8 +1,8 @@
 // Reading catalogs, and the question whether an index serves the claim order.
 #include "sql/catalog.hpp"
 
-#include "sql/own.hpp"
-#include "sql/text.hpp"
+#include "sql/custom_sql.hpp"
+#include "sql/sql_builder.hpp"
 
 #include <algorithm>
 #include <array>

@@ -153,7 +153,7 @@ public:
     [[nodiscard]] virtual std::string grant_to_look(const Table& table) const = 0;
 
     // Rows of one text: the GRANTs for what the user may not do and a subscription's statements do. Empty where the database knows no rights.
-    [[nodiscard]] virtual Statement missing_rights(
+    [[nodiscard]] virtual Statement missing_privileges(
         const Table& table, const Catalog& catalog, std::string_view dead_letter) const = 0;
 
     // Problems of the described columns' types, one line each, naming column, type and what is needed.
@@ -177,7 +177,7 @@ public:
 
     // The DDL of an index that serves the claim order, and of one that finds what is in work of a fifo group in the lease form.
     [[nodiscard]] std::string claim_index_ddl(const Table& table) const;
-    [[nodiscard]] std::string in_work_index_ddl(const Table& table) const;
+    [[nodiscard]] std::string in_flight_index_ddl(const Table& table) const;
     [[nodiscard]] virtual std::string index_ddl(
         const Table& table, const IndexParts& index) const = 0;
 

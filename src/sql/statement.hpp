@@ -123,8 +123,8 @@ struct Statements {
     Statement retry;       // row lock: counts the attempt; lease: clears the lease; advisory: none
     Statement retry_after; // none without the role: retry stands in
     Statement
-        give_back; // lease, advisory: an unstarted row returns with its attempt; none in the row lock form
-    Statement give_back_later; // the same, due at `due_at`; none without the roles
+        release; // lease, advisory: an unstarted row returns with its attempt; none in the row lock form
+    Statement release_later; // the same, due at `due_at`; none without the roles
     std::vector<Statement>
         dead_letter; // in one transaction, each must change one row; empty without a destination
     Statement look;  // the row by its id, with its token in the lease form

@@ -10,7 +10,7 @@ namespace rowq {
 
 namespace {
 
-constexpr std::size_t longest_server_text = 500;
+constexpr std::size_t max_server_text = 500;
 
 std::string in_quotes(std::string_view name) { return std::string("\"").append(name) + '"'; }
 
@@ -23,11 +23,11 @@ std::string full_text(std::string_view text, const Error::Details& details) {
     if (!details.table.empty()) add("table ", in_quotes(details.table));
     if (!details.subscription.empty() && details.subscription != details.table)
         add("subscription ", in_quotes(details.subscription));
-    if (details.row) add("row ", detail::shortened(to_string(*details.row), longest_server_text));
+    if (details.row) add("row ", detail::shortened(to_string(*details.row), max_server_text));
     if (!details.server_text.empty() || !details.sqlstate.empty()) {
         places.append(places.empty() ? "" : "; ").append("the server says:");
         if (!details.server_text.empty())
-            places.append(" ").append(detail::shortened(details.server_text, longest_server_text));
+            places.append(" ").append(detail::shortened(details.server_text, max_server_text));
         if (!details.sqlstate.empty()) places.append(" [").append(details.sqlstate).append("]");
     }
     std::string line(text);

@@ -12,7 +12,7 @@ namespace rowq {
 namespace {
 
 Route queue_of(const Table<void>& table, std::string_view queue) {
-    const bool has_queues = detail::Table(table.description()).has(detail::Role::route);
+    const bool has_queues = detail::Table(table.description()).has(detail::Role::queue);
     return {table, has_queues ? std::string(queue) : std::string()};
 }
 
@@ -27,8 +27,8 @@ Route queue_of(const Table<void>& table, std::string_view queue) {
 
 Routes& Routes::add(std::string name, const Table<void>& table, std::string queue) {
     auto route = queue.empty() ? queue_of(table, name) : Route{table, std::move(queue)};
-    const auto [route, is_new] = names_.try_emplace(std::move(name), std::move(route));
-    if (!is_new) refuse_second("name", route->first);
+    const auto [entry, is_new] = names_.try_emplace(std::move(name), std::move(route));
+    if (!is_new) refuse_second("name", entry->first);
     return *this;
 }
 

@@ -73,7 +73,7 @@ TEST_P(Advisory, rows_of_different_keys_run_side_by_side) {
         .workers(4)
         .poll_interval(often);
     broker.start();
-    EXPECT_TRUE(eventually_told(Event::Kind::started, 4)) << recorder->troubles();
+    EXPECT_TRUE(eventually_reported(Event::Kind::started, 4)) << recorder->troubles();
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 4));
 }
@@ -110,7 +110,7 @@ TEST_P(Advisory, a_key_belongs_to_the_database_not_to_a_table) {
     other.subscribe(describe(strategy(), {}, "transfers"), "q", [](const std::string&) {})
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     insert(session(), {.id = 1, .account = "7"}, "transfers");
     insert(session(), {.id = 2, .account = "8"}, "transfers");
     other.start();
@@ -149,7 +149,7 @@ TEST_P(Advisory, counts_the_attempt_at_the_claim_and_leaves_no_transaction_open)
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); }).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     EXPECT_EQ(session().one("SELECT attempt FROM jobs"), "2");
     if (postgres()) {
         EXPECT_EQ(
@@ -175,7 +175,7 @@ TEST_P(AdvisoryOnPostgres, locks_one_key_for_one_row_whatever_the_backlog) {
     broker.subscribe(jobs({.processed_at = true}), "q", [&](const std::string&) { gate.wait(); })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     const std::string locks = "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND "
                               "database = (SELECT oid FROM pg_database WHERE datname = "
                               "current_database())";
@@ -207,7 +207,7 @@ TEST_P(
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     const std::string holders =
         of("pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory')", "",
            "id = IS_USED_LOCK(CONCAT(DATABASE(), '.accounts-a'))");

@@ -30,7 +30,7 @@ TEST_P(Announcements, of_a_group_start_its_rows_without_a_poll) {
     Broker broker = this->broker();
     never_poll(broker);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
     add({.id = 1});
     announce("q");
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
@@ -66,7 +66,7 @@ TEST_P(SilentLines, are_found_out_and_replaced) {
     // The session that listens is looked at as often as the shortest poll.
     broker.subscribe(jobs(), "other", [](const std::string&) {}).poll_interval(1s);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::idle, 2));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle, 2));
     between.hold_answers();
     ASSERT_TRUE(eventually([&] { return !recorder->errors(ErrorCode::connect).empty(); }))
         << recorder->troubles();

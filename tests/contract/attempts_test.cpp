@@ -178,7 +178,7 @@ TEST_P(Attempts, a_dead_letter_that_cannot_be_written_moves_nothing) {
         .max_attempts(5)
         .dead_letter("graveyard");
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::error)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Kind::error)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(recorder->all(Event::Kind::error).front().row, "1");
     EXPECT_EQ(count("payload = '\"keep\"'"), 1);

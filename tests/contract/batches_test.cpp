@@ -200,7 +200,7 @@ TEST_P(Batches, lose_no_more_than_the_row_whose_settlement_is_refused) {
         .poll_interval(often);
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 4)) << recorder->troubles();
-    ASSERT_TRUE(eventually_told(Event::Kind::error)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Kind::error)) << recorder->troubles();
     EXPECT_EQ(ids(), std::vector<std::string>{"3"});
     EXPECT_EQ(recorder->all(Event::Kind::error)[0].row, "3");
     EXPECT_EQ(seen->batches[0].size(), 5U);
@@ -224,7 +224,7 @@ TEST_P(BatchesOnPostgres, lose_no_more_than_the_row_that_a_commit_would_be_refus
         .poll_interval(often);
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 4)) << recorder->troubles();
-    ASSERT_TRUE(eventually_told(Event::Kind::error)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Kind::error)) << recorder->troubles();
     EXPECT_EQ(ids(), std::vector<std::string>{"3"});
     EXPECT_EQ(recorder->all(Event::Kind::error)[0].row, "3");
 }
@@ -249,7 +249,7 @@ TEST_P(BatchesOfLeases, lose_no_more_than_the_row_whose_lease_is_lost) {
         .poll_interval(often);
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 4)) << recorder->troubles();
-    ASSERT_TRUE(eventually_told(Event::Kind::error)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Kind::error)) << recorder->troubles();
     EXPECT_EQ(ids(), std::vector<std::string>{"3"});
     const auto errors = recorder->all(Event::Kind::error);
     EXPECT_EQ(errors[0].row, "3");
@@ -273,7 +273,7 @@ TEST_P(BatchesOfUnlockedRows, settle_all_rows_but_the_one_that_was_deleted) {
         .poll_interval(often);
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 99)) << recorder->troubles();
-    ASSERT_TRUE(eventually_told(Event::Kind::error)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Kind::error)) << recorder->troubles();
     const auto errors = recorder->all(Event::Kind::error);
     EXPECT_EQ(errors.size(), 1U);
     EXPECT_EQ(errors[0].row, "1");

@@ -49,7 +49,7 @@ protected:
     }
 
     void expect_each_ran_once(std::size_t total) {
-        EXPECT_TRUE(eventually_told(Event::Kind::settled, total)) << recorder->troubles();
+        EXPECT_TRUE(eventually_reported(Event::Kind::settled, total)) << recorder->troubles();
         EXPECT_EQ(count(), 0);
         EXPECT_EQ(recorder->count(Event::Kind::started), total) << recorder->troubles();
         EXPECT_EQ(recorder->count(Event::Kind::failed), 0U) << recorder->troubles();
@@ -87,7 +87,7 @@ TEST_P(BlockedSettlements, acks_commit_when_the_lock_ends_and_no_broker_reruns_t
     Broker first = impatient_broker();
     Broker second = impatient_broker();
     start(first);
-    ASSERT_TRUE(eventually_told(Event::Kind::started, 5));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started, 5));
     start(second);
     release_lock_late();
     expect_each_ran_once(5);
@@ -180,7 +180,7 @@ TEST_P(SettlementsBlockedByTableLock, commit_before_the_broker_claims_the_jobs_a
         .workers(4)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started, 3));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started, 3));
     lock_table(*blocker);
     gate.open();
     release_lock_late();

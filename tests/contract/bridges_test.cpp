@@ -1,7 +1,7 @@
 // Rows that are pushed into a transaction of another library's, on every database that it knows.
 #if ROWQ_WITH_PQXX && ROWQ_WITH_SQLITECPP && ROWQ_WITH_SOCI
 
-#include "db/mysql/address.hpp"
+#include "db/mysql/url.hpp"
 #include "support/matrix.hpp"
 
 #include <rowq/bridges/pqxx.hpp>
@@ -30,7 +30,7 @@ ROWQ_CASES(Bridges, cases_of(ClaimStrategy::lease));
 TEST_P(Bridges, of_soci_write_into_its_transaction) {
     std::string options = postgres() ? url() : "db=" + file() + " timeout=60";
     if (mysql()) {
-        const detail::db::MysqlAddress address(url());
+        const detail::db::MysqlUrl address(url());
         options = "db=" + address.database + " user=" + address.user +
                   " password=" + address.password + " unix_socket=" + address.socket;
     }

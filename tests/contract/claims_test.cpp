@@ -1,5 +1,5 @@
 // Which rows are claimed, in what order, and never more than are asked for.
-#include "ops/look.hpp"
+#include "ops/inspect.hpp"
 #include "support/matrix.hpp"
 
 #include <rowq/json.hpp>
@@ -31,7 +31,7 @@ protected:
         EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, expected)) << recorder->troubles();
         // One more claim, which must find nothing.
         const std::size_t waited = recorder->count(Event::Kind::idle);
-        EXPECT_TRUE(eventually_told(Event::Kind::idle, waited + 1));
+        EXPECT_TRUE(eventually_reported(Event::Kind::idle, waited + 1));
         broker.stop();
         return ids;
     }
@@ -164,7 +164,7 @@ TEST_P(Claims, hold_no_more_rows_than_there_are_workers) {
         return running.size() == 10;
     })) << recorder->troubles();
     std::size_t claimed = 0;
-    for (const Told& told : recorder->all(Event::Kind::claimed)) claimed += told.count;
+    for (const RecordedEvent& told : recorder->all(Event::Kind::claimed)) claimed += told.count;
     EXPECT_EQ(claimed, 10U);
     if (lease()) {
         EXPECT_EQ(count("locked_until IS NOT NULL"), 10);
@@ -283,7 +283,7 @@ TEST_P(ClaimsBesideSettlements, go_on_while_workers_wait_for_commits) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).workers(4);
     broker.start();
-    EXPECT_TRUE(eventually_told(Event::Kind::started, 4)) << recorder->troubles();
+    EXPECT_TRUE(eventually_reported(Event::Kind::started, 4)) << recorder->troubles();
     other->run("ROLLBACK");
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 4)) << recorder->troubles();
 }

@@ -225,7 +225,7 @@ TEST_P(TypedHeaders, that_do_not_decode_follow_the_decode_policy) {
         .on_decode_error(drop());
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::drop, 2)) << recorder->troubles();
-    ASSERT_TRUE(eventually_told(Event::Kind::failed)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Kind::failed)) << recorder->troubles();
     EXPECT_EQ(recorder->count(Event::Kind::undecodable), 2U);
     kept->settle(ack());
     EXPECT_EQ(count(), 0);

@@ -121,7 +121,7 @@ TEST_P(Coroutines, that_are_given_up_return_their_rows) {
     // Else it would come back to an executor that is gone.
     session().run("UPDATE jobs SET retry_after = " + instant_from_now(database(), 3'600));
     end();
-    EXPECT_TRUE(eventually_told(Event::Kind::released));
+    EXPECT_TRUE(eventually_reported(Event::Kind::released));
 }
 
 }} // namespace rowq::test

@@ -108,7 +108,7 @@ TEST_P(RoundTrips, are_one_a_second_while_a_hundred_subscriptions_have_nothing_t
         broker.subscribe(jobs(), "q" + std::to_string(i), [](const std::string&) {});
     const auto before = threads();
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::idle, 100)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle, 100)) << recorder->troubles();
     ASSERT_TRUE(eventually([&] { return threads() - before <= 10; }));
     const auto since = std::chrono::steady_clock::now();
     const int trips = between.round_trips(), statements = between.statements();

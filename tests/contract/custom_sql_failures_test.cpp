@@ -79,7 +79,7 @@ TEST_P(CustomFetchTimeout, is_not_blamed_on_the_job) {
         .sql({.fetch = "SELECT id, body() AS payload FROM jobs WHERE id IN ({ids})"})
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::error));
+    ASSERT_TRUE(eventually_reported(Event::Kind::error));
     session().run("DELETE FROM overload");
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
     EXPECT_EQ(recorder->count(Event::Kind::undecodable), 0U);

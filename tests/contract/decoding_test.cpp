@@ -107,7 +107,7 @@ TEST_P(Decoding, a_row_that_always_fails_leaves_the_others_alone) {
         .on_decode_error(retry_after(50ms));
     broker.start();
     EXPECT_TRUE(eventually([&] { return count("id > 1") == 0; })) << recorder->troubles();
-    EXPECT_TRUE(eventually_told(Event::Kind::undecodable, 3));
+    EXPECT_TRUE(eventually_reported(Event::Kind::undecodable, 3));
     EXPECT_EQ(count("id = 1"), 1);
 }
 
@@ -156,7 +156,7 @@ TEST_P(UndecodableIds, are_skipped_reported_once_and_block_nothing) {
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
     add_text("'c'");
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
-    ASSERT_TRUE(eventually_told(Event::Kind::undecodable));
+    ASSERT_TRUE(eventually_reported(Event::Kind::undecodable));
     broker.stop();
     EXPECT_EQ(session().number("SELECT count(*) FROM texts WHERE id IN ('a', 'b', 'c')"), 0);
     EXPECT_EQ(session().number("SELECT count(*) FROM texts"), sqlite() ? 8 : 5);

@@ -131,7 +131,7 @@ TEST_P(Deferred, a_handler_that_throws_is_left_to_its_failure_policy) {
         .poll_interval(often);
     broker.start();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::drop)) << recorder->troubles();
-    EXPECT_TRUE(eventually_told(Event::Kind::released)) << "what the handler let go itself";
+    EXPECT_TRUE(eventually_reported(Event::Kind::released)) << "what the handler let go itself";
     broker.stop();
     EXPECT_EQ(recorder->count(Event::Kind::failed), 1U);
     EXPECT_EQ(asked, 1);
@@ -348,7 +348,7 @@ TEST_P(DeferredByLease, deliveries_spend_no_last_attempt_before_a_worker_is_free
         .dead_letter("failed")
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     EXPECT_EQ(count("attempt > 1"), 1);
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 10)) << recorder->troubles();

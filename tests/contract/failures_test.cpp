@@ -51,7 +51,7 @@ TEST_P(Failures, are_told_and_retried_after_a_back_off_less_a_random_part) {
     broker.stop();
     EXPECT_EQ(count("attempt = 2 AND locked_until IS NULL"), 20);
     std::set<std::int64_t> delays;
-    for (const Told& told : recorder->all(Event::Kind::failed)) {
+    for (const RecordedEvent& told : recorder->all(Event::Kind::failed)) {
         EXPECT_EQ(told.text, "mail server down");
         ASSERT_TRUE(told.outcome);
         EXPECT_GE(told.outcome->delay(), 30min);
@@ -72,7 +72,7 @@ TEST_P(Failures, back_off_longer_each_time_up_to_the_longest) {
         .backoff(1min, 1h);
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::retry_after, 2)) << recorder->troubles();
-    for (const Told& told : recorder->all(Event::Kind::failed)) {
+    for (const RecordedEvent& told : recorder->all(Event::Kind::failed)) {
         const auto longest = told.row == "1" ? 4min : 60min;
         EXPECT_LE(told.outcome->delay(), longest) << told.row;
         EXPECT_GE(told.outcome->delay(), longest / 2) << told.row;
@@ -126,7 +126,7 @@ TEST_P(Failures, of_the_policy_itself_fall_back_to_the_default) {
     ASSERT_TRUE(eventually_settled(Outcome::Kind::retry_after)) << recorder->troubles();
     EXPECT_GE(rest(), 1'600);
     bool warned = false;
-    for (const Told& told : recorder->all(Event::Kind::warning))
+    for (const RecordedEvent& told : recorder->all(Event::Kind::warning))
         warned |= told.text.find("second") != std::string::npos;
     EXPECT_TRUE(warned);
 }
@@ -222,7 +222,7 @@ TEST_P(Failures, of_any_kind_inside_a_settlement_are_told_and_the_row_comes_back
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
     const auto errors = recorder->errors(ErrorCode::database);
     ASSERT_GE(errors.size(), 2U);
-    for (const Told& told : errors) {
+    for (const RecordedEvent& told : errors) {
         EXPECT_NE(told.text.find("bad_alloc"), std::string::npos) << told.text;
         EXPECT_NE(told.row, "");
     }

@@ -47,7 +47,7 @@ protected:
     // Three more claims found nothing.
     [[nodiscard]] bool waits_on() {
         const auto waited = recorder->count(Event::Kind::idle);
-        return eventually_told(Event::Kind::idle, waited + 3);
+        return eventually_reported(Event::Kind::idle, waited + 3);
     }
 
     std::atomic<bool> overlap = false;
@@ -111,7 +111,7 @@ TEST_P(Fifo, a_row_that_enters_ahead_of_one_in_work_waits_for_it) {
     add({.id = 6, .priority = -1});
     add({.id = 7});
     idle.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::idle, 3));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle, 3));
     EXPECT_EQ(started(), Ids{5});
     gate.open();
     EXPECT_TRUE(eventually_started({5, 6, 7})) << recorder->troubles();
@@ -124,7 +124,7 @@ TEST_P(Fifo, a_head_that_is_not_due_holds_its_group) {
     Broker broker = this->broker();
     work(broker, [](const Delivery&) { return ack(); });
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::idle, 3));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle, 3));
     EXPECT_EQ(started(), Ids{});
     session().run("UPDATE jobs SET retry_after = '2020-01-01 00:00:00.000000'");
     EXPECT_TRUE(eventually_started({1, 2}));
@@ -166,7 +166,7 @@ TEST_P(Fifo, groups_run_side_by_side) {
     for (const char* group : {"q", "other"})
         broker.subscribe(fifo(), group, [&](const std::string&) { gate.wait(); });
     broker.start();
-    EXPECT_TRUE(eventually_told(Event::Kind::started, 2));
+    EXPECT_TRUE(eventually_reported(Event::Kind::started, 2));
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2));
 }
@@ -204,7 +204,7 @@ TEST_P(FifoOnMysql, a_group_is_one_however_it_is_spelled) {
     ASSERT_TRUE(eventually_started({1}));
     add({.id = 2, .priority = -1});
     idle.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::idle, 3));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle, 3));
     EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2));
@@ -341,7 +341,7 @@ TEST_P(FifoAll, excludes_subscriptions_of_single_groups) {
     work(single, [&](const Delivery&) { return gate.wait(), ack(); });
     work_all(all, [](const Delivery&) {});
     single.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     add({.id = 2, .priority = -1});
     add({.id = 3, .queue = "other"});
     all.start();

@@ -138,7 +138,7 @@ TEST_P(Fork, does_not_forward_signals_or_stop_requests_to_the_parent) {
         const std::stop_callback end(stop, [&] { parent.request_stop(); });
         parent.run();
     });
-    ASSERT_TRUE(eventually_told(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
     ForkedChild child([&] {
         parent.request_stop();
         return std::raise(SIGTERM) == 0;

@@ -74,9 +74,9 @@ TEST_P(HeldRows, that_are_given_back_are_next_again) {
     auto claims = claiming();
     auto first = claims.next(), second = claims.next();
     work_off(claims, 3, 10);
-    claims.give_back(std::move(first));
+    claims.release(std::move(first));
     work_off(claims, 1, 1);
-    claims.give_back(std::move(second));
+    claims.release(std::move(second));
     work_off(claims, 2, 2);
     work_off(claims, 11, 20);
     EXPECT_EQ(id_of(claims.next()), "none");

@@ -1,5 +1,5 @@
 // Holds: within a process, between processes, and when a holder dies or stands still.
-#include "db/ofd_holds.hpp"
+#include "db/ofd_file_locks.hpp"
 #include "db/sqlite/file.hpp"
 #include "support/child.hpp"
 #include "support/sqlite_files.hpp"
@@ -19,10 +19,10 @@
 namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
-using detail::db::Hold;
-using detail::db::OfdHolds;
+using detail::db::FileLock;
+using detail::db::OfdFileLocks;
 
-class Holds : public testing::Test {
+class FileLocks : public testing::Test {
 protected:
     TemporaryFolder folder;
     std::string path = folder / "app.db";
@@ -30,59 +30,59 @@ protected:
     DatabasePtr database = open_file(path);
 
     // What the kernel has not yet given back after a kill comes back soon, not at once.
-    std::optional<Hold> hold_soon(std::uint64_t number) {
+    std::optional<FileLock> hold_soon(std::uint64_t number) {
         const auto until = std::chrono::steady_clock::now() + 30s;
-        std::optional<Hold> hold;
-        while (!(hold = database->holds()->try_hold(number)) &&
+        std::optional<FileLock> hold;
+        while (!(hold = database->file_locks()->try_lock(number)) &&
                std::chrono::steady_clock::now() < until)
             std::this_thread::sleep_for(5ms);
         return hold;
     }
 };
 
-TEST_F(Holds, a_number_is_held_once_until_it_is_released) {
-    std::optional<Hold> first = database->holds()->try_hold(7);
+TEST_F(FileLocks, a_number_is_held_once_until_it_is_released) {
+    std::optional<FileLock> first = database->file_locks()->try_lock(7);
     ASSERT_TRUE(first);
-    EXPECT_FALSE(database->holds()->try_hold(7));
-    EXPECT_TRUE(database->holds()->try_hold(8));
+    EXPECT_FALSE(database->file_locks()->try_lock(7));
+    EXPECT_TRUE(database->file_locks()->try_lock(8));
     first->release();
-    EXPECT_TRUE(database->holds()->try_hold(7));
+    EXPECT_TRUE(database->file_locks()->try_lock(7));
 }
 
-TEST_F(Holds, moving_a_hold_keeps_it_and_overwriting_releases_it) {
-    Hold hold = std::move(*database->holds()->try_hold(1));
-    Hold moved = std::move(hold);
-    EXPECT_FALSE(database->holds()->try_hold(1));
-    moved = std::move(*database->holds()->try_hold(2));
-    EXPECT_TRUE(database->holds()->try_hold(1));
-    EXPECT_FALSE(database->holds()->try_hold(2));
+TEST_F(FileLocks, moving_a_hold_keeps_it_and_overwriting_releases_it) {
+    FileLock hold = std::move(*database->file_locks()->try_lock(1));
+    FileLock moved = std::move(hold);
+    EXPECT_FALSE(database->file_locks()->try_lock(1));
+    moved = std::move(*database->file_locks()->try_lock(2));
+    EXPECT_TRUE(database->file_locks()->try_lock(1));
+    EXPECT_FALSE(database->file_locks()->try_lock(2));
 }
 
-TEST_F(Holds, the_top_bit_is_ignored) {
-    const std::optional<Hold> hold = database->holds()->try_hold(5);
-    EXPECT_FALSE(database->holds()->try_hold(5 | std::uint64_t{1} << 63));
+TEST_F(FileLocks, the_top_bit_is_ignored) {
+    const std::optional<FileLock> hold = database->file_locks()->try_lock(5);
+    EXPECT_FALSE(database->file_locks()->try_lock(5 | std::uint64_t{1} << 63));
 }
 
-TEST_F(Holds, every_number_can_be_held) {
+TEST_F(FileLocks, every_number_can_be_held) {
     constexpr auto largest = std::numeric_limits<std::uint64_t>::max();
     for (const std::uint64_t number : {std::uint64_t{0}, largest, largest >> 1, (largest >> 1) - 1})
-        EXPECT_TRUE(database->holds()->try_hold(number)) << number;
+        EXPECT_TRUE(database->file_locks()->try_lock(number)) << number;
 }
 
-TEST_F(Holds, the_largest_number_is_held_against_another_process_too) {
+TEST_F(FileLocks, the_largest_number_is_held_against_another_process_too) {
     const std::string number = std::to_string(std::numeric_limits<std::uint64_t>::max());
     Child keeper("hold_keeper", {url, number});
     ASSERT_EQ(keeper.line(), "held");
-    EXPECT_FALSE(database->holds()->try_hold(std::numeric_limits<std::uint64_t>::max()));
+    EXPECT_FALSE(database->file_locks()->try_lock(std::numeric_limits<std::uint64_t>::max()));
 }
 
-TEST_F(Holds, another_process_is_kept_out_and_let_in) {
+TEST_F(FileLocks, another_process_is_kept_out_and_let_in) {
     Child keeper("hold_keeper", {url, "1", "2"});
     ASSERT_EQ(keeper.line(), "held");
     ASSERT_EQ(keeper.line(), "held");
-    EXPECT_FALSE(database->holds()->try_hold(1));
-    EXPECT_FALSE(database->holds()->try_hold(2));
-    std::optional<Hold> mine = database->holds()->try_hold(3);
+    EXPECT_FALSE(database->file_locks()->try_lock(1));
+    EXPECT_FALSE(database->file_locks()->try_lock(2));
+    std::optional<FileLock> mine = database->file_locks()->try_lock(3);
     ASSERT_TRUE(mine);
     keeper.say("3");
     EXPECT_EQ(keeper.line(), "refused");
@@ -91,20 +91,20 @@ TEST_F(Holds, another_process_is_kept_out_and_let_in) {
     EXPECT_EQ(keeper.line(), "held");
 }
 
-TEST_F(Holds, another_process_with_another_spelling_is_kept_out) {
+TEST_F(FileLocks, another_process_with_another_spelling_is_kept_out) {
     static_cast<void>(database->server());
     std::filesystem::create_directory(folder / "sub");
     std::filesystem::create_symlink(path, folder / "sub/link.db");
     Child keeper("hold_keeper", {"sqlite:" + (folder / "sub/link.db"), "1"});
     ASSERT_EQ(keeper.line(), "held");
-    EXPECT_FALSE(database->holds()->try_hold(1));
+    EXPECT_FALSE(database->file_locks()->try_lock(1));
     EXPECT_FALSE(std::filesystem::exists(folder / "sub/link.db-rowq"));
 }
 
-TEST_F(Holds, releasing_one_of_three_neighbours_keeps_the_others) {
-    const std::optional<Hold> low = database->holds()->try_hold(10);
-    std::optional<Hold> middle = database->holds()->try_hold(11);
-    const std::optional<Hold> high = database->holds()->try_hold(12);
+TEST_F(FileLocks, releasing_one_of_three_neighbours_keeps_the_others) {
+    const std::optional<FileLock> low = database->file_locks()->try_lock(10);
+    std::optional<FileLock> middle = database->file_locks()->try_lock(11);
+    const std::optional<FileLock> high = database->file_locks()->try_lock(12);
     middle->release();
     Child keeper("hold_keeper", {url, "10", "11", "12"});
     EXPECT_EQ(keeper.line(), "refused");
@@ -112,27 +112,27 @@ TEST_F(Holds, releasing_one_of_three_neighbours_keeps_the_others) {
     EXPECT_EQ(keeper.line(), "refused");
 }
 
-TEST_F(Holds, a_killed_process_frees_what_it_held) {
+TEST_F(FileLocks, a_killed_process_frees_what_it_held) {
     Child keeper("hold_keeper", {url, "1"});
     ASSERT_EQ(keeper.line(), "held");
-    EXPECT_FALSE(database->holds()->try_hold(1));
+    EXPECT_FALSE(database->file_locks()->try_lock(1));
     keeper.signal(SIGKILL);
     EXPECT_TRUE(hold_soon(1));
 }
 
-TEST_F(Holds, a_stopped_process_keeps_what_it_holds) {
+TEST_F(FileLocks, a_stopped_process_keeps_what_it_holds) {
     Child keeper("hold_keeper", {url, "1"});
     ASSERT_EQ(keeper.line(), "held");
     keeper.signal(SIGSTOP);
-    EXPECT_FALSE(database->holds()->try_hold(1));
+    EXPECT_FALSE(database->file_locks()->try_lock(1));
     keeper.signal(SIGCONT);
     keeper.close_input();
     keeper.wait();
     EXPECT_TRUE(hold_soon(1));
 }
 
-TEST_F(Holds, a_program_started_by_the_holder_inherits_nothing) {
-    std::optional<Hold> hold = database->holds()->try_hold(1);
+TEST_F(FileLocks, a_program_started_by_the_holder_inherits_nothing) {
+    std::optional<FileLock> hold = database->file_locks()->try_lock(1);
     Child other("hold_keeper", {"sqlite:" + (folder / "other.db"), "1"});
     ASSERT_EQ(other.line(), "held");
     const std::string descriptors = "/proc/self/fd";
@@ -146,36 +146,36 @@ TEST_F(Holds, a_program_started_by_the_holder_inherits_nothing) {
     }
 }
 
-TEST_F(Holds, two_databases_of_a_process_share_their_holds) {
+TEST_F(FileLocks, two_databases_of_a_process_share_their_holds) {
     const DatabasePtr second = open_file(path);
-    const std::optional<Hold> hold = database->holds()->try_hold(1);
-    EXPECT_FALSE(second->holds()->try_hold(1));
-    EXPECT_TRUE(second->holds()->try_hold(2));
+    const std::optional<FileLock> hold = database->file_locks()->try_lock(1);
+    EXPECT_FALSE(second->file_locks()->try_lock(1));
+    EXPECT_TRUE(second->file_locks()->try_lock(2));
 }
 
 // Closing one user's database must not let go of what the other holds.
-TEST_F(Holds, closing_one_database_keeps_the_holds_of_the_other) {
+TEST_F(FileLocks, closing_one_database_keeps_the_holds_of_the_other) {
     DatabasePtr second = open_file(path);
-    ASSERT_TRUE(second->holds()->try_hold(2));
-    const std::optional<Hold> hold = database->holds()->try_hold(1);
+    ASSERT_TRUE(second->file_locks()->try_lock(2));
+    const std::optional<FileLock> hold = database->file_locks()->try_lock(1);
     second.reset();
     Child keeper("hold_keeper", {url, "1", "2"});
     EXPECT_EQ(keeper.line(), "refused");
     EXPECT_EQ(keeper.line(), "held");
 }
 
-TEST_F(Holds, the_folder_is_left_and_a_new_start_uses_it) {
-    ASSERT_TRUE(database->holds()->try_hold(1));
+TEST_F(FileLocks, the_folder_is_left_and_a_new_start_uses_it) {
+    ASSERT_TRUE(database->file_locks()->try_lock(1));
     database.reset();
     EXPECT_EQ(std::filesystem::file_size(path + "-rowq/1"), 0U);
     database = open_file(path);
-    EXPECT_TRUE(database->holds()->try_hold(1));
+    EXPECT_TRUE(database->file_locks()->try_lock(1));
 }
 
-TEST_F(Holds, the_files_have_the_permissions_of_the_database) {
+TEST_F(FileLocks, the_files_have_the_permissions_of_the_database) {
     static_cast<void>(database->server());
     ASSERT_EQ(::chmod(path.c_str(), 0660), 0);
-    ASSERT_TRUE(database->holds()->try_hold(1));
+    ASSERT_TRUE(database->file_locks()->try_lock(1));
     struct stat status {};
     ASSERT_EQ(::stat((path + "-rowq/1").c_str(), &status), 0);
     EXPECT_EQ(status.st_mode & 0777, 0660U);
@@ -183,22 +183,22 @@ TEST_F(Holds, the_files_have_the_permissions_of_the_database) {
     EXPECT_EQ(status.st_mode & 0777, 0770U);
 }
 
-TEST_F(Holds, a_removed_folder_is_noticed) {
-    const std::optional<Hold> hold = database->holds()->try_hold(1);
+TEST_F(FileLocks, a_removed_folder_is_noticed) {
+    const std::optional<FileLock> hold = database->file_locks()->try_lock(1);
     ASSERT_TRUE(hold);
     ASSERT_GT(std::filesystem::remove_all(path + "-rowq"), 0U);
     const std::uint64_t same_file = 1 + 64;
     for (const std::uint64_t number : {std::uint64_t{2}, same_file}) {
         const std::optional<Error> error =
-            error_of([&] { (void)database->holds()->try_hold(number); });
+            error_of([&] { (void)database->file_locks()->try_lock(number); });
         ASSERT_TRUE(error) << number;
         EXPECT_EQ(error->code(), ErrorCode::database);
         EXPECT_NE(error->text().find("app.db-rowq was removed or replaced"), std::string::npos);
     }
 }
 
-TEST_F(Holds, a_replaced_folder_is_noticed_and_no_row_is_taken_twice) {
-    const std::optional<Hold> hold = database->holds()->try_hold(1);
+TEST_F(FileLocks, a_replaced_folder_is_noticed_and_no_row_is_taken_twice) {
+    const std::optional<FileLock> hold = database->file_locks()->try_lock(1);
     ASSERT_TRUE(hold);
     std::filesystem::remove_all(path + "-rowq");
     const std::uint64_t same_file = 1 + 64;
@@ -206,15 +206,16 @@ TEST_F(Holds, a_replaced_folder_is_noticed_and_no_row_is_taken_twice) {
     ASSERT_EQ(keeper.line(), "held");
     ASSERT_EQ(keeper.line(), "held");
     for (const std::uint64_t number : {std::uint64_t{2}, std::uint64_t{3}, same_file})
-        EXPECT_TRUE(error_of([&] { (void)database->holds()->try_hold(number); })) << number;
+        EXPECT_TRUE(error_of([&] { (void)database->file_locks()->try_lock(number); })) << number;
     keeper.say("3");
     EXPECT_EQ(keeper.line(), "held"); // given back by the process that noticed
 }
 
-TEST_F(Holds, what_cannot_be_opened_is_named) {
+TEST_F(FileLocks, what_cannot_be_opened_is_named) {
     static_cast<void>(database->server());
     const auto expect_error = [&](const std::string& named) {
-        const std::optional<Error> error = error_of([&] { (void)database->holds()->try_hold(1); });
+        const std::optional<Error> error =
+            error_of([&] { (void)database->file_locks()->try_lock(1); });
         ASSERT_TRUE(error);
         EXPECT_EQ(error->code(), ErrorCode::database);
         EXPECT_NE(error->text().find(named), std::string::npos) << error->text();
@@ -226,10 +227,10 @@ TEST_F(Holds, what_cannot_be_opened_is_named) {
     std::filesystem::create_directories(path + "-rowq/1");
     expect_error(path + "-rowq/1");
     std::filesystem::remove(path + "-rowq/1");
-    EXPECT_TRUE(database->holds()->try_hold(1));
+    EXPECT_TRUE(database->file_locks()->try_lock(1));
 }
 
-TEST_F(Holds, a_number_is_never_held_by_two_threads) {
+TEST_F(FileLocks, a_number_is_never_held_by_two_threads) {
     constexpr int threads = 8;
     std::atomic<int> inside{0};
     std::atomic<int> entered{0};
@@ -238,7 +239,7 @@ TEST_F(Holds, a_number_is_never_held_by_two_threads) {
     for (int i = 0; i < threads; ++i) {
         workers.emplace_back([&] {
             for (int mine = 0; mine < 200;) {
-                const std::optional<Hold> hold = database->holds()->try_hold(42);
+                const std::optional<FileLock> hold = database->file_locks()->try_lock(42);
                 if (!hold) {
                     std::this_thread::yield();
                     continue;
@@ -258,10 +259,10 @@ TEST_F(Holds, a_number_is_never_held_by_two_threads) {
 TEST(HoldsInMemory, stay_in_the_process_and_with_their_database) {
     const DatabasePtr one = open_file(":memory:");
     const DatabasePtr two = open_file(":memory:");
-    const std::optional<Hold> hold = one->holds()->try_hold(1);
+    const std::optional<FileLock> hold = one->file_locks()->try_lock(1);
     ASSERT_TRUE(hold);
-    EXPECT_FALSE(one->holds()->try_hold(1));
-    EXPECT_TRUE(two->holds()->try_hold(1));
+    EXPECT_FALSE(one->file_locks()->try_lock(1));
+    EXPECT_TRUE(two->file_locks()->try_lock(1));
     EXPECT_FALSE(std::filesystem::exists(":memory:-rowq"));
     EXPECT_FALSE(std::filesystem::exists("-rowq"));
 }

@@ -24,7 +24,7 @@ TEST_P(Idle, subscriptions_share_threads_and_statements_and_still_find_each_row)
     for (int i = 0; i < subscriptions; ++i)
         broker.subscribe(jobs(), "q" + std::to_string(i), [](const std::string&) {}).workers(2);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::idle, subscriptions)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle, subscriptions)) << recorder->troubles();
     const auto few_threads = [&] { return threads() - before <= 10; };
     ASSERT_TRUE(eventually(few_threads)) << threads() - before;
     if (postgres() && lease()) {
@@ -59,7 +59,7 @@ TEST_P(IdleBesideLocks, subscriptions_wait_for_their_table_without_a_word) {
     Broker broker(database().url(), options().clock(clock));
     broker.subscribe(jobs(), "q", [](const std::string&) {});
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
     const auto with_worker = threads();
     static_cast<void>(eventually(3s, [&] { return threads() < with_worker; })); // or it was gone
     session().run("BEGIN");

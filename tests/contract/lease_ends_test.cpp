@@ -36,7 +36,7 @@ protected:
         }
         add({.id = 1});
         broker_->start();
-        ASSERT_TRUE(eventually_told(Event::Kind::started));
+        ASSERT_TRUE(eventually_reported(Event::Kind::started));
     }
 
     void TearDown() override {
@@ -59,7 +59,7 @@ protected:
         }
         EXPECT_EQ(runs_of_2_, 1);
         EXPECT_EQ(count("id = 2 AND attempt = 2"), 1);
-        for (const Told& told : recorder->all(Event::Kind::warning))
+        for (const RecordedEvent& told : recorder->all(Event::Kind::warning))
             EXPECT_NE(told.row, "2") << "renewed too late: " << told.text;
     }
 
@@ -76,7 +76,7 @@ ROWQ_CASES(LeasesSideBySide, cases_of(ClaimStrategy::lease));
 
 TEST_P(LeasesSideBySide, one_that_is_lost_while_its_handler_goes_on) {
     session().run("UPDATE jobs SET locked_until = " + instant_from_now(database(), 3'600));
-    ASSERT_TRUE(eventually_told(Event::Kind::lost));
+    ASSERT_TRUE(eventually_reported(Event::Kind::lost));
     expect_row_2_is_kept();
 }
 
@@ -116,11 +116,11 @@ TEST_P(LeaseEnds, are_told_when_they_come_before_a_renewal_and_the_row_may_still
         .poll_interval(1h)
         .lease(1s);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     const auto foreign = database().connect();
     lock_table(*foreign);
     EXPECT_TRUE(eventually([&] { return stopped.load(); }));
-    ASSERT_TRUE(eventually_told(Event::Kind::warning));
+    ASSERT_TRUE(eventually_reported(Event::Kind::warning));
     const auto warnings = recorder->all(Event::Kind::warning);
     EXPECT_EQ(warnings.back().row, "1");
     EXPECT_EQ(recorder->count(Event::Kind::lost), 0U);
@@ -176,7 +176,7 @@ TEST_P(LeasesBesideALockedTable, are_settled_while_it_is_locked) {
     broker.subscribe(describe(strategy(), {}, "others"), "q", [](const std::string&) {})
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started, 100));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started, 100));
     const auto foreign = database().connect();
     foreign->run("BEGIN; LOCK TABLE jobs IN SHARE MODE");
     gate.open();
@@ -205,7 +205,7 @@ TEST_P(LeasesBesideALockedTable, are_renewed_while_it_is_locked) {
     read(jobs(), "b");
     read(describe(strategy(), {}, "others"), "q");
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started, 3));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started, 3));
     const auto foreign = database().connect();
     foreign->run("BEGIN; LOCK TABLE jobs");
     std::string end = session().one("SELECT locked_until FROM others");
@@ -216,9 +216,9 @@ TEST_P(LeasesBesideALockedTable, are_renewed_while_it_is_locked) {
             return end != last;
         }));
     }
-    ASSERT_TRUE(eventually_told(Event::Kind::warning, 2));
+    ASSERT_TRUE(eventually_reported(Event::Kind::warning, 2));
     std::set<std::string> ended;
-    for (const Told& told : recorder->all(Event::Kind::warning)) ended.insert(told.row);
+    for (const RecordedEvent& told : recorder->all(Event::Kind::warning)) ended.insert(told.row);
     EXPECT_EQ(ended, (std::set<std::string>{"1", "2"})) << recorder->troubles();
     unlock_table(*foreign);
     gate.open();

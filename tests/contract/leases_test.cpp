@@ -27,7 +27,7 @@ TEST_P(Leases, are_written_into_the_row_with_the_attempt_and_no_transaction_stay
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); }).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     EXPECT_EQ(session().one("SELECT attempt FROM jobs"), "2");
     const double left = std::stod(
         session().one("SELECT " + seconds_until(database(), "locked_until") + " FROM jobs"));
@@ -51,7 +51,7 @@ TEST_P(Leases, take_the_length_of_the_subscription_before_the_brokers) {
         .poll_interval(often)
         .lease(1'000s);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     const double left = std::stod(
         session().one("SELECT " + seconds_until(database(), "locked_until") + " FROM jobs"));
     EXPECT_GT(left, 800);
@@ -76,10 +76,10 @@ TEST_P(Leases, are_renewed_while_the_handler_runs) {
             .lease(3 * short_lease);
     }
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     const std::string first = session().one("SELECT locked_until FROM jobs");
     other.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::renewed, 2));
+    ASSERT_TRUE(eventually_reported(Event::Kind::renewed, 2));
     EXPECT_GT(session().one("SELECT locked_until FROM jobs"), first);
     EXPECT_EQ(session().one("SELECT attempt FROM jobs"), "2");
     gate.open();
@@ -98,9 +98,9 @@ TEST_P(Leases, of_many_rows_are_renewed_together) {
         .poll_interval(often)
         .lease(short_lease);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started, 20));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started, 20));
     EXPECT_TRUE(eventually([&] {
-        for (const Told& told : recorder->all(Event::Kind::renewed))
+        for (const RecordedEvent& told : recorder->all(Event::Kind::renewed))
             if (told.count == 20) return true;
         return false;
     }));
@@ -125,14 +125,14 @@ TEST_P(Leases, that_are_taken_over_stop_the_handler_and_refuse_its_ack) {
         .poll_interval(often)
         .lease(short_lease);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     take_over(3'600);
     const std::string theirs = session().one("SELECT locked_until FROM jobs");
-    ASSERT_TRUE(eventually_told(Event::Kind::lost)) << "the next renewal finds out";
+    ASSERT_TRUE(eventually_reported(Event::Kind::lost)) << "the next renewal finds out";
     ASSERT_TRUE(eventually([&] { return !recorder->errors(ErrorCode::lease_lost).empty(); }));
     EXPECT_TRUE(stopped);
     EXPECT_TRUE(lost);
-    const Told told = recorder->errors(ErrorCode::lease_lost).front();
+    const RecordedEvent told = recorder->errors(ErrorCode::lease_lost).front();
     EXPECT_EQ(told.row, "1");
     EXPECT_EQ(told.attempt, 1);
     EXPECT_EQ(session().one("SELECT locked_until FROM jobs"), theirs);
@@ -215,7 +215,7 @@ TEST_P(LateSettlement, to_a_dead_letter_table_moves_nothing) {
         .max_attempts(9)
         .dead_letter("graveyard");
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     take_over(3'600);
     gate.open();
     ASSERT_TRUE(eventually([&] { return !recorder->errors(ErrorCode::lease_lost).empty(); }))
@@ -235,7 +235,7 @@ TEST_P(Leases, that_are_freed_by_hand_let_another_broker_run_the_row_once) {
     other.subscribe(jobs(), "q", [&](const std::string&) { second_gate.wait(); })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     other.start();
     session().run("UPDATE jobs SET locked_until = NULL");
     ASSERT_TRUE(eventually([&] { return other_told->count(Event::Kind::started) == 1; }));
@@ -262,7 +262,7 @@ TEST_P(Leases, that_are_freed_by_hand_and_claimed_again_by_the_same_broker_lose_
         .workers(2)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     session().run("UPDATE jobs SET locked_until = NULL");
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
     EXPECT_TRUE(eventually([&] { return stopped == 1; }));

@@ -34,7 +34,7 @@ TEST_P(LockedRows, are_settled_once_they_are_free_and_the_others_at_once) {
         .workers(rows)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started, rows));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started, rows));
     lock("1, 2, 50, 51, 99, 100");
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, rows - 6)) << recorder->troubles();
@@ -54,7 +54,7 @@ TEST_P(LockedRows, keep_no_row_waiting_that_is_to_run_alone) {
         .dead_letter("failed")
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     lock("1");
     gate.open();
     add({.id = 2, .attempt = 2});
@@ -79,7 +79,7 @@ TEST_P(LockedRows, keep_no_worker_that_gives_them_back) {
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     lock("1");
     gate.open();
     add({.id = 2});
@@ -104,7 +104,7 @@ TEST_P(SettledOneByOne, rows_that_are_locked_keep_nobody_from_the_others) {
         .workers(workers)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started, workers));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started, workers));
     lock("1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12");
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, rows - 12)) << recorder->troubles();

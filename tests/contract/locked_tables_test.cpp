@@ -60,7 +60,7 @@ TEST_P(LockedTable, keeps_neither_renewals_nor_settlements_of_others_waiting) {
     subscribe_to_jobs(broker);
     broker.start();
     const auto rows = static_cast<std::size_t>(subscriptions_) + 1;
-    ASSERT_TRUE(eventually_told(Event::Kind::started, rows));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started, rows));
     const auto foreign = database().connect();
     lock_table(*foreign);
     for (int i = 0; i < 2; ++i) ASSERT_TRUE(eventually_renewed());
@@ -92,11 +92,11 @@ TEST_P(ClaimsWithALockLimit, tell_when_it_ends_them) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
     const auto foreign = database().connect();
     foreign->run("SET lock_timeout = 0");
     lock_table(*foreign);
-    EXPECT_TRUE(eventually_told(Event::Kind::error));
+    EXPECT_TRUE(eventually_reported(Event::Kind::error));
     unlock_table(*foreign);
 }
 

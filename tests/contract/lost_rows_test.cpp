@@ -32,8 +32,9 @@ protected:
     [[nodiscard]] bool eventually_acked(const std::string& row) const {
         return eventually([&] {
             const auto settled = recorder->all(Event::Kind::settled);
-            return std::any_of(
-                settled.begin(), settled.end(), [&](const Told& told) { return told.row == row; });
+            return std::any_of(settled.begin(), settled.end(), [&](const RecordedEvent& told) {
+                return told.row == row;
+            });
         });
     }
 };
@@ -57,7 +58,7 @@ TEST_P(LostRows, run_again_here_once_their_handler_has_ended) {
         .workers(3)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started, 2));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started, 2));
     take_rows_away(2);
     for (const int id : {3, 4, 5}) { // each claimed behind them
         add({.id = id, .account = "c"});
@@ -91,7 +92,7 @@ TEST_P(LostRowsOfWriters, keep_no_others_waiting) {
         .workers(3)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started, 2));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started, 2));
     take_rows_away(2);
     for (const int id : {3, 4, 5}) {
         add({.id = id, .account = "c"});
@@ -145,7 +146,7 @@ TEST_P(LostRowsOfBatches, keep_no_others_waiting) {
         .workers(2)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     take_row_1_away_and_add({2, 3, 4});
     for (const auto* id : {"2", "3", "4"})
         ASSERT_TRUE(eventually_acked(id)) << id << recorder->troubles();

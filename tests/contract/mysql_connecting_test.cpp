@@ -4,7 +4,7 @@
 
 #if ROWQ_WITH_MYSQL
 
-#include "db/mysql/address.hpp"
+#include "db/mysql/url.hpp"
 #include "db/values.hpp"
 
 #include <fmt/format.h>
@@ -64,7 +64,7 @@ protected:
         return *error;
     }
 
-    std::optional<MysqlAddress> address_;
+    std::optional<MysqlUrl> address_;
 
 private:
     std::unique_ptr<TestDatabase> created_;

@@ -30,7 +30,8 @@ protected:
         broker.subscribe(table, "q", ignore);
         broker.start();
         std::vector<std::string> texts;
-        for (const Told& told : recorder->all(Event::Kind::warning)) texts.push_back(told.text);
+        for (const RecordedEvent& told : recorder->all(Event::Kind::warning))
+            texts.push_back(told.text);
         return texts;
     }
 };

@@ -59,7 +59,7 @@ TEST_P(Outcomes, ack_marks_the_row_where_it_can) {
         session().one("SELECT " + seconds_until(database(), "processed_at") + " FROM jobs"));
     EXPECT_GE(ago, -1);
     EXPECT_LE(ago, 120);
-    ASSERT_TRUE(eventually_told(Event::Kind::idle, recorder->count(Event::Kind::idle) + 2));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle, recorder->count(Event::Kind::idle) + 2));
     EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
 }
 
@@ -135,7 +135,7 @@ TEST_P(Outcomes, retry_after_rests_and_counts_the_attempt) {
         session().one("SELECT " + seconds_until(database(), "retry_after") + " FROM jobs"));
     EXPECT_GE(left, 3'480);
     EXPECT_LE(left, 3'600);
-    ASSERT_TRUE(eventually_told(Event::Kind::idle, recorder->count(Event::Kind::idle) + 2));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle, recorder->count(Event::Kind::idle) + 2));
     EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
 }
 
@@ -162,7 +162,7 @@ TEST_P(Outcomes, retry_after_without_the_column_comes_back_at_once_with_one_warn
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
     std::size_t warnings = 0;
-    for (const Told& told : recorder->all(Event::Kind::warning))
+    for (const RecordedEvent& told : recorder->all(Event::Kind::warning))
         warnings += told.text.find("retry_after") != std::string::npos &&
                     told.text.find("INDEX") == std::string::npos;
     EXPECT_EQ(warnings, 1U);
@@ -176,8 +176,8 @@ TEST_P(Outcomes, a_refused_settlement_is_reported_and_its_row_runs_again) {
     subscription.poll_interval(often);
     if (lease()) subscription.lease(short_lease);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::error));
-    const Told told = recorder->all(Event::Kind::error).front();
+    ASSERT_TRUE(eventually_reported(Event::Kind::error));
+    const RecordedEvent told = recorder->all(Event::Kind::error).front();
     ASSERT_TRUE(told.error);
     EXPECT_EQ(told.error->code(), ErrorCode::database);
     EXPECT_EQ(told.row, "1");
@@ -201,7 +201,7 @@ TEST_P(Outcomes, a_row_whose_settlements_are_refused_starves_nobody_and_moves_at
         session().column("SELECT id FROM jobs WHERE queue = 'dead'"),
         std::vector<std::string>{"1"});
     std::size_t runs = 0;
-    for (const Told& told : recorder->all(Event::Kind::started)) runs += told.row == "1";
+    for (const RecordedEvent& told : recorder->all(Event::Kind::started)) runs += told.row == "1";
     EXPECT_GE(runs, 2U);
     EXPECT_LE(runs, 3U);
     EXPECT_EQ(recorder->count(Event::Kind::started), 19 + runs);
@@ -222,7 +222,7 @@ TEST_P(RefusalsOneByOne, hold_claims_up_longer_each_time) {
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     const auto start = std::chrono::steady_clock::now();
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::error, 5)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Kind::error, 5)) << recorder->troubles();
     // 50, 100, 200 and 400 ms at the least; without a pause it takes a few.
     EXPECT_GE(std::chrono::steady_clock::now() - start, 750ms);
 }
@@ -241,12 +241,13 @@ protected:
     }
     [[nodiscard]] std::size_t runs_of_row_1() const {
         std::size_t runs = 0;
-        for (const Told& told : recorder->all(Event::Kind::started)) runs += told.row == "1";
+        for (const RecordedEvent& told : recorder->all(Event::Kind::started))
+            runs += told.row == "1";
         return runs;
     }
     // Nobody is told that a row is gone or lost that is there.
     void expect_told_as_kept() const {
-        for (const Told& told : recorder->all(Event::Kind::error)) {
+        for (const RecordedEvent& told : recorder->all(Event::Kind::error)) {
             EXPECT_EQ(told.row, "1");
             ASSERT_TRUE(told.error);
             EXPECT_EQ(told.error->code(), ErrorCode::database) << told.error->what();
@@ -305,7 +306,7 @@ TEST_P(SilentRefusals, leave_no_copy_in_a_dead_letter_table) {
     subscription.poll_interval(often).max_attempts(1'000).dead_letter("dead");
     if (lease()) subscription.lease(short_lease);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::error)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Kind::error)) << recorder->troubles();
     broker.stop();
     expect_told_as_kept();
     EXPECT_EQ(count(), 1);
@@ -326,12 +327,12 @@ TEST_P(OutcomesOfUnlockedRows, a_row_that_somebody_deleted_is_reported_and_stops
         .workers(10)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started, 10));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started, 10));
     session().run("DELETE FROM jobs WHERE id = 3");
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 9)) << recorder->troubles();
-    ASSERT_TRUE(eventually_told(Event::Kind::error));
-    const Told told = recorder->all(Event::Kind::error).front();
+    ASSERT_TRUE(eventually_reported(Event::Kind::error));
+    const RecordedEvent told = recorder->all(Event::Kind::error).front();
     EXPECT_EQ(told.row, "3");
     ASSERT_TRUE(told.error);
     EXPECT_EQ(told.error->code(), lease() ? ErrorCode::lease_lost : ErrorCode::lock_lost);
@@ -356,7 +357,7 @@ TEST_P(Outcomes, of_a_row_are_told_before_it_starts_again) {
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 50)) << recorder->troubles();
     std::map<std::string, Event::Kind> last;
-    for (const Told& told : recorder->all()) {
+    for (const RecordedEvent& told : recorder->all()) {
         if (told.kind != Event::Kind::started && told.kind != Event::Kind::settled) continue;
         const auto [row, first] = last.emplace(told.row, Event::Kind::settled);
         EXPECT_NE(row->second, told.kind) << "row " << told.row;

@@ -95,7 +95,7 @@ TEST_P(OwnStatements, that_change_nothing_are_refused) {
         .backoff(1h, 1h)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::error));
+    ASSERT_TRUE(eventually_reported(Event::Kind::error));
     broker.stop();
     EXPECT_EQ(state(1), "new");
     EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 0);
@@ -202,7 +202,7 @@ TEST_P(OwnStatementsOfLeases, renew_and_lose_them) {
         .poll_interval(often);
     broker.start();
     ASSERT_TRUE(eventually([&] { return lost.load(); })) << recorder->troubles();
-    ASSERT_TRUE(eventually_told(Event::Kind::lost));
+    ASSERT_TRUE(eventually_reported(Event::Kind::lost));
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(count(), 1);

@@ -182,7 +182,7 @@ TEST_P(OwnTransactions, wake_workers_when_they_are_committed) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(1h);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
     own().run("BEGIN");
     static_cast<void>(push("work"));
     own().run("COMMIT");

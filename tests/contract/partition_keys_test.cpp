@@ -122,7 +122,7 @@ TEST_P(PartitionKeys, rows_that_wait_for_others_go_back_unspent_when_the_broker_
         return gate.wait_for_stop(delivery.stop_token()), ack();
     }).workers(4);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     broker.stop();
     EXPECT_EQ(count("attempt = 1 AND locked_until IS NULL AND id > 1"), 19);
     EXPECT_EQ(count(), 19) << recorder->troubles();
@@ -138,7 +138,7 @@ TEST_P(PartitionKeys, rows_that_wait_for_others_spend_no_attempt_that_they_need)
         .max_attempts(1)
         .dead_letter("failed");
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     EXPECT_TRUE(eventually([&] { return count("attempt = 1 AND id > 1") == 3; }));
     gate.open();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 4)) << recorder->troubles();
@@ -279,7 +279,7 @@ TEST_P(RowsWithoutKey, wait_for_none) {
     Broker broker = this->broker();
     broker.subscribe(keyed(), "q", [&](const std::string&) { gate.wait(); }).workers(4);
     broker.start();
-    EXPECT_TRUE(eventually_told(Event::Kind::started, 4)) << recorder->troubles();
+    EXPECT_TRUE(eventually_reported(Event::Kind::started, 4)) << recorder->troubles();
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 4));
 }
@@ -336,7 +336,7 @@ TEST_P(OrderedByKey, the_same_key_in_another_group_is_another) {
     for (const char* group : {"q", "other"})
         broker.subscribe(keyed(), group, [&](const std::string&) { gate.wait(); }).ordered_by_key();
     broker.start();
-    EXPECT_TRUE(eventually_told(Event::Kind::started, 2)) << recorder->troubles();
+    EXPECT_TRUE(eventually_reported(Event::Kind::started, 2)) << recorder->troubles();
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2));
 }

@@ -22,7 +22,7 @@ TEST_P(CrashEvidence, is_absent_for_ordinary_retries_which_run_concurrently) {
     for (int id = 1; id <= 4; ++id) add({.id = id, .attempt = 2});
     Broker broker = this->broker();
     start(broker);
-    EXPECT_TRUE(eventually_told(Event::Kind::started, 4));
+    EXPECT_TRUE(eventually_reported(Event::Kind::started, 4));
     gate.open();
 }
 
@@ -34,8 +34,8 @@ TEST_P(CrashEvidence, isolates_a_job_and_leaves_the_other_suspects_unchanged) {
         session().run("ALTER TABLE jobs ADD CONSTRAINT spared CHECK (id = 1 OR attempt = 2)");
     Broker broker = this->broker();
     start(broker);
-    EXPECT_TRUE(eventually_told(Event::Kind::started));
-    EXPECT_TRUE(eventually_told(Event::Kind::released, 4));
+    EXPECT_TRUE(eventually_reported(Event::Kind::started));
+    EXPECT_TRUE(eventually_reported(Event::Kind::released, 4));
     EXPECT_EQ(count("attempt = 3"), 1);
     EXPECT_EQ(count("attempt = 2 AND locked_until < " + instant_from_now(database(), 0)), 3);
     if (postgres()) session().run("ALTER TABLE jobs DROP CONSTRAINT spared");

@@ -19,7 +19,7 @@ TEST_P(Polling, comes_sooner_after_rows_were_found) {
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(2 * soon);
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 1)) << recorder->troubles();
-    ASSERT_TRUE(eventually_told(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
     add({.id = 2});
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
 }

@@ -4,7 +4,7 @@
 #if ROWQ_WITH_POSTGRES
 
 #include "db/prepared_statements.hpp"
-#include "ops/look.hpp"
+#include "ops/inspect.hpp"
 
 #include <limits>
 

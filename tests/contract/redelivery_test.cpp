@@ -20,7 +20,7 @@ protected:
     void expect_backoff(Event::Kind delivery = Event::Kind::started, std::size_t loops = 1) {
         const auto begin = std::chrono::steady_clock::now();
         const std::size_t before = recorder->count(delivery);
-        ASSERT_TRUE(eventually_told(delivery, before + 13 * loops)) << recorder->troubles();
+        ASSERT_TRUE(eventually_reported(delivery, before + 13 * loops)) << recorder->troubles();
         EXPECT_GE(std::chrono::steady_clock::now() - begin, 1s);
         EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "keeps being redelivered"));
     }

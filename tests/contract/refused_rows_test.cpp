@@ -22,7 +22,7 @@ protected:
     }
     [[nodiscard]] std::set<std::string> refused() const {
         std::set<std::string> rows;
-        for (const Told& told : recorder->errors(ErrorCode::database)) {
+        for (const RecordedEvent& told : recorder->errors(ErrorCode::database)) {
             EXPECT_TRUE(rows.insert(told.row).second) << "told twice: " << told.text;
             EXPECT_NE(told.text.find("kept by audit"), std::string::npos) << told.text;
         }
@@ -85,7 +85,7 @@ TEST_P(RefusedClaims, do_not_block_other_partition_keys) {
         .poll_interval(often);
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 9)) << recorder->troubles();
-    ASSERT_TRUE(eventually_told(Event::Kind::error));
+    ASSERT_TRUE(eventually_reported(Event::Kind::error));
     EXPECT_EQ(refused(), std::set<std::string>{"1"});
 }
 

@@ -20,7 +20,7 @@ TEST_P(RowLock, keeps_the_row_and_its_attempt_untouched_while_the_handler_runs) 
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); }).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     EXPECT_EQ(session().rows("SELECT * FROM jobs"), before);
     if (!sqlite()) {
         EXPECT_TRUE(session().rows("SELECT id FROM jobs FOR UPDATE SKIP LOCKED").empty());
@@ -38,7 +38,7 @@ TEST_P(RowLock, keeps_the_row_from_every_other_broker) {
     broker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); }).poll_interval(often);
     other.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     other.start();
     add({.id = 2});
     ASSERT_TRUE(eventually([&] { return other_told->settled(Outcome::Kind::ack) == 1; }));
@@ -98,14 +98,14 @@ TEST_P(RowLockOnServers, that_is_lost_stops_the_handler_refuses_its_ack_and_runs
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     const std::string holders =
         of("state LIKE 'idle in transaction%'", "",
            "id IN (SELECT trx_mysql_thread_id FROM information_schema.innodb_trx)");
     ASSERT_TRUE(eventually_in_innodb([&] { return terminate_sessions(session(), holders) == 1; }));
     ASSERT_TRUE(eventually([&] { return stopped == 1; })) << "the handler was not told";
-    ASSERT_TRUE(eventually_told(Event::Kind::error));
-    const Told told = recorder->all(Event::Kind::error).front();
+    ASSERT_TRUE(eventually_reported(Event::Kind::error));
+    const RecordedEvent told = recorder->all(Event::Kind::error).front();
     ASSERT_TRUE(told.error);
     EXPECT_EQ(told.error->code(), ErrorCode::lock_lost);
     EXPECT_EQ(told.row, "1");
@@ -135,7 +135,7 @@ TEST_P(RowLockOnPostgres, under_a_time_limit_on_idle_transactions_warns_and_tell
         .poll_interval(often);
     broker.start();
     bool warned = false;
-    for (const Told& told : recorder->all(Event::Kind::warning))
+    for (const RecordedEvent& told : recorder->all(Event::Kind::warning))
         warned |= told.text.find("idle_in_transaction_session_timeout") != std::string::npos;
     EXPECT_TRUE(warned);
     EXPECT_TRUE(eventually([&] { return stopped >= 1; })) << "the handler was not told";
@@ -152,7 +152,7 @@ TEST_P(RowLockOnPostgres, holds_one_connection_for_each_delivery_in_work) {
         .workers(5)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started, 5)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Kind::started, 5)) << recorder->troubles();
     EXPECT_EQ(
         session().number("SELECT count(*) FROM pg_stat_activity WHERE datname = "
                          "current_database() AND state LIKE 'idle in transaction%'"),

@@ -22,7 +22,7 @@ protected:
         Broker broker(database().url(), options().grace(grace));
         broker.subscribe(jobs(), "q", handler).max_attempts(1).dead_letter("failed");
         broker.start();
-        ASSERT_TRUE(eventually_told(Event::Kind::started));
+        ASSERT_TRUE(eventually_reported(Event::Kind::started));
         broker.stop();
         gate.open();
         EXPECT_EQ(
@@ -86,7 +86,7 @@ TEST_P(Shutdown, may_be_started_by_an_observer) {
         broker.subscribe(jobs(), "q", [](const std::string&) {});
         broker.start();
         if (kind == Kind::stopping) broker.stop();
-        ASSERT_TRUE(eventually_told(Kind::stopped, stops)) << to_string(kind);
+        ASSERT_TRUE(eventually_reported(Kind::stopped, stops)) << to_string(kind);
     }
 }
 
@@ -97,7 +97,7 @@ TEST_P(Shutdown, may_be_started_by_a_settlement_callback) {
         delivery.settle_async(ack(), [&](const Error*) { broker.stop(); });
     });
     broker.start();
-    EXPECT_TRUE(eventually_told(Event::Kind::stopped));
+    EXPECT_TRUE(eventually_reported(Event::Kind::stopped));
 }
 
 // Fails under ThreadSanitizer if stop() reads the job's transaction without its lock. The relaxed

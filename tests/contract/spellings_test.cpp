@@ -46,10 +46,10 @@ TEST_P(SpellingsOnSqlite, that_the_column_holds_equal_are_one_group) {
         .poll_interval(often);
     idle.subscribe(jobs({.fifo = true}), "Q", [](const std::string&) {}).poll_interval(often);
     busy.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     add({.id = 2, .priority = -1});
     idle.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::idle, 3));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle, 3));
     EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();

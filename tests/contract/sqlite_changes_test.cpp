@@ -29,7 +29,7 @@ TEST_P(SqliteChanges, by_another_process_start_their_rows_without_a_poll) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(1h);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
     for (int id = 1; id <= 10; ++id) {
         run_elsewhere("BEGIN; INSERT INTO jobs(id, payload) VALUES(100, 'never'); ROLLBACK;"
                       "INSERT INTO jobs(payload) VALUES('x')");
@@ -45,7 +45,7 @@ TEST_P(SqliteChanges, start_the_rows_of_every_subscription) {
     for (const char* queue : {"a", "b", "c"})
         broker.subscribe(jobs(), queue, [](const std::string&) {}).poll_interval(1h);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::idle, 3));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle, 3));
     const auto with_workers = threads();
     static_cast<void>(
         eventually(3s, [&] { return threads() <= with_workers - 3; })); // or they were gone

@@ -1,7 +1,7 @@
 // The SQLite driver: opening, values, statements, reads.
 #include "db/sqlite/database.hpp"
 #include "db/sqlite/file.hpp"
-#include "ops/look.hpp"
+#include "ops/inspect.hpp"
 #include "support/sqlite_files.hpp"
 
 #include <gtest/gtest.h>
@@ -204,7 +204,7 @@ TEST_P(SqliteDriver, says_what_it_is) {
     EXPECT_EQ(database->kind(), Kind::sqlite);
     EXPECT_EQ(database->name(), "sqlite:" + path);
     EXPECT_EQ(database->pool(), nullptr);
-    EXPECT_NE(database->holds(), nullptr);
+    EXPECT_NE(database->file_locks(), nullptr);
     const auto server = database->server();
     EXPECT_EQ(server.kind, Kind::sqlite);
     EXPECT_EQ(server.version, sqlite3_libversion());
@@ -238,7 +238,8 @@ TEST_P(SqliteDriver, after_close_everything_is_refused) {
     database->close();
     for (const auto& action : std::vector<std::function<void()>>{
              [&] { read(*database, "SELECT 1"); }, [&] { write(*database, "CREATE TABLE t(a)"); },
-             [&] { (void)database->holds()->try_hold(1); }, [&] { (void)database->server(); }}) {
+             [&] { (void)database->file_locks()->try_lock(1); },
+             [&] { (void)database->server(); }}) {
         const auto error = error_of(action);
         ASSERT_TRUE(error);
         EXPECT_EQ(error->code(), ErrorCode::closed);

@@ -55,7 +55,7 @@ TEST_P(SqliteForeignKeys, deferred_violation_fails_one_transaction_of_a_group_co
     };
     auto valid = std::async(std::launch::async, insert_child, 1);
     auto orphan = std::async(std::launch::async, insert_child, 2);
-    const auto file = db::SqliteFile::find(db::parse_sqlite_address(database().url()).path);
+    const auto file = db::SqliteFile::find(db::parse_sqlite_url(database().url()).path);
     EXPECT_TRUE(eventually([&] { return file->writer().waiting() == 2; }));
     blocker.reset();
     EXPECT_NO_THROW(valid.get());

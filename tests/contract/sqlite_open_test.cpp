@@ -58,7 +58,7 @@ void as_nobody(const std::function<void()>& action) {
 
 TEST_F(SqliteOpen, touches_nothing_before_it_is_needed) {
     DatabasePtr database = open_file(path);
-    EXPECT_NE(database->holds(), nullptr);
+    EXPECT_NE(database->file_locks(), nullptr);
     database.reset();
     EXPECT_TRUE(fs::is_empty(folder.path()));
 }
@@ -145,7 +145,7 @@ TEST_F(SqliteOpen, read_only_reads_and_refuses_the_rest) {
     EXPECT_EQ(read_number(*reader, "SELECT a FROM t"), 1);
     for (const auto& action : std::vector<std::function<void()>>{
              [&] { write(*reader, "INSERT INTO t VALUES(2)"); },
-             [&] { (void)reader->holds()->try_hold(1); }}) {
+             [&] { (void)reader->file_locks()->try_lock(1); }}) {
         const auto error = error_of(action);
         ASSERT_TRUE(error);
         EXPECT_EQ(error->code(), ErrorCode::database);
@@ -177,9 +177,9 @@ TEST_F(SqliteOpen, every_spelling_of_a_path_is_one_database) {
         const DatabasePtr second = open_file(spelling);
         EXPECT_TRUE(share_a_writer(*first, *second)) << spelling;
         EXPECT_EQ(SqliteFile::count(), 1U) << spelling;
-        const std::optional<Hold> hold = first->holds()->try_hold(1);
+        const std::optional<FileLock> hold = first->file_locks()->try_lock(1);
         ASSERT_TRUE(hold) << spelling;
-        EXPECT_FALSE(second->holds()->try_hold(1)) << spelling;
+        EXPECT_FALSE(second->file_locks()->try_lock(1)) << spelling;
         EXPECT_EQ(
             read_number(*second, "SELECT count(*) FROM shared"),
             read_number(*first, "SELECT count(*) FROM shared"));

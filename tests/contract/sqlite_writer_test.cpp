@@ -152,7 +152,7 @@ TEST_F(SqliteWrites, that_a_check_at_the_end_refuses_harm_nobody_else) {
     write(*database, "CREATE TABLE t(a REFERENCES parent(id) DEFERRABLE INITIALLY DEFERRED)");
     write(*database, "INSERT INTO parent VALUES(1)");
     auto connection = std::make_unique<SqliteConnection>(
-        parse_sqlite_address("sqlite:" + path), SqliteConnection::Use::writer, SqliteLimits{});
+        parse_sqlite_url("sqlite:" + path), SqliteConnection::Use::writer, SqliteLimits{});
     const Query on{"PRAGMA foreign_keys = ON"};
     const Call switch_on{&on, {}};
     connection->run(std::span(&switch_on, 1));

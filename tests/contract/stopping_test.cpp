@@ -28,7 +28,7 @@ TEST_P(Stopping, waits_for_running_handlers_and_settles_them) {
         .workers(3)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started, 3));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started, 3));
     broker.stop();
     EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 3U) << recorder->troubles();
     EXPECT_EQ(recorder->count(Event::Kind::started), 3U);
@@ -48,7 +48,7 @@ TEST_P(Stopping, has_an_end_though_the_database_gives_no_answer) {
     broker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); }).poll_interval(often);
     broker.start();
     if (settles) {
-        ASSERT_TRUE(eventually_told(Event::Kind::started));
+        ASSERT_TRUE(eventually_reported(Event::Kind::started));
     }
     lock_table(session());
     gate.open();
@@ -108,7 +108,7 @@ TEST_P(Stopping, releases_what_still_runs_after_the_grace_and_refuses_its_late_a
                 })
             .poll_interval(often);
         broker.start();
-        ASSERT_TRUE(eventually_told(Event::Kind::started));
+        ASSERT_TRUE(eventually_reported(Event::Kind::started));
         broker.stop();
         const auto stopped = recorder->all(Event::Kind::stopped);
         ASSERT_EQ(stopped.size(), 1U);
@@ -122,9 +122,9 @@ TEST_P(Stopping, releases_what_still_runs_after_the_grace_and_refuses_its_late_a
         EXPECT_TRUE(eventually([&] { return next_told->settled(Outcome::Kind::ack) == 2; }))
             << next_told->troubles();
         gate.open();
-        ASSERT_TRUE(eventually_told(Event::Kind::error));
+        ASSERT_TRUE(eventually_reported(Event::Kind::error));
     }
-    const Told told = recorder->all(Event::Kind::error).front();
+    const RecordedEvent told = recorder->all(Event::Kind::error).front();
     ASSERT_TRUE(told.error);
     EXPECT_EQ(told.error->code(), lease() ? ErrorCode::lease_lost : ErrorCode::lock_lost);
     EXPECT_EQ(told.row, "1");
@@ -136,7 +136,7 @@ TEST_P(Stopping, gives_rows_back_that_no_handler_has_seen_with_their_attempt) {
     Broker broker(database().url(), options().grace(soon));
     broker.subscribe(jobs(), "q", [](const std::string&) {}).workers(10).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
     const auto blocker = database().connect();
     lock_table(*blocker);
     insert_range(*blocker, 1, 10);
@@ -147,7 +147,7 @@ TEST_P(Stopping, gives_rows_back_that_no_handler_has_seen_with_their_attempt) {
         }));
     }
     std::jthread stopping([&] { broker.stop(); });
-    ASSERT_TRUE(eventually_told(Event::Kind::stopping));
+    ASSERT_TRUE(eventually_reported(Event::Kind::stopping));
     unlock_table(*blocker);
     stopping.join();
     EXPECT_EQ(recorder->count(Event::Kind::started), 0U);
@@ -158,7 +158,8 @@ TEST_P(Stopping, gives_rows_back_that_no_handler_has_seen_with_their_attempt) {
     next.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     next.start();
     EXPECT_TRUE(eventually([&] { return next_told->settled(Outcome::Kind::ack) == 10; }));
-    for (const Told& told : next_told->all(Event::Kind::started)) EXPECT_EQ(told.attempt, 1);
+    for (const RecordedEvent& told : next_told->all(Event::Kind::started))
+        EXPECT_EQ(told.attempt, 1);
 }
 
 TEST_P(Stopping, twice_is_stopping_once) {
@@ -243,7 +244,7 @@ TEST_P(Stopping, leaves_the_database_to_others) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
     broker.stop();
     if (postgres()) {
         EXPECT_TRUE(eventually([&] {
@@ -259,9 +260,9 @@ TEST_P(Stopping, asked_for_twice_waits_twice) {
     Broker broker(database().url(), options().grace(soon));
     broker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); }).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     std::jthread first([&] { broker.stop(); });
-    ASSERT_TRUE(eventually_told(Event::Kind::stopping));
+    ASSERT_TRUE(eventually_reported(Event::Kind::stopping));
     std::jthread opener([&] {
         std::this_thread::sleep_for(50ms);
         gate.open();
@@ -304,7 +305,7 @@ TEST_P(StoppingLeases, has_an_end_though_no_row_can_be_given_back) {
     Gate gate;
     broker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); }).poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     lock_table(session());
     const auto begun = std::chrono::steady_clock::now();
     broker.stop();
@@ -351,7 +352,7 @@ TEST_P(StoppingLeases, tells_every_subscription_before_it_waits_for_one) {
     broker.start();
     // Where the machine stalls for a second, the row that waits has gone back.
     static_cast<void>(eventually(1s, [&] { return count("locked_until IS NOT NULL") == 3; }));
-    ASSERT_TRUE(eventually_told(Event::Kind::started, 2));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started, 2));
     session().run(
         of("BEGIN; SELECT 1 FROM jobs FOR UPDATE", "BEGIN IMMEDIATE",
            "BEGIN; SELECT 1 FROM jobs FOR UPDATE"));

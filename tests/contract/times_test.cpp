@@ -63,7 +63,7 @@ TEST_P(Times, keep_their_instants_to_the_microsecond) {
     broker.start();
     clock->set(begun + 1h - 1us);
     const auto looks = recorder->count(Event::Kind::idle);
-    ASSERT_TRUE(eventually_told(Event::Kind::idle, looks + 2));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle, looks + 2));
     EXPECT_EQ(recorder->count(Event::Kind::started), 0U);
     clock->set(begun + 1h);
     ASSERT_TRUE(eventually_settled(Outcome::Kind::retry_after)) << recorder->troubles();

@@ -133,7 +133,7 @@ TEST_P(TransactionsOfKeptRows, an_ack_that_changes_nothing_commits_nothing) {
         .backoff(1h, 1h)
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::error)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Kind::error)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(noted(), 0);
     EXPECT_EQ(count(), 1);
@@ -197,7 +197,7 @@ TEST_P(Transactions, a_statement_that_fails_spoils_all_of_it) {
             })
         .poll_interval(often);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::error)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Kind::error)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 0U);
     EXPECT_EQ(noted(), 0);
@@ -472,7 +472,7 @@ TEST_P(TransactionsOnSqlite, a_push_beside_it_is_refused_and_does_not_hang) {
         return;
     });
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::error)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Kind::error)) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(noted(), 0);
 }

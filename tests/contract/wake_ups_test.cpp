@@ -16,7 +16,7 @@ protected:
     void start_idle(Broker& broker, const rowq::Table<void>& table, std::size_t workers = 1) {
         broker.subscribe(table, "q", [](const std::string&) {}).workers(workers).poll_interval(1h);
         broker.start();
-        ASSERT_TRUE(eventually_told(Event::Kind::idle));
+        ASSERT_TRUE(eventually_reported(Event::Kind::idle));
     }
 };
 
@@ -39,10 +39,10 @@ TEST_P(WakeUps, a_push_starts_as_many_workers_as_it_has_rows_for) {
         .workers(4)
         .poll_interval(1h);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
     Publisher<std::string> publisher(broker, jobs(), "q");
     static_cast<void>(publisher.push_many(std::vector<std::string>(6, "x")));
-    EXPECT_TRUE(eventually_told(Event::Kind::started, 4)) << recorder->troubles();
+    EXPECT_TRUE(eventually_reported(Event::Kind::started, 4)) << recorder->troubles();
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 6)) << recorder->troubles();
 }
@@ -85,10 +85,10 @@ TEST_P(WakeUps, a_push_while_every_worker_is_busy_is_not_forgotten) {
     Gate gate;
     broker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); }).poll_interval(1h);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
     Publisher<std::string> publisher(broker, jobs(), "q");
     static_cast<void>(publisher.push("1"));
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     static_cast<void>(publisher.push("2"));
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
@@ -101,7 +101,7 @@ TEST_P(WakeUps, a_retry_needs_none) {
         .workers(2)
         .poll_interval(1h);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
     static_cast<void>(Publisher<std::string>(broker, jobs(), "q").push("x"));
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 1)) << recorder->troubles();
     EXPECT_EQ(runs, 5);
@@ -111,7 +111,7 @@ TEST_P(WakeUps, the_poll_interval_finds_rows_that_nobody_announced) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(50ms);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::idle));
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
     add({.id = 1});
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
 }
@@ -130,7 +130,7 @@ TEST_P(WakeUpsOfKeys, a_row_whose_key_becomes_free_starts) {
         .workers(2)
         .poll_interval(1h);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::started));
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
 }
@@ -204,7 +204,7 @@ TEST_P(WakeUpsByLease, are_not_needed_by_rows_that_went_back_while_all_workers_w
         .workers(1)
         .poll_interval(1h);
     broker.start();
-    ASSERT_TRUE(eventually_told(Event::Kind::released)) << recorder->troubles();
+    ASSERT_TRUE(eventually_reported(Event::Kind::released)) << recorder->troubles();
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 40)) << recorder->troubles();
 }

@@ -2,7 +2,7 @@
 // a typed error, and never substitute inside a literal, a quoted name or a comment.
 #include "db/mysql/text.hpp"
 #include "fuzz.hpp"
-#include "sql/own.hpp"
+#include "sql/custom_sql.hpp"
 
 #include <rowq/error.hpp>
 
@@ -52,7 +52,7 @@ void check_named(Kind kind, const std::string& opaque) {
     const std::string id = dialect.placeholder(1);
     const std::string kept = opaque.starts_with("--") ? "\n" : opaque;
     require(
-        own_statement(dialect, "x " + opaque + " {id}", known).text == "x " + kept + " " + id,
+        custom_statement(dialect, "x " + opaque + " {id}", known).text == "x " + kept + " " + id,
         "only real named parameters are replaced");
 }
 
@@ -74,7 +74,7 @@ void scan_arbitrary(std::string_view input) {
     }
     for (const Kind kind : kinds)
         allow_error(ErrorCode::invalid_config, [&] {
-            return own_statement(dialect_for(kind), input, known);
+            return custom_statement(dialect_for(kind), input, known);
         });
     while (!take_token(input).empty()) continue;
     require(input.empty(), "the tokenizer consumes the whole statement");

@@ -1,7 +1,7 @@
 // Connection URLs: parsers reject bad input with a typed error, and never reveal a password.
-#include "db/mysql/address.hpp"
-#include "db/postgres/address.hpp"
-#include "db/sqlite/address.hpp"
+#include "db/mysql/url.hpp"
+#include "db/postgres/url.hpp"
+#include "db/sqlite/url.hpp"
 #include "db/url.hpp"
 #include "fuzz.hpp"
 
@@ -18,9 +18,9 @@ using namespace detail::db;
 // Returns what a user could see of the URL: its display name or the parser's error.
 std::string visible_text(const std::string& url) try {
     switch (scheme_of(url)) {
-    case Scheme::postgres: return PostgresAddress(url, std::chrono::seconds(1)).name();
-    case Scheme::mysql: return MysqlAddress(url).name;
-    case Scheme::sqlite: return parse_sqlite_address(url).shown();
+    case Scheme::postgres: return PostgresUrl(url, std::chrono::seconds(1)).name();
+    case Scheme::mysql: return MysqlUrl(url).name;
+    case Scheme::sqlite: return parse_sqlite_url(url).shown();
     default: return redact(url);
     }
 } catch (const Error& error) {

@@ -16,11 +16,11 @@ namespace {
 
 using namespace rowq::detail::db;
 
-std::vector<Hold> kept;
+std::vector<FileLock> kept;
 
-void try_one(Holds& holds, const std::string& number) {
+void try_one(FileLocks& holds, const std::string& number) {
     try {
-        std::optional<Hold> hold = holds.try_hold(std::stoull(number));
+        std::optional<FileLock> hold = holds.try_lock(std::stoull(number));
         std::cout << (hold ? "held" : "refused") << std::endl;
         if (hold) kept.push_back(std::move(*hold));
     } catch (const rowq::Error& error) {

@@ -1,7 +1,7 @@
 // Opens a queue as a subscription does.
 #include "support/claiming.hpp"
 
-#include "claim/claim_start.hpp"
+#include "claim/claim_cursor.hpp"
 
 #include <chrono>
 #include <future>
@@ -42,14 +42,14 @@ Claiming::Claiming(
                   .lease = std::chrono::seconds(60)})
                  .queue),
       settler_(*database_),
-      keeper_(clock_),
-      claims_(detail::claim::make_claims(queue_, watcher_, settler_, keeper_, {})) {}
+      renewer_(clock_),
+      claims_(detail::claim::make_claims(queue_, monitor_, settler_, renewer_, {})) {}
 
 detail::claim::Claimed Claiming::claim(std::size_t n) {
     const auto begun = std::chrono::steady_clock::now();
     auto claimed = claims_->claim(n, {});
     const auto took = std::chrono::steady_clock::now() - begun;
-    if (took > detail::claim::ClaimStart::interval) std::this_thread::sleep_for(5 * took);
+    if (took > detail::claim::ClaimCursor::interval) std::this_thread::sleep_for(5 * took);
     return claimed;
 }
 
@@ -65,8 +65,8 @@ void Claiming::settle(HeldPtr held, Outcome::Kind outcome) {
     if (outcome == Outcome::Kind::retry) wake();
 }
 
-void Claiming::give_back(HeldPtr held) {
-    claims_->give_back(*held, true);
+void Claiming::release(HeldPtr held) {
+    claims_->release(*held, true);
     held.reset();
     wake();
 }

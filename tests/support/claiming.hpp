@@ -2,9 +2,9 @@
 #pragma once
 
 #include "claim/claims.hpp"
-#include "claim/keeper.hpp"
-#include "claim/opening.hpp"
-#include "claim/settler.hpp"
+#include "claim/lease/lease_renewer.hpp"
+#include "claim/preflight/startup_checks.hpp"
+#include "claim/settle/settler.hpp"
 #include "support/databases.hpp"
 
 #include <rowq/table.hpp>
@@ -31,7 +31,7 @@ public:
 
     // Returns when it is committed; throws what refused it. The claims are told of a row that returns, as a subscription does.
     void settle(HeldPtr held, Outcome::Kind outcome = Outcome::Kind::ack);
-    void give_back(HeldPtr held);
+    void release(HeldPtr held);
 
     // A row has entered.
     void wake() { claims_->wake(""); }
@@ -43,9 +43,9 @@ private:
     detail::Table table_;
     detail::SubscriptionOptions options_;
     detail::claim::Queue queue_;
-    detail::claim::Watcher watcher_;
+    detail::claim::DisconnectMonitor monitor_;
     detail::claim::Settler settler_;
-    detail::claim::Keeper keeper_;
+    detail::claim::LeaseRenewer renewer_;
     std::unique_ptr<detail::claim::Claims> claims_;
 };
 

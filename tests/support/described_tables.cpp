@@ -244,8 +244,8 @@ std::vector<std::pair<std::string, detail::sql::Statement>> named_statements(
         {"ack found", statements.ack_found},
         {"retry", statements.retry},
         {"retry_after", statements.retry_after},
-        {"give_back", statements.give_back},
-        {"give_back_later", statements.give_back_later}};
+        {"give_back", statements.release},
+        {"give_back_later", statements.release_later}};
     named.insert(named.end(), others.begin(), others.end());
     for (const auto& statement : statements.dead_letter)
         named.emplace_back("dead_letter", statement);

@@ -95,7 +95,7 @@ protected:
     [[nodiscard]] bool eventually_settled(Outcome::Kind outcome, std::size_t times = 1) const {
         return eventually([&] { return recorder->settled(outcome) >= times; });
     }
-    [[nodiscard]] bool eventually_told(Event::Kind kind, std::size_t times = 1) const {
+    [[nodiscard]] bool eventually_reported(Event::Kind kind, std::size_t times = 1) const {
         return eventually([&] { return recorder->count(kind) >= times; });
     }
 

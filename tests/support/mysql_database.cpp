@@ -3,7 +3,7 @@
 
 #if ROWQ_WITH_MYSQL
 
-#include "db/mysql/address.hpp"
+#include "db/mysql/url.hpp"
 
 #include <mysql.h>
 #include <unistd.h>
@@ -19,7 +19,7 @@ namespace {
 class MysqlSession final : public Session {
 public:
     explicit MysqlSession(const std::string& url) : connection_(mysql_init(nullptr), mysql_close) {
-        const detail::db::MysqlAddress address(url);
+        const detail::db::MysqlUrl address(url);
         MYSQL* const handle = connection_.get();
         mysql_options(handle, MYSQL_SET_CHARSET_NAME, "utf8mb4");
         if (mysql_real_connect(

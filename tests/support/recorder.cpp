@@ -23,7 +23,7 @@ bool is_of_the_proxy(const Event& event) noexcept {
 
 void Recorder::on(const Event& event) noexcept {
     if (is_of_the_proxy(event)) return;
-    Told told;
+    RecordedEvent told;
     told.kind = event.kind;
     told.subscription = event.subscription;
     told.table = event.table;
@@ -37,45 +37,46 @@ void Recorder::on(const Event& event) noexcept {
     told_.push_back(std::move(told));
 }
 
-std::vector<Told> Recorder::all() const {
+std::vector<RecordedEvent> Recorder::all() const {
     const std::lock_guard lock(mutex_);
     return told_;
 }
 
-std::vector<Told> Recorder::all(Kind kind) const {
+std::vector<RecordedEvent> Recorder::all(Kind kind) const {
     const std::lock_guard lock(mutex_);
-    std::vector<Told> found;
-    std::copy_if(told_.begin(), told_.end(), std::back_inserter(found), [&](const Told& told) {
-        return told.kind == kind;
-    });
+    std::vector<RecordedEvent> found;
+    std::copy_if(
+        told_.begin(), told_.end(), std::back_inserter(found),
+        [&](const RecordedEvent& told) { return told.kind == kind; });
     return found;
 }
 
 std::size_t Recorder::settled(Outcome::Kind outcome) const {
     const auto settled = all(Kind::settled);
     return static_cast<std::size_t>(
-        std::count_if(settled.begin(), settled.end(), [&](const Told& told) {
+        std::count_if(settled.begin(), settled.end(), [&](const RecordedEvent& told) {
             return told.outcome && told.outcome->kind() == outcome;
         }));
 }
 
-std::vector<Told> Recorder::errors(ErrorCode code) const {
+std::vector<RecordedEvent> Recorder::errors(ErrorCode code) const {
     auto errors = all(Kind::error);
-    std::erase_if(
-        errors, [&](const Told& told) { return !told.error || told.error->code() != code; });
+    std::erase_if(errors, [&](const RecordedEvent& told) {
+        return !told.error || told.error->code() != code;
+    });
     return errors;
 }
 
 bool Recorder::has_said(Kind kind, std::string_view words) const {
     const auto told = all(kind);
-    return std::any_of(told.begin(), told.end(), [&](const Told& one) {
+    return std::any_of(told.begin(), told.end(), [&](const RecordedEvent& one) {
         return one.text.find(words) != std::string::npos;
     });
 }
 
 std::string Recorder::troubles() const {
     std::string text;
-    for (const Told& told : all()) {
+    for (const RecordedEvent& told : all()) {
         if (told.kind == Kind::error || told.kind == Kind::failed || told.kind == Kind::lost ||
             told.kind == Kind::undecodable)
             text.append(to_string(told.kind))

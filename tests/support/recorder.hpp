@@ -14,7 +14,7 @@
 namespace rowq::test {
 
 // An event that outlives its call.
-struct Told {
+struct RecordedEvent {
     Event::Kind kind = Event::Kind::opened;
     std::string subscription;
     std::string table;
@@ -32,15 +32,15 @@ public:
 
     void on(const Event& event) noexcept override;
 
-    [[nodiscard]] std::vector<Told> all() const;
-    [[nodiscard]] std::vector<Told> all(Kind kind) const;
+    [[nodiscard]] std::vector<RecordedEvent> all() const;
+    [[nodiscard]] std::vector<RecordedEvent> all(Kind kind) const;
     [[nodiscard]] std::size_t count(Kind kind) const { return all(kind).size(); }
 
     // Settlements by this outcome.
     [[nodiscard]] std::size_t settled(Outcome::Kind outcome) const;
 
     // Errors with this code.
-    [[nodiscard]] std::vector<Told> errors(ErrorCode code) const;
+    [[nodiscard]] std::vector<RecordedEvent> errors(ErrorCode code) const;
 
     // Whether a text of this kind had these words.
     [[nodiscard]] bool has_said(Kind kind, std::string_view words) const;
@@ -50,7 +50,7 @@ public:
 
 private:
     mutable std::mutex mutex_;
-    std::vector<Told> told_;
+    std::vector<RecordedEvent> told_;
 };
 
 } // namespace rowq::test

@@ -40,7 +40,7 @@ private:
     mutable std::mutex mutex_;
     std::condition_variable_any changed_;
     std::vector<Stall> stalls_;
-    std::jthread watcher_{[this](const std::stop_token& stop) { watch(stop); }};
+    std::jthread monitor_{[this](const std::stop_token& stop) { watch(stop); }};
 };
 
 } // namespace rowq::test

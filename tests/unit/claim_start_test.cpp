@@ -1,5 +1,5 @@
 // Where claims start, step by step and without a clock.
-#include "claim/claim_start.hpp"
+#include "claim/claim_cursor.hpp"
 
 #include <gtest/gtest.h>
 
@@ -7,26 +7,26 @@ namespace rowq::detail::claim { namespace {
 
 using namespace std::chrono_literals;
 
-const ClaimStart::Time begun{1'000s};
+const ClaimCursor::Time begun{1'000s};
 
 Position row(std::int64_t id) { return {std::int64_t{0}, std::string("2020"), Id{id}}; }
 
 // The id of the row behind which a claim starts; 0: at the head.
-std::int64_t behind(const ClaimStart::Start& start) {
+std::int64_t behind(const ClaimCursor::Start& start) {
     return start.behind ? std::get<std::int64_t>(start.behind->id) : 0;
 }
 
 // A long queue, where a claim has just looked at the head and found this row.
-ClaimStart after_finding(std::int64_t id, std::chrono::milliseconds took = 0ms) {
-    ClaimStart starts;
-    for (int i = 0; i < ClaimStart::few; ++i) starts.found(starts.begin(begun), row(1), begun);
+ClaimCursor after_finding(std::int64_t id, std::chrono::milliseconds took = 0ms) {
+    ClaimCursor starts;
+    for (int i = 0; i < ClaimCursor::few; ++i) starts.found(starts.begin(begun), row(1), begun);
     starts.found(starts.begin(begun), row(id), begun + took);
     return starts;
 }
 
-TEST(ClaimStart, TheFirstFewAreAtTheHeadAndLaterOnesBehindTheRowThatTheLastFound) {
-    ClaimStart starts;
-    for (int i = 0; i <= ClaimStart::few; ++i) {
+TEST(ClaimCursor, TheFirstFewAreAtTheHeadAndLaterOnesBehindTheRowThatTheLastFound) {
+    ClaimCursor starts;
+    for (int i = 0; i <= ClaimCursor::few; ++i) {
         const auto start = starts.begin(begun);
         EXPECT_EQ(behind(start), 0);
         starts.found(start, row(7), begun);
@@ -37,17 +37,17 @@ TEST(ClaimStart, TheFirstFewAreAtTheHeadAndLaterOnesBehindTheRowThatTheLastFound
     EXPECT_EQ(behind(starts.begin(begun)), 8);
 }
 
-TEST(ClaimStart, OneLooksAtTheHeadOnceInEachInterval) {
+TEST(ClaimCursor, OneLooksAtTheHeadOnceInEachInterval) {
     auto starts = after_finding(7);
-    EXPECT_EQ(behind(starts.begin(begun + ClaimStart::interval - 1us)), 7);
-    const auto look = starts.begin(begun + ClaimStart::interval);
+    EXPECT_EQ(behind(starts.begin(begun + ClaimCursor::interval - 1us)), 7);
+    const auto look = starts.begin(begun + ClaimCursor::interval);
     EXPECT_EQ(behind(look), 0);
     EXPECT_EQ(behind(starts.begin(begun + 10s)), 7) << "the others go on meanwhile";
     starts.found(look, row(3), begun + 10s);
     EXPECT_EQ(behind(starts.begin(begun + 10s)), 3);
 }
 
-TEST(ClaimStart, ARowThatCameFreeSendsTheNextToTheHead) {
+TEST(ClaimCursor, ARowThatCameFreeSendsTheNextToTheHead) {
     auto starts = after_finding(7);
     starts.freed();
     const auto look = starts.begin(begun);
@@ -58,7 +58,7 @@ TEST(ClaimStart, ARowThatCameFreeSendsTheNextToTheHead) {
     EXPECT_EQ(behind(starts.begin(begun)), 0) << "it came free when that look had passed";
 }
 
-TEST(ClaimStart, AfterNothingWasFreeAllStartAtTheHead) {
+TEST(ClaimCursor, AfterNothingWasFreeAllStartAtTheHead) {
     auto starts = after_finding(7);
     starts.ended(starts.begin(begun), begun);
     const auto first = starts.begin(begun);
@@ -68,7 +68,7 @@ TEST(ClaimStart, AfterNothingWasFreeAllStartAtTheHead) {
     EXPECT_EQ(behind(starts.begin(begun)), 0);
 }
 
-TEST(ClaimStart, AClaimThatBeganBeforeALookDoesNotLeadPastWhatThatFound) {
+TEST(ClaimCursor, AClaimThatBeganBeforeALookDoesNotLeadPastWhatThatFound) {
     auto starts = after_finding(7);
     const auto slow = starts.begin(begun), empty = starts.begin(begun);
     starts.freed();
@@ -83,7 +83,7 @@ TEST(ClaimStart, AClaimThatBeganBeforeALookDoesNotLeadPastWhatThatFound) {
     EXPECT_EQ(behind(starts.begin(begun)), 3);
 }
 
-TEST(ClaimStart, ALongLookIsNotRepeatedForAFewTimesAsLong) {
+TEST(ClaimCursor, ALongLookIsNotRepeatedForAFewTimesAsLong) {
     auto starts = after_finding(7, 50ms);
     EXPECT_EQ(behind(starts.begin(begun + 249ms)), 7);
     EXPECT_EQ(behind(starts.begin(begun + 250ms)), 0);

@@ -1,5 +1,5 @@
 // Every step that a lease can take, those it must not, and all orders of them.
-#include "claim/lease_book.hpp"
+#include "claim/lease/lease_table.hpp"
 
 #include <gtest/gtest.h>
 
@@ -15,17 +15,17 @@ using namespace std::chrono_literals;
 constexpr auto length = 40s;
 const Timestamp start{1'000'000s};
 
-std::vector<Timestamp> tokens(const LeaseBook& book, LeaseBook::Number number) {
+std::vector<Timestamp> tokens(const LeaseTable& book, LeaseTable::Number number) {
     const auto tokens = book.tokens(number);
     return {tokens.begin(), tokens.end()};
 }
 
 struct Book : testing::Test {
-    LeaseBook book{length};
-    LeaseBook::Number add(std::int64_t id, Timestamp token = start + length) {
-        return book.add(id, token, std::make_shared<Signal>());
+    LeaseTable book{length};
+    LeaseTable::Number add(std::int64_t id, Timestamp token = start + length) {
+        return book.add(id, token, std::make_shared<Cancellation>());
     }
-    static std::vector<std::int64_t> ids(const std::vector<LeaseBook::Concerned>& concerned) {
+    static std::vector<std::int64_t> ids(const std::vector<LeaseTable::Concerned>& concerned) {
         std::vector<std::int64_t> ids;
         for (const auto& each : concerned) ids.push_back(std::get<std::int64_t>(each.id));
         std::sort(ids.begin(), ids.end());
@@ -189,7 +189,7 @@ public:
 private:
     enum State { held, renewing, settling, lost, gone };
     struct Lease {
-        LeaseBook::Number number;
+        LeaseTable::Number number;
         Timestamp token;
         State state;
     };
@@ -206,13 +206,13 @@ private:
     void add() {
         const auto id = static_cast<std::int64_t>(leases_.size());
         const Timestamp token = now_ + length;
-        leases_.push_back({book_.add(id, token, nullptr), token, held});
+        leases_.push_back({lease_table_.add(id, token, nullptr), token, held});
         now_ += 3s;
     }
     void begin() {
         now_ += 11s;
         round_ = true;
-        static_cast<void>(book_.begin_round(now_));
+        static_cast<void>(lease_table_.begin_round(now_));
         for (auto& lease : leases_)
             if (lease.state == held && lease.token <= now_ + length * 3 / 4) lease.state = renewing;
     }
@@ -221,29 +221,29 @@ private:
             if (leases_[i].state == renewing) fail(i);
         round_ = false;
         not_before_ = now_ + 1s;
-        book_.end_round(not_before_);
+        lease_table_.end_round(not_before_);
     }
     void settle(std::size_t i) {
         const bool may = leases_[i].state != renewing;
-        good_ = good_ && book_.begin_settling(leases_[i].number) == may;
+        good_ = good_ && lease_table_.begin_settling(leases_[i].number) == may;
         if (may && leases_[i].state != gone) leases_[i].state = settling;
     }
     void remove(std::size_t i) {
-        book_.remove(leases_[i].number);
+        lease_table_.remove(leases_[i].number);
         leases_[i].state = gone;
     }
     void renew(std::size_t i) {
         leases_[i].token = now_ + length;
         leases_[i].state = held;
-        book_.renewed(leases_[i].number, leases_[i].token);
+        lease_table_.renewed(leases_[i].number, leases_[i].token);
     }
     void lose(std::size_t i) {
         leases_[i].state = lost;
-        good_ = good_ && book_.lost(leases_[i].number).has_value();
+        good_ = good_ && lease_table_.lost(leases_[i].number).has_value();
     }
     void fail(std::size_t i) {
         leases_[i].state = held;
-        book_.failed(leases_[i].number);
+        lease_table_.failed(leases_[i].number);
     }
 
     [[nodiscard]] bool agrees() const {
@@ -254,10 +254,10 @@ private:
             end = std::min(end.value_or(lease.token), lease.token);
             if (!round_) round = std::max(not_before_, *end - length / 2);
         }
-        return good_ && book_.next_round() == round && book_.next_end() == end;
+        return good_ && lease_table_.next_round() == round && lease_table_.next_end() == end;
     }
 
-    LeaseBook book_{length};
+    LeaseTable lease_table_{length};
     std::vector<Lease> leases_;
     Timestamp now_ = start;
     Timestamp not_before_ = Timestamp::min();

@@ -139,8 +139,8 @@ TEST(Pool, a_loan_moves_and_is_given_back_once) {
     EXPECT_TRUE(b);
     b = pool.acquire(); // the first goes back
     auto c = pool.acquire();
-    b.give_back();
-    b.give_back();
+    b.release();
+    b.release();
     EXPECT_FALSE(b);
     auto d = pool.acquire();
     EXPECT_EQ(log.made, 2);
@@ -164,7 +164,7 @@ TEST(Pool, a_place_is_free_again_after_a_wait_in_vain) {
     Pool pool(make_in(log), 1, 20ms);
     auto a = pool.acquire();
     EXPECT_TRUE(error_of([&] { static_cast<void>(pool.acquire()); }));
-    a.give_back();
+    a.release();
     EXPECT_FALSE(error_of([&] { static_cast<void>(pool.acquire()); }));
 }
 
@@ -185,7 +185,7 @@ TEST(Pool, serves_who_waits_longest_first) {
         });
         ASSERT_TRUE(eventually([&] { return pool.waiting() == i + 1; }));
     }
-    busy.give_back();
+    busy.release();
     threads.clear();
     ASSERT_EQ(order.size(), 8U);
     for (std::size_t i = 0; i < 8; ++i) EXPECT_EQ(order[i], i);
@@ -227,7 +227,7 @@ TEST(Pool, the_last_connection_is_no_spare) {
     // Others come and go meanwhile, past the claim that waits.
     for (int i = 0; i < 100; ++i) static_cast<void>(pool.acquire());
     EXPECT_FALSE(served);
-    first.give_back();
+    first.release();
     EXPECT_TRUE(eventually([&] { return served.load(); }));
 }
 
@@ -268,7 +268,7 @@ TEST(Pool, who_shares_a_line_waits_for_those_of_others) {
     ASSERT_TRUE(eventually([&] { return pool.waiting() == 1; }));
     threads.emplace_back([&] { take_turn(single); });
     ASSERT_TRUE(eventually([&] { return pool.waiting() == 2; }));
-    busy.give_back();
+    busy.release();
     threads.clear();
     ASSERT_EQ(order.size(), 4U);
     EXPECT_TRUE(order[0] == &single || order[1] == &single);
@@ -306,7 +306,7 @@ TEST(Pool, closing_ends_waits_and_refuses_but_leaves_loans_alone) {
     ASSERT_TRUE(no_spare);
     EXPECT_EQ(no_spare->code(), ErrorCode::closed);
     EXPECT_TRUE(busy->usable());
-    busy.give_back();
+    busy.release();
     EXPECT_EQ(log.open, 0);
 }
 
@@ -322,7 +322,7 @@ TEST(Pool, a_stop_ends_the_wait_and_leaves_the_queue) {
     const auto error = waiting.get();
     ASSERT_TRUE(error);
     EXPECT_EQ(error->code(), ErrorCode::closed);
-    busy.give_back();
+    busy.release();
     EXPECT_TRUE(pool.acquire());
 }
 

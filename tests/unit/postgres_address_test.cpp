@@ -1,7 +1,7 @@
 // Addresses of PostgreSQL: what rowq adds to libpq's options, and the attempts they make.
 #if ROWQ_WITH_POSTGRES
 
-#include "db/postgres/address.hpp"
+#include "db/postgres/url.hpp"
 
 #include <gtest/gtest.h>
 
@@ -10,15 +10,14 @@ namespace rowq::test { namespace {
 using namespace std::chrono_literals;
 using namespace detail::db;
 
-std::string option(
-    const PostgresAddress& address, const std::string& key, std::size_t attempt = 0) {
+std::string option(const PostgresUrl& address, const std::string& key, std::size_t attempt = 0) {
     const auto& options = address.attempts().at(attempt);
     const auto found = options.find(key);
     return found == options.end() ? "-" : found->second;
 }
 
-TEST(PostgresAddress, adds_what_finds_dead_hosts_where_the_user_did_not) {
-    const PostgresAddress plain("postgresql://u:p@h/d", 30s);
+TEST(PostgresUrl, adds_what_finds_dead_hosts_where_the_user_did_not) {
+    const PostgresUrl plain("postgresql://u:p@h/d", 30s);
     EXPECT_EQ(option(plain, "keepalives_idle"), "15");
     EXPECT_EQ(option(plain, "keepalives_interval"), "5");
     EXPECT_EQ(option(plain, "keepalives_count"), "3");
@@ -28,7 +27,7 @@ TEST(PostgresAddress, adds_what_finds_dead_hosts_where_the_user_did_not) {
     EXPECT_EQ(option(plain, "password"), "p");
     EXPECT_FALSE(plain.connect_timeout());
 
-    const PostgresAddress own(
+    const PostgresUrl own(
         "postgresql://h/d?keepalives_idle=60&tcp_user_timeout=5&client_encoding=latin1&connect_timeout=3",
         30s);
     EXPECT_EQ(option(own, "keepalives_idle"), "60");
@@ -37,21 +36,21 @@ TEST(PostgresAddress, adds_what_finds_dead_hosts_where_the_user_did_not) {
     EXPECT_EQ(own.connect_timeout(), 3s);
 }
 
-TEST(PostgresAddress, makes_an_attempt_a_host) {
-    const PostgresAddress address("postgresql://h1:1,h2:2/d?hostaddr=127.0.0.1,127.0.0.2", 30s);
+TEST(PostgresUrl, makes_an_attempt_a_host) {
+    const PostgresUrl address("postgresql://h1:1,h2:2/d?hostaddr=127.0.0.1,127.0.0.2", 30s);
     ASSERT_EQ(address.attempts().size(), 2U);
     EXPECT_EQ(option(address, "host", 1), "h2");
     EXPECT_EQ(option(address, "hostaddr", 1), "127.0.0.2");
     EXPECT_EQ(option(address, "port", 1), "2");
-    const PostgresAddress one_port("postgresql:///d?host=a,b&port=7", 30s);
+    const PostgresUrl one_port("postgresql:///d?host=a,b&port=7", 30s);
     ASSERT_EQ(one_port.attempts().size(), 2U);
     EXPECT_EQ(option(one_port, "port", 1), "7");
-    EXPECT_EQ(PostgresAddress("postgresql://", 30s).attempts().size(), 1U);
-    EXPECT_EQ(PostgresAddress("postgresql:///d?host=a,b&port=1,2,3", 30s).attempts().size(), 1U);
+    EXPECT_EQ(PostgresUrl("postgresql://", 30s).attempts().size(), 1U);
+    EXPECT_EQ(PostgresUrl("postgresql:///d?host=a,b&port=1,2,3", 30s).attempts().size(), 1U);
 }
 
-TEST(PostgresAddress, asks_every_host_for_a_standby_before_it_takes_another) {
-    const PostgresAddress address("postgresql://a,b/d?target_session_attrs=prefer-standby", 30s);
+TEST(PostgresUrl, asks_every_host_for_a_standby_before_it_takes_another) {
+    const PostgresUrl address("postgresql://a,b/d?target_session_attrs=prefer-standby", 30s);
     ASSERT_EQ(address.attempts().size(), 4U);
     EXPECT_EQ(option(address, "target_session_attrs", 1), "standby");
     EXPECT_EQ(option(address, "host", 1), "b");

@@ -1,5 +1,5 @@
 // Delays and defaults after failures.
-#include "claim/holding.hpp"
+#include "claim/file_lock/file_lock_claims.hpp"
 #include "consume/retry_policy.hpp"
 
 #include <rowq/table.hpp>
@@ -40,12 +40,12 @@ TEST(AfterFailure, DelaysWithUpToHalfTakenAwayWhereTheTableCanHoldADelay) {
 
 TEST(AfterUndecodable, DeadLetterElseDelayElseSkipByDefault) {
     SubscriptionOptions options;
-    EXPECT_EQ(after_undecodable(with_delay, options, 1, 0), retry_after(1s));
-    EXPECT_EQ(after_undecodable(without_delay, options, 1, 0), std::nullopt);
+    EXPECT_EQ(decode_error_outcome(with_delay, options, 1, 0), retry_after(1s));
+    EXPECT_EQ(decode_error_outcome(without_delay, options, 1, 0), std::nullopt);
     options.dead_letter = "failed";
-    EXPECT_EQ(after_undecodable(without_delay, options, 1, 0), dead_letter());
+    EXPECT_EQ(decode_error_outcome(without_delay, options, 1, 0), dead_letter());
     options.on_decode_error = ack();
-    EXPECT_EQ(after_undecodable(with_delay, options, 1, 0), ack());
+    EXPECT_EQ(decode_error_outcome(with_delay, options, 1, 0), ack());
 }
 
 TEST(Capped, MovesRetriesFromTheLastAttemptOn) {
@@ -70,12 +70,12 @@ TEST(RetryAfter, ClampsWhatNobodyCanMean) {
 TEST(HoldNumber, IsTheSameForeverAndTellsRowsKeysAndTextsApart) {
     std::set<std::uint64_t> seen;
     for (int i = 0; i < 200'000; ++i)
-        seen.insert(claim::hold_number({"row:", "t", "\n", std::to_string(i)}));
+        seen.insert(claim::lock_number({"row:", "t", "\n", std::to_string(i)}));
     EXPECT_EQ(seen.size(), 200'000U);
-    EXPECT_NE(claim::hold_number({"row:", "a"}), claim::hold_number({"key:", "a"}));
-    EXPECT_EQ(claim::hold_number({"key:", "accounts-7"}) >> 63U, 0U);
+    EXPECT_NE(claim::lock_number({"row:", "a"}), claim::lock_number({"key:", "a"}));
+    EXPECT_EQ(claim::lock_number({"key:", "accounts-7"}) >> 63U, 0U);
     EXPECT_EQ(
-        claim::hold_number({"key:", "accounts-7"}), claim::hold_number({"key:", "accounts-7"}));
+        claim::lock_number({"key:", "accounts-7"}), claim::lock_number({"key:", "accounts-7"}));
 }
 
 }} // namespace rowq::detail::consume

@@ -1,5 +1,5 @@
 // Addresses of SQLite databases.
-#include "db/sqlite/address.hpp"
+#include "db/sqlite/url.hpp"
 #include "support/sqlite_files.hpp"
 
 #include <gtest/gtest.h>
@@ -10,48 +10,47 @@
 namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
-using detail::db::parse_sqlite_address;
+using detail::db::parse_sqlite_url;
 using detail::db::SqliteMode;
 
 std::string in_folder(const std::string& name) {
     return (std::filesystem::current_path() / name).string();
 }
 
-TEST(SqliteAddress, names_a_file_in_four_ways) {
-    EXPECT_EQ(parse_sqlite_address("sqlite:app.db").path, in_folder("app.db"));
-    EXPECT_EQ(parse_sqlite_address("sqlite:/var/app.db").path, "/var/app.db");
-    EXPECT_EQ(parse_sqlite_address("sqlite://sub/app.db").path, in_folder("sub/app.db"));
-    EXPECT_EQ(parse_sqlite_address("sqlite:///var/app.db").path, "/var/app.db");
+TEST(SqliteUrl, names_a_file_in_four_ways) {
+    EXPECT_EQ(parse_sqlite_url("sqlite:app.db").path, in_folder("app.db"));
+    EXPECT_EQ(parse_sqlite_url("sqlite:/var/app.db").path, "/var/app.db");
+    EXPECT_EQ(parse_sqlite_url("sqlite://sub/app.db").path, in_folder("sub/app.db"));
+    EXPECT_EQ(parse_sqlite_url("sqlite:///var/app.db").path, "/var/app.db");
 }
 
-TEST(SqliteAddress, names_memory) {
-    EXPECT_TRUE(parse_sqlite_address("sqlite::memory:").in_memory());
-    EXPECT_TRUE(parse_sqlite_address("sqlite::memory:?synchronous=off").in_memory());
-    EXPECT_FALSE(parse_sqlite_address("sqlite:./:memory:").in_memory());
+TEST(SqliteUrl, names_memory) {
+    EXPECT_TRUE(parse_sqlite_url("sqlite::memory:").in_memory());
+    EXPECT_TRUE(parse_sqlite_url("sqlite::memory:?synchronous=off").in_memory());
+    EXPECT_FALSE(parse_sqlite_url("sqlite:./:memory:").in_memory());
 }
 
-TEST(SqliteAddress, decodes_percents_in_the_path_alone) {
-    EXPECT_EQ(parse_sqlite_address("sqlite:/a%20b%3Fc%25.db").path, "/a b?c%.db");
-    EXPECT_EQ(parse_sqlite_address("sqlite:/a%2fb").path, "/a/b");
-    EXPECT_EQ(parse_sqlite_address("sqlite:/a#b+c").path, "/a#b+c");
+TEST(SqliteUrl, decodes_percents_in_the_path_alone) {
+    EXPECT_EQ(parse_sqlite_url("sqlite:/a%20b%3Fc%25.db").path, "/a b?c%.db");
+    EXPECT_EQ(parse_sqlite_url("sqlite:/a%2fb").path, "/a/b");
+    EXPECT_EQ(parse_sqlite_url("sqlite:/a#b+c").path, "/a#b+c");
 }
 
-TEST(SqliteAddress, takes_options) {
-    const auto address =
-        parse_sqlite_address("sqlite:/a?synchronous=normal&busy_timeout=1500&mode=ro");
+TEST(SqliteUrl, takes_options) {
+    const auto address = parse_sqlite_url("sqlite:/a?synchronous=normal&busy_timeout=1500&mode=ro");
     EXPECT_EQ(address.path, "/a");
     EXPECT_EQ(address.synchronous, 1);
     EXPECT_EQ(address.busy_timeout, 1500ms);
     EXPECT_EQ(address.mode, SqliteMode::read_only);
-    const auto plain = parse_sqlite_address("sqlite:/a?");
+    const auto plain = parse_sqlite_url("sqlite:/a?");
     EXPECT_EQ(plain.synchronous, std::nullopt);
     EXPECT_EQ(plain.busy_timeout, std::nullopt);
     EXPECT_EQ(plain.mode, SqliteMode::create);
-    EXPECT_EQ(parse_sqlite_address("sqlite:/a?synchronous=off").synchronous, 0);
-    EXPECT_EQ(parse_sqlite_address("sqlite:/a?synchronous=full").synchronous, 2);
-    EXPECT_EQ(parse_sqlite_address("sqlite:/a?synchronous=extra").synchronous, 3);
-    EXPECT_EQ(parse_sqlite_address("sqlite:/a?mode=rw").mode, SqliteMode::read_write);
-    EXPECT_EQ(parse_sqlite_address("sqlite:/a?mode=rwc").mode, SqliteMode::create);
+    EXPECT_EQ(parse_sqlite_url("sqlite:/a?synchronous=off").synchronous, 0);
+    EXPECT_EQ(parse_sqlite_url("sqlite:/a?synchronous=full").synchronous, 2);
+    EXPECT_EQ(parse_sqlite_url("sqlite:/a?synchronous=extra").synchronous, 3);
+    EXPECT_EQ(parse_sqlite_url("sqlite:/a?mode=rw").mode, SqliteMode::read_write);
+    EXPECT_EQ(parse_sqlite_url("sqlite:/a?mode=rwc").mode, SqliteMode::create);
 }
 
 struct Refused {
@@ -62,7 +61,7 @@ struct Refused {
 class SqliteAddressRefuses : public testing::TestWithParam<Refused> {};
 
 TEST_P(SqliteAddressRefuses, what_cannot_be_one) {
-    const auto error = error_of([&] { (void)parse_sqlite_address(GetParam().url); });
+    const auto error = error_of([&] { (void)parse_sqlite_url(GetParam().url); });
     ASSERT_TRUE(error) << GetParam().url;
     EXPECT_EQ(error->code(), ErrorCode::connect);
     EXPECT_NE(error->text().find(GetParam().because), std::string::npos) << error->text();

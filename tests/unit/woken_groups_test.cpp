@@ -1,5 +1,5 @@
 // Which groups a claim of all groups has to look at.
-#include "claim/woken_groups.hpp"
+#include "claim/fifo/woken_groups.hpp"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 
 namespace rowq::detail::claim { namespace {
 
-void look_everywhere(WokenGroups& groups, bool finds = false) {
+void poll_all_groups(WokenGroups& groups, bool finds = false) {
     WokenGroups::Round round(groups);
     if (!finds) round.found_none();
 }
@@ -16,10 +16,10 @@ TEST(WokenGroups, AllAreLookedAtUntilALookAtAllHasFoundNone) {
     WokenGroups groups;
     groups.woken("a");
     EXPECT_EQ(groups.next(), std::nullopt);
-    look_everywhere(groups, true);
+    poll_all_groups(groups, true);
     groups.woken("a");
     EXPECT_EQ(groups.next(), std::nullopt);
-    look_everywhere(groups);
+    poll_all_groups(groups);
     EXPECT_EQ(groups.next(), std::nullopt) << "nobody has told of anything: this is a poll";
     groups.woken("a");
     EXPECT_TRUE(groups.more());
@@ -39,7 +39,7 @@ TEST(WokenGroups, WhatComesDuringALookAtAllIsLookedAtAfterIt) {
 
 TEST(WokenGroups, AWakeUpWithoutANameIsForAll) {
     WokenGroups groups;
-    look_everywhere(groups);
+    poll_all_groups(groups);
     groups.woken("a");
     groups.woken("");
     EXPECT_TRUE(groups.more());
@@ -48,12 +48,12 @@ TEST(WokenGroups, AWakeUpWithoutANameIsForAll) {
 
 TEST(WokenGroups, EachHasItsTurn) {
     WokenGroups groups;
-    look_everywhere(groups);
+    poll_all_groups(groups);
     for (const auto* name : {"b", "a", "b"}) groups.woken(name);
     EXPECT_EQ(groups.next(), "b");
     groups.woken("b");
     EXPECT_EQ(groups.next(), "a");
-    look_everywhere(groups);
+    poll_all_groups(groups);
     EXPECT_EQ(groups.next(), std::nullopt) << "the look at all covers what came before it";
     for (int i = 0; i <= 64; ++i) groups.woken(std::to_string(i));
     EXPECT_EQ(groups.next(), std::nullopt) << "more names than are worth a look each";

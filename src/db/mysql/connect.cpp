@@ -65,7 +65,7 @@ std::string mysql_session_setup(MYSQL* connection) {
 }
 
 MysqlHandle connect_mysql(
-    const MysqlAddress& address, std::chrono::milliseconds timeout, SocketAlarms& alarms) {
+    const MysqlUrl& address, std::chrono::milliseconds timeout, SocketAlarms& alarms) {
     static const int ready = mysql_library_init(0, nullptr, nullptr); // before any thread uses it
     MysqlHandle handle(mysql_init(nullptr));
     if (ready != 0 || !handle) throw std::bad_alloc();

@@ -1,9 +1,9 @@
 // From an address to a session that is set up.
 #pragma once
 
-#include "db/mysql/address.hpp"
 #include "db/mysql/alarms.hpp"
 #include "db/mysql/handle.hpp"
+#include "db/mysql/url.hpp"
 
 #include <chrono>
 #include <string>
@@ -12,7 +12,7 @@ namespace rowq::detail::db {
 
 // Throws `connect`. Waits in whole seconds.
 [[nodiscard]] MysqlHandle connect_mysql(
-    const MysqlAddress& address, std::chrono::milliseconds timeout, SocketAlarms& alarms);
+    const MysqlUrl& address, std::chrono::milliseconds timeout, SocketAlarms& alarms);
 
 // The statements that configure a new or reset session.
 [[nodiscard]] std::string mysql_session_setup(MYSQL* connection);

@@ -1,9 +1,9 @@
 // MySQL's and MariaDB's sessions.
 #include "db/mysql/driver.hpp"
 
-#include "db/mysql/address.hpp"
 #include "db/mysql/connect.hpp"
 #include "db/mysql/connection.hpp"
+#include "db/mysql/url.hpp"
 #include "db/mysql/user_session.hpp"
 #include "db/session_database.hpp"
 
@@ -32,7 +32,7 @@ public:
     }
 
 private:
-    MysqlAddress address_;
+    MysqlUrl address_;
     std::chrono::milliseconds connect_timeout_;
     MysqlShared shared_;
 };

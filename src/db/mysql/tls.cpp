@@ -31,7 +31,7 @@ void after_mysql_io(int is_write, MYSQL* connection, const unsigned char*, std::
 
 } // namespace
 
-MysqlTlsSetup::MysqlTlsSetup(MYSQL* connection, const MysqlAddress& address) {
+MysqlTlsSetup::MysqlTlsSetup(MYSQL* connection, const MysqlUrl& address) {
     // Registration is not thread safe, so it precedes the first connection whatever its mode.
     [[maybe_unused]] static const int registered = ma_pvio_register_callback(1, after_mysql_io);
     const bool local =

@@ -1,7 +1,7 @@
 // Applies a connection URL's ssl_mode to a MySQL connection.
 #pragma once
 
-#include "db/mysql/address.hpp"
+#include "db/mysql/url.hpp"
 
 #include <mysql.h>
 
@@ -11,7 +11,7 @@ namespace rowq::detail::db {
 // server that does not offer TLS. Must live on the connecting thread during mysql_real_connect().
 class MysqlTlsSetup {
 public:
-    MysqlTlsSetup(MYSQL* connection, const MysqlAddress& address);
+    MysqlTlsSetup(MYSQL* connection, const MysqlUrl& address);
     ~MysqlTlsSetup();
     MysqlTlsSetup(const MysqlTlsSetup&) = delete;
     MysqlTlsSetup& operator=(const MysqlTlsSetup&) = delete;

@@ -129,7 +129,7 @@ std::string without_location(std::string text) {
 } // namespace
 
 PgHandle connect_postgres(
-    const PostgresAddress& address, std::chrono::milliseconds timeout, const Cutoff& cutoff,
+    const PostgresUrl& address, std::chrono::milliseconds timeout, const Cutoff& cutoff,
     std::atomic<Pooling>& pooling, const PostgresDialect* dialect) {
     using std::chrono::milliseconds;
     const Deadline end = deadline_after(timeout, cutoff);

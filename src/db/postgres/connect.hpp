@@ -2,9 +2,9 @@
 #pragma once
 
 #include "db/deadline.hpp"
-#include "db/postgres/address.hpp"
 #include "db/postgres/handle.hpp"
 #include "db/postgres/pooling.hpp"
+#include "db/postgres/url.hpp"
 
 #include <rowq/dialect.hpp>
 
@@ -18,7 +18,7 @@ namespace rowq::detail::db {
 // up a host's name has no bound but the resolver's own.
 // pooling: of the address; found out by the first session. dialect: of the user's, or null.
 [[nodiscard]] PgHandle connect_postgres(
-    const PostgresAddress& address, std::chrono::milliseconds timeout, const Cutoff& cutoff,
+    const PostgresUrl& address, std::chrono::milliseconds timeout, const Cutoff& cutoff,
     std::atomic<Pooling>& pooling, const PostgresDialect* dialect);
 
 } // namespace rowq::detail::db

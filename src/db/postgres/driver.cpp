@@ -1,10 +1,10 @@
 // PostgreSQL's sessions.
 #include "db/postgres/driver.hpp"
 
-#include "db/postgres/address.hpp"
 #include "db/postgres/connect.hpp"
 #include "db/postgres/connection.hpp"
 #include "db/postgres/lock_monitor.hpp"
+#include "db/postgres/url.hpp"
 #include "db/postgres/user_session.hpp"
 #include "db/session_database.hpp"
 
@@ -35,7 +35,7 @@ public:
     }
 
 private:
-    PostgresAddress address_;
+    PostgresUrl address_;
     std::chrono::milliseconds connect_timeout_;
     PgShared shared_;
     PgLockMonitor lock_monitor_{address_, shared_};

@@ -1,7 +1,7 @@
 // Distinguishes a statement that waits for a lock from a server that does not answer.
 #pragma once
 
-#include "db/postgres/address.hpp"
+#include "db/postgres/url.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -16,7 +16,7 @@ struct PgShared;
 // the whole pool. Concurrent callers share one query. Thread safe.
 class PgLockMonitor {
 public:
-    PgLockMonitor(const PostgresAddress& address, PgShared& shared)
+    PgLockMonitor(const PostgresUrl& address, PgShared& shared)
         : address_(address), shared_(shared) {}
 
     // Returns false if the server cannot be asked. A proxy hides process ids, so behind one this
@@ -26,7 +26,7 @@ public:
 private:
     void refresh();
 
-    const PostgresAddress& address_;
+    const PostgresUrl& address_;
     PgShared& shared_;
     std::mutex mutex_;
     std::chrono::steady_clock::time_point valid_until_;

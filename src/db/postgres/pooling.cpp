@@ -14,7 +14,7 @@ namespace {
 constexpr int looks = 3;
 
 // For a second client to come through: where sessions are not shared, all of them may be taken.
-constexpr std::chrono::seconds longest_wait{1};
+constexpr std::chrono::seconds max_wait{1};
 
 std::string process_of(PGconn* session, Deadline deadline) {
     return ask_simply(session, "VALUES (pg_backend_pid())", deadline).value;
@@ -32,7 +32,7 @@ Pooling pooling_of(
     const PgHandle other = connect_another();
     if (!other) return Pooling::transactions;
     Deadline soon = deadline;
-    soon.at = std::min(soon.at, std::chrono::steady_clock::now() + longest_wait);
+    soon.at = std::min(soon.at, std::chrono::steady_clock::now() + max_wait);
     for (int look = 0; look < looks; ++look) {
         if (look == 1) // a proxy that takes turns among two would go on to give us the same
             static_cast<void>(process_of(other.get(), soon));

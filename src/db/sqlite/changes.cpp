@@ -20,7 +20,7 @@ namespace rowq::detail::db {
 namespace {
 
 // Longer than a commit takes as a rule, and than a busy writer of another process goes without a gap.
-constexpr std::chrono::milliseconds longest_wait{250};
+constexpr std::chrono::milliseconds max_wait{250};
 
 } // namespace
 
@@ -46,7 +46,7 @@ bool SqliteChanges::any() noexcept {
     try {
         static const Query data_version{"PRAGMA data_version"};
         const std::array calls{Call{&data_version, {}}};
-        const auto answer = database_.write(calls, {.answer = longest_wait});
+        const auto answer = database_.write(calls, {.answer = max_wait});
         const std::int64_t version = as_integer(answer.front().at(0, 0)).value();
         unsure_ = false;
         return std::exchange(version_, version) != version;

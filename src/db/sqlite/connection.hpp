@@ -4,8 +4,8 @@
 #include "db/connection.hpp"
 #include "db/kind.hpp"
 #include "db/prepared_statements.hpp"
-#include "db/sqlite/address.hpp"
 #include "db/sqlite/session_state.hpp"
+#include "db/sqlite/url.hpp"
 #include "db/sqlite/wait.hpp"
 
 #include <rowq/error.hpp>
@@ -39,7 +39,7 @@ public:
 
     // A writer creates the file where the address says so and sets its write-ahead log, waiting for others who do the same; a reader
     // can change nothing. Throws `connect` naming path and reason.
-    SqliteConnection(const SqliteAddress& address, Use use, SqliteLimits limits);
+    SqliteConnection(const SqliteUrl& address, Use use, SqliteLimits limits);
     ~SqliteConnection() override;
 
     // As Connection says, but a failed call inside a transaction leaves what went before in place: what becomes of it is up to the
@@ -105,7 +105,7 @@ private:
     };
     using StatementPtr = std::unique_ptr<sqlite3_stmt, FinalizeStatement>;
 
-    void open(const SqliteAddress& address, Use use);
+    void open(const SqliteUrl& address, Use use);
     void set_write_ahead_log();
     int pragma(const char* text, std::string* answer = nullptr);
     void start_clock() noexcept;

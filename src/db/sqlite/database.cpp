@@ -16,10 +16,10 @@
 namespace rowq::detail::db {
 
 std::unique_ptr<Database> open_sqlite(std::string_view url, const Options& options) {
-    return std::make_unique<SqliteDatabase>(parse_sqlite_address(url), options);
+    return std::make_unique<SqliteDatabase>(parse_sqlite_url(url), options);
 }
 
-SqliteDatabase::SqliteDatabase(SqliteAddress address, const Options& options)
+SqliteDatabase::SqliteDatabase(SqliteUrl address, const Options& options)
     : address_(std::move(address)),
       options_(options),
       limits_(sqlite_limits(address_, options)),
@@ -69,7 +69,7 @@ std::unique_ptr<UserSession> SqliteDatabase::borrow(void* handle) {
     return borrow_sqlite(static_cast<sqlite3*>(handle));
 }
 
-std::unique_ptr<Loan> SqliteDatabase::lend(Limits) {
+std::unique_ptr<PooledTransaction> SqliteDatabase::lend(Limits) {
     check_open();
     check_writable();
     return file().writer().lend(this, limits(), ends_);
@@ -103,10 +103,10 @@ void SqliteDatabase::close() noexcept {
     if (file_ != nullptr) file_->writer().cancel(this);
 }
 
-std::optional<Hold> SqliteDatabase::FileHolds::try_hold(std::uint64_t number) {
+std::optional<FileLock> SqliteDatabase::FileHolds::try_lock(std::uint64_t number) {
     database_.check_open();
     database_.check_writable();
-    return database_.file().holds().try_hold(number);
+    return database_.file().file_locks().try_lock(number);
 }
 
 SqliteFile& SqliteDatabase::file() {
@@ -117,7 +117,7 @@ SqliteFile& SqliteDatabase::file() {
 
 // By the path that the writer uses, so that both see the same write-ahead log.
 std::unique_ptr<SqliteConnection> SqliteDatabase::open_reader() {
-    SqliteAddress address = address_;
+    SqliteUrl address = address_;
     if (address_.mode != SqliteMode::read_only)
         address.path = file().path();
     else if (const std::shared_ptr<SqliteFile> open_one = SqliteFile::find(address_.path))

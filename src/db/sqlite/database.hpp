@@ -2,9 +2,9 @@
 #pragma once
 
 #include "db/database.hpp"
-#include "db/sqlite/address.hpp"
 #include "db/sqlite/file.hpp"
 #include "db/sqlite/readers.hpp"
+#include "db/sqlite/url.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -24,7 +24,7 @@ namespace rowq::detail::db {
 // database of its own, and SQLite's way to share one (a shared cache) locks whole tables and answers "table is locked" without waiting.
 class SqliteDatabase final : public Database {
 public:
-    SqliteDatabase(SqliteAddress address, const Options& options);
+    SqliteDatabase(SqliteUrl address, const Options& options);
     ~SqliteDatabase() override;
 
     [[nodiscard]] Kind kind() const noexcept override { return Kind::sqlite; }
@@ -32,7 +32,7 @@ public:
     [[nodiscard]] Server server() override;
     Results read(std::span<const Call> calls, Limits limits) override;
     Results transact(const Work& work, Limits limits) override;
-    [[nodiscard]] std::unique_ptr<Loan> lend(Limits limits) override;
+    [[nodiscard]] std::unique_ptr<PooledTransaction> lend(Limits limits) override;
     void check_writable() const override;
     void check_may_wait() const override;
     void shrink_cache() override;
@@ -42,7 +42,7 @@ public:
     [[nodiscard]] std::unique_ptr<Changes> changes() override;
     [[nodiscard]] std::unique_ptr<UserSession> borrow(void* handle) override;
     [[nodiscard]] std::unique_ptr<Connection> connect_apart() override { return nullptr; }
-    [[nodiscard]] Holds* holds() noexcept override { return &holds_; }
+    [[nodiscard]] FileLocks* file_locks() noexcept override { return &holds_; }
     void reserve(std::size_t connections) override { readers_.reserve(connections); }
     void end_waits_at(std::chrono::steady_clock::time_point at) noexcept override { ends_ = at; }
     void close() noexcept override;
@@ -52,10 +52,10 @@ public:
 
 private:
     // Which file it is shows only when it is opened; until then, nobody can hold anything.
-    class FileHolds final : public Holds {
+    class FileHolds final : public FileLocks {
     public:
         explicit FileHolds(SqliteDatabase& database) noexcept : database_(database) {}
-        [[nodiscard]] std::optional<Hold> try_hold(std::uint64_t number) override;
+        [[nodiscard]] std::optional<FileLock> try_lock(std::uint64_t number) override;
 
     private:
         void release(std::uint64_t) noexcept override {} // holds go back to the file's own
@@ -67,7 +67,7 @@ private:
     [[nodiscard]] SqliteLimits limits() const;
     void check_open() const;
 
-    const SqliteAddress address_;
+    const SqliteUrl address_;
     const Options options_;
     const SqliteLimits limits_;
     FileHolds holds_{*this};

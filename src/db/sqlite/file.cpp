@@ -44,7 +44,7 @@ void refuse_second_name(const std::string& path, const struct stat& status) {
 
 } // namespace
 
-SqliteLimits sqlite_limits(const SqliteAddress& address, const Options& options) {
+SqliteLimits sqlite_limits(const SqliteUrl& address, const Options& options) {
     return {
         address.busy_timeout.value_or(options.statement_timeout), options.statement_timeout,
         address.foreign_keys};
@@ -65,7 +65,7 @@ std::shared_ptr<SqliteFile> SqliteFile::find(const std::string& path) {
     return nullptr;
 }
 
-std::shared_ptr<SqliteFile> SqliteFile::open(const SqliteAddress& address, const Options& options) {
+std::shared_ptr<SqliteFile> SqliteFile::open(const SqliteUrl& address, const Options& options) {
     const SqliteLimits limits = sqlite_limits(address, options);
     const auto connect = [&] {
         return std::make_unique<SqliteConnection>(address, SqliteConnection::Use::writer, limits);

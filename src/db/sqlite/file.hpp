@@ -2,9 +2,9 @@
 #pragma once
 
 #include "db/database.hpp"
-#include "db/ofd_holds.hpp"
-#include "db/sqlite/address.hpp"
+#include "db/ofd_file_locks.hpp"
 #include "db/sqlite/connection.hpp"
+#include "db/sqlite/url.hpp"
 #include "db/sqlite/writer.hpp"
 
 #include <sys/types.h>
@@ -16,7 +16,7 @@
 namespace rowq::detail::db {
 
 // The waits that an address and the options ask for.
-[[nodiscard]] SqliteLimits sqlite_limits(const SqliteAddress& address, const Options& options);
+[[nodiscard]] SqliteLimits sqlite_limits(const SqliteUrl& address, const Options& options);
 
 // One writer and one set of holds for each database file of the process, whatever the spelling of its path: the file is known by its
 // device and inode. A database in memory is always one of its own. Given up when the last user lets go.
@@ -27,7 +27,7 @@ class SqliteFile {
 public:
     // Opens the file or finds it open. Throws `connect`.
     [[nodiscard]] static std::shared_ptr<SqliteFile> open(
-        const SqliteAddress& address, const Options& options);
+        const SqliteUrl& address, const Options& options);
 
     // The file under this path if this process has it open. Throws `connect` for a file with a second name that it has not.
     [[nodiscard]] static std::shared_ptr<SqliteFile> find(const std::string& path);
@@ -43,11 +43,11 @@ public:
     // Absolute, symbolic links resolved: the name beside which SQLite keeps the write-ahead log. Empty in memory.
     [[nodiscard]] const std::string& path() const noexcept { return path_; }
     [[nodiscard]] SqliteWriter& writer() noexcept { return writer_; }
-    [[nodiscard]] OfdHolds& holds() noexcept { return holds_; }
+    [[nodiscard]] OfdFileLocks& file_locks() noexcept { return holds_; }
 
 private:
     const std::string path_;
-    OfdHolds holds_;
+    OfdFileLocks holds_;
     SqliteWriter writer_;
 };
 

@@ -25,7 +25,7 @@ public:
     // Runs the work on a free session. Throws `database` (retryable) when none was free in time, `connect`, `closed`.
     template <class Work>
     auto with_session(const Work& work) {
-        Loan loan{*this, acquire()};
+        PooledTransaction loan{*this, acquire()};
         return work(*loan.session);
     }
 
@@ -33,14 +33,14 @@ public:
     void close() noexcept;
 
 private:
-    struct Loan {
+    struct PooledTransaction {
         SqliteReaders& readers;
         std::unique_ptr<SqliteConnection> session;
-        Loan(SqliteReaders& from, std::unique_ptr<SqliteConnection> lent)
+        PooledTransaction(SqliteReaders& from, std::unique_ptr<SqliteConnection> lent)
             : readers(from), session(std::move(lent)) {}
-        ~Loan() { readers.take_back(std::move(session)); }
-        Loan(const Loan&) = delete;
-        Loan& operator=(const Loan&) = delete;
+        ~PooledTransaction() { readers.take_back(std::move(session)); }
+        PooledTransaction(const PooledTransaction&) = delete;
+        PooledTransaction& operator=(const PooledTransaction&) = delete;
     };
 
     [[nodiscard]] std::unique_ptr<SqliteConnection> acquire();

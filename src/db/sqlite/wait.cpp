@@ -27,7 +27,7 @@ bool SqliteWait::pause(int tries) noexcept {
     const clock::time_point now = clock::now();
     if (now >= give_up_lock_) return false;
     const std::int64_t cap =
-        std::min<std::int64_t>(std::int64_t{64} << std::min(tries, 10), longest_pause.count());
+        std::min<std::int64_t>(std::int64_t{64} << std::min(tries, 10), max_pause.count());
     const std::int64_t micros =
         cap / 2 + static_cast<std::int64_t>(random() % static_cast<std::uint64_t>(cap / 2));
     const auto left = std::chrono::duration_cast<std::chrono::microseconds>(give_up_lock_ - now);

@@ -16,7 +16,7 @@ public:
     using clock = std::chrono::steady_clock;
 
     // No wait between two tries is longer.
-    static constexpr std::chrono::microseconds longest_pause{1'000};
+    static constexpr std::chrono::microseconds max_pause{1'000};
 
     // Makes the session ask this object. It must outlive the session.
     void attach(sqlite3* db) noexcept;

@@ -1,7 +1,7 @@
 // The one writer of a database: commits what has queued up together.
 #pragma once
 
-#include "db/loan.hpp"
+#include "db/pooled_transaction.hpp"
 #include "db/sqlite/connection.hpp"
 
 #include <atomic>
@@ -53,7 +53,7 @@ public:
     // The session within its transaction, for whoever calls: a job whose work is done by another thread. Committed with other loans, and after all
     // other jobs: how long it takes is its borrower's affair. Those who come meanwhile wait no longer than for any lock, other borrowers until `end`,
     // which may change and lives as long as the owner.
-    [[nodiscard]] std::unique_ptr<Loan> lend(
+    [[nodiscard]] std::unique_ptr<PooledTransaction> lend(
         const void* owner, SqliteLimits limits, const End& end);
 
     // Answers the owner's jobs that have not begun with `closed`.

@@ -1,7 +1,7 @@
 // MySQL and MariaDB: asking for a table's columns and indexes, and judging the columns' types.
 #include "sql/mysql/catalog.hpp"
 
-#include "sql/text.hpp"
+#include "sql/sql_builder.hpp"
 #include "sql/type_check.hpp"
 
 #include <rowq/table.hpp>

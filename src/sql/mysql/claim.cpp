@@ -1,9 +1,9 @@
 // MySQL and MariaDB: the statements that take rows and keep them. A list of ids stands as ?1... in the text.
 #include "sql/mysql/claim.hpp"
 
+#include "sql/mysql/advisory_claim.hpp"
 #include "sql/mysql/catalog.hpp"
-#include "sql/mysql/key_claim.hpp"
-#include "sql/text.hpp"
+#include "sql/sql_builder.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -18,58 +18,58 @@ std::string_view group_taken(const Table& table) {
 }
 
 // With all that a handler needs. counted: the attempt was, since the claim.
-std::vector<ResultColumn> content(const Table& table, const Pieces& pieces, bool counted) {
-    auto columns = pieces.results(counted && table.has(Role::attempt) ? 1 : 0);
+std::vector<ResultColumn> content(const Table& table, const SqlBuilder& builder, bool counted) {
+    auto columns = builder.results(counted && table.has(Role::attempt) ? 1 : 0);
     std::erase_if(columns, [](const auto& c) { return c.output == Output::token; });
     return columns;
 }
 
 // And with the row's place in the claim order. Leases: with nothing but that. All is locked while it is read, which takes seconds where rows are large,
 // and settlements would wait.
-std::vector<ResultColumn> claimed_columns(const Table& table, const Pieces& pieces) {
-    auto columns = content(table, pieces, false);
+std::vector<ResultColumn> claimed_columns(const Table& table, const SqlBuilder& builder) {
+    auto columns = content(table, builder, false);
     if (table.strategy() == ClaimStrategy::lease)
         std::erase_if(columns, [](const auto& c) { return c.output != Output::id; });
     if (table.has(Role::priority))
-        columns.push_back({pieces.column(Role::priority), Output::priority});
+        columns.push_back({builder.column(Role::priority), Output::priority});
     if (table.has(Role::retry_after))
-        columns.push_back({pieces.column(Role::retry_after), Output::retry_after});
-    if (table.has_crash_marker()) columns.push_back(pieces.crashed_attempt());
+        columns.push_back({builder.column(Role::retry_after), Output::retry_after});
+    if (table.has_crash_marker()) columns.push_back(builder.crashed_attempt());
     return columns;
 }
 
 // The table as statements read it that name their rows. Left to itself, the server may read the whole of a small table, and would wait for every row
 // that others have locked.
-std::string rows_by_id(const Table& table, const Catalog& catalog, const Pieces& pieces) {
+std::string rows_by_id(const Table& table, const Catalog& catalog, const SqlBuilder& builder) {
     const CatalogIndex* best = nullptr;
     for (const auto& index : catalog.indexes) {
         const bool by_id = !index.columns.empty() && index.columns[0] == table.column(Role::id);
         if (by_id && (best == nullptr || index.name == "PRIMARY")) best = &index;
     }
-    return pieces.table_by(best);
+    return builder.table_by(best);
 }
 
 enum class From : std::uint8_t { head, place };
 
 // Not as a comparison of rows, for which neither server uses an index.
-void behind_place(Writer& text, const Table& table, const Pieces& pieces) {
+void behind_place(Writer& text, const Table& table, const SqlBuilder& builder) {
     std::string end;
     text << " WHERE ";
     for (const auto& [role, place] :
          {std::pair(Role::priority, Parameter::behind_priority),
           std::pair(Role::retry_after, Parameter::behind_retry_after)}) {
         if (!table.has(role)) continue;
-        const auto column = pieces.column(role);
+        const auto column = builder.column(role);
         text << "(" << column << " > " << place << " OR " << column << " = " << place << " AND ";
         end += ")";
     }
-    text << pieces.column(Role::id) << " > " << Parameter::behind_id << end;
+    text << builder.column(Role::id) << " > " << Parameter::behind_id << end;
 }
 
 // Whether rows can be read from a place on: no column of the claim order is NULL.
 // The answer must not depend on indexes, which can change while the subscription runs.
-bool has_places(const Table& table, const Catalog& catalog, const Pieces& pieces) {
-    if (table.fifo() || pieces.undated()) return false;
+bool has_places(const Table& table, const Catalog& catalog, const SqlBuilder& builder) {
+    if (table.fifo() || builder.undated()) return false;
     if (!table.has(Role::priority)) return true;
     const auto* priority = catalog.find(table.column(Role::priority));
     return priority != nullptr && !priority->nullable;
@@ -78,10 +78,10 @@ bool has_places(const Table& table, const Catalog& catalog, const Pieces& pieces
 // Found without a lock, then locked one by one: a locking read in claim order would keep, on MariaDB, what it has passed over until the transaction ends,
 // and without an index for the order all candidates on both. Left to itself, the server may read and sort all due rows.
 Statement due_rows(
-    const Dialect& dialect, const Table& table, const Catalog& catalog, const Pieces& pieces,
+    const Dialect& dialect, const Table& table, const Catalog& catalog, const SqlBuilder& builder,
     From from = From::head) {
-    const auto columns = claimed_columns(table, pieces);
-    const auto ordering = pieces.ordering();
+    const auto columns = claimed_columns(table, builder);
+    const auto ordering = builder.ordering();
     std::vector<std::string> order; // in the inner select's names; the id comes last
     std::vector<std::string> found;
     for (const auto& column : ordering) {
@@ -90,32 +90,32 @@ Statement due_rows(
     }
     Writer text(dialect);
     text << "SELECT " << expressions(columns) << " FROM (SELECT " << joined(found, ", ") << " FROM "
-         << pieces.table_in_claim_order();
+         << builder.table_in_claim_order();
     if (table.fifo()) {
-        pieces.unfinished_rows(text, " WHERE ");
-        pieces.not_skipped(text);
-        text << " ORDER BY " << pieces.claim_order() << " LIMIT 1";
+        builder.unfinished_rows(text, " WHERE ");
+        builder.not_skipped(text);
+        text << " ORDER BY " << builder.claim_order() << " LIMIT 1";
     } else {
-        if (from == From::place) behind_place(text, table, pieces);
-        pieces.due(text, from == From::place ? " AND " : " WHERE ");
+        if (from == From::place) behind_place(text, table, builder);
+        builder.due(text, from == From::place ? " AND " : " WHERE ");
     }
-    text << ") AS rowq_due STRAIGHT_JOIN " << rows_by_id(table, catalog, pieces) << " ON "
+    text << ") AS rowq_due STRAIGHT_JOIN " << rows_by_id(table, catalog, builder) << " ON "
          << ordering.back() << " = " << order.back();
-    pieces.due(text, " WHERE ");
+    builder.due(text, " WHERE ");
     if (table.fifo()) {
         text << group_taken(table);
-        pieces.none_leased(text, " AND ");
+        builder.none_leased(text, " AND ");
     }
     text << " ORDER BY " << joined(order, ", ") << " LIMIT " << Parameter::limit << mysql_skipping;
     return text.returns(outputs(columns)).done();
 }
 
-Statement lock_found(const Dialect& dialect, const Table& table, const Pieces& pieces) {
-    const auto columns = claimed_columns(table, pieces);
+Statement lock_found(const Dialect& dialect, const Table& table, const SqlBuilder& builder) {
+    const auto columns = claimed_columns(table, builder);
     Writer text(dialect);
-    text << "SELECT " << expressions(columns) << " FROM " << pieces.table() << " WHERE "
-         << pieces.column(Role::id) << " = " << Parameter::id;
-    pieces.due(text, " AND ");
+    text << "SELECT " << expressions(columns) << " FROM " << builder.table() << " WHERE "
+         << builder.column(Role::id) << " = " << Parameter::id;
+    builder.due(text, " AND ");
     text << mysql_skipping;
     return text.returns(outputs(columns)).done();
 }
@@ -130,34 +130,35 @@ std::string lock_group(const Table& table) {
 
 // Takes the group for the transaction, as all who claim from it do, in whatever form. A statement of its own: the next one then sees what the group's last
 // holder has committed. Some row lends its collation; without any there is nothing to claim, and MAX says so.
-Statement take_group(const Dialect& dialect, const Table& table, const Pieces& pieces) {
+Statement take_group(const Dialect& dialect, const Table& table, const SqlBuilder& builder) {
     Writer text(dialect);
     text << "SELECT MAX(" << lock_group(table) << ") INTO @rowq_group_taken FROM (SELECT COALESCE("
-         << Parameter::group << ", " << pieces.column(Role::queue) << ") AS rowq_group";
+         << Parameter::group << ", " << builder.column(Role::queue) << ") AS rowq_group";
     if (const auto* queue = table.queue_column())
         text << ", COALESCE(" << Parameter::queue << ", " << dialect.quote(*queue)
              << ") AS rowq_queue";
-    text << " FROM " << pieces.table() << " LIMIT 1) AS rowq_named";
+    text << " FROM " << builder.table() << " LIMIT 1) AS rowq_named";
     auto statement = text.done();
     statement.locks_names = true;
     return statement;
 }
 
 // The next so many groups behind a place, by a look into the index each; few, for all are found before the first is tried.
-void next_groups(Writer& text, const Dialect& dialect, const Table& table, const Pieces& pieces) {
-    const std::string group = pieces.column(Role::queue);
+void next_groups(
+    Writer& text, const Dialect& dialect, const Table& table, const SqlBuilder& builder) {
+    const std::string group = builder.column(Role::queue);
     // Finished rows distort the statistics, and the server then reads each group to its end instead
     // of skipping to the next. So a page is a limited number of unfinished rows, not of groups.
-    const bool by_rows = pieces.claims_skip_finished();
+    const bool by_rows = builder.claims_skip_finished();
     text << "(SELECT DISTINCT " << (by_rows ? "* FROM (SELECT " : "") << group << " AS rowq_group";
     if (const auto* queue = table.queue_column())
         text << ", " << dialect.quote(*queue) << " AS rowq_queue";
-    text << " FROM " << pieces.table_in_claim_order();
+    text << " FROM " << builder.table_in_claim_order();
     text << " WHERE (" << Parameter::group << " IS NULL OR " << group << " > " << Parameter::group
          << ")";
-    pieces.in_queue(text, " AND ");
+    builder.in_queue(text, " AND ");
     if (by_rows)
-        text << " AND " << pieces.unfinished() << " AND " << group << " IS NOT NULL ORDER BY "
+        text << " AND " << builder.unfinished() << " AND " << group << " IS NOT NULL ORDER BY "
              << group << " LIMIT 200) AS rowq_page";
     const bool many = table.strategy() == ClaimStrategy::lease; // else a claim takes one
     text << " ORDER BY " << (by_rows ? "rowq_group" : group) << " LIMIT " << (many ? "100" : "20")
@@ -166,9 +167,9 @@ void next_groups(Writer& text, const Dialect& dialect, const Table& table, const
 
 // That the group `rowq_group` has no row in work, or none whose lease has not been cleared. By its latest lease, the last of its index entries: for a
 // condition on them all would be read. Where rows stay when they are finished, they would be in the way.
-void no_lease(Writer& text, const Pieces& own, bool ended_too) {
+void no_lease(Writer& text, const SqlBuilder& own, bool ended_too) {
     if (own.leases_among_finished())
-        return ended_too ? own.none_leased(text, " AND ") : own.none_in_work(text, " AND ");
+        return ended_too ? own.none_leased(text, " AND ") : own.none_in_flight(text, " AND ");
     const std::string lease = own.column(Role::locked_until);
     text << (ended_too ? " AND " : " AND COALESCE(") << "(SELECT " << lease << " FROM "
          << own.leased_rows();
@@ -182,19 +183,19 @@ void no_lease(Writer& text, const Pieces& own, bool ended_too) {
 
 // Of groups that `free_groups` has found, behind the same place. Locked by id, like all candidates.
 Statement due_heads(
-    const Dialect& dialect, const Table& table, const Catalog& catalog, const Pieces& pieces) {
-    const auto own = pieces.of_group("rowq_group");
-    const auto columns = claimed_columns(table, pieces);
+    const Dialect& dialect, const Table& table, const Catalog& catalog, const SqlBuilder& builder) {
+    const auto own = builder.of_group("rowq_group");
+    const auto columns = claimed_columns(table, builder);
     Writer text(dialect);
     text << "SELECT " << expressions(columns) << " FROM (SELECT rowq_group, ";
     own.head(text, "");
     text << " AS rowq_head FROM ";
-    next_groups(text, dialect, table, pieces);
+    next_groups(text, dialect, table, builder);
     const auto* group = catalog.find(table.column(Role::queue));
     text << " WHERE rowq_group IN (" << Parameter::ids
          << dialect.list_suffix(group == nullptr ? "" : group->type)
-         << "...)) AS rowq_heads STRAIGHT_JOIN " << rows_by_id(table, catalog, pieces) << " ON "
-         << pieces.column(Role::id) << " = rowq_head";
+         << "...)) AS rowq_heads STRAIGHT_JOIN " << rows_by_id(table, catalog, builder) << " ON "
+         << builder.column(Role::id) << " = rowq_head";
     own.due(text, " WHERE ");
     no_lease(text, own, true);
     text << mysql_skipping;
@@ -203,102 +204,102 @@ Statement due_heads(
 
 void add_groups(
     Statements& statements, const Dialect& dialect, const Table& table, const Catalog& catalog,
-    const Pieces& pieces, std::string_view dead_letter) {
+    const SqlBuilder& builder, std::string_view dead_letter) {
     Writer free(dialect), last(dialect);
     free << "SELECT rowq_group FROM ";
-    next_groups(free, dialect, table, pieces);
+    next_groups(free, dialect, table, builder);
     free << " WHERE ";
     if (!dead_letter.empty() && !table.ordered_by_key())
         free << "rowq_group <> " << Parameter::destination << " AND ";
     free << "CASE WHEN ";
-    const auto own = pieces.of_group("rowq_group");
+    const auto own = builder.of_group("rowq_group");
     own.due_head(free, "");
     if (table.strategy() == ClaimStrategy::lease) {
         no_lease(free, own, false);
-        statements.due_heads = due_heads(dialect, table, catalog, pieces);
+        statements.due_heads = due_heads(dialect, table, catalog, builder);
     }
     free << " THEN " << lock_group(table) << " = 1 END LIMIT " << Parameter::limit;
     statements.free_groups = free.returns({Output::group}).done();
     statements.free_groups.locks_names = true;
     last << "SELECT rowq_group FROM ";
-    next_groups(last, dialect, table, pieces);
+    next_groups(last, dialect, table, builder);
     last << " ORDER BY rowq_group DESC LIMIT 1";
     statements.last_group = last.returns({Output::group}).done();
 }
 
 // A row that is locked keeps its lease, and the claim finds nothing then: its holder may stand still in the middle of a renewal. The limit has the server find the rows before it changes any.
 Statement clear_ended(
-    const Dialect& dialect, const Table& table, const Catalog& catalog, const Pieces& pieces) {
+    const Dialect& dialect, const Table& table, const Catalog& catalog, const SqlBuilder& builder) {
     Writer text(dialect);
-    text << "UPDATE (SELECT " << pieces.column(Role::id) << " AS rowq_id FROM "
-         << pieces.leased_rows();
-    pieces.lease_ended(text, " WHERE ");
+    text << "UPDATE (SELECT " << builder.column(Role::id) << " AS rowq_id FROM "
+         << builder.leased_rows();
+    builder.lease_ended(text, " WHERE ");
     text << group_taken(table) << " LIMIT 1000" << mysql_skipping
-         << ") AS rowq_ended STRAIGHT_JOIN " << rows_by_id(table, catalog, pieces) << " ON "
-         << pieces.column(Role::id) << " = rowq_id SET " << pieces.column(Role::locked_until)
+         << ") AS rowq_ended STRAIGHT_JOIN " << rows_by_id(table, catalog, builder) << " ON "
+         << builder.column(Role::id) << " = rowq_id SET " << builder.column(Role::locked_until)
          << " = NULL";
     return text.done();
 }
 
-void where_listed(Writer& text, const Pieces& pieces) {
-    text << " WHERE " << pieces.column(Role::id) << " IN (" << Parameter::ids
-         << pieces.id_list_suffix() << "...)";
+void where_listed(Writer& text, const SqlBuilder& builder) {
+    text << " WHERE " << builder.column(Role::id) << " IN (" << Parameter::ids
+         << builder.id_list_suffix() << "...)";
 }
 
 // Pairs of id and token stand as ?1(...).
-void where_in_place(Writer& text, const Pieces& pieces) {
-    where_listed(text, pieces);
-    text << " AND (" << pieces.column(Role::id) << ", " << pieces.column(Role::locked_until)
-         << ") IN (" << Parameter::tokens << pieces.id_list_suffix() << "(...))";
+void where_in_place(Writer& text, const SqlBuilder& builder) {
+    where_listed(text, builder);
+    text << " AND (" << builder.column(Role::id) << ", " << builder.column(Role::locked_until)
+         << ") IN (" << Parameter::tokens << builder.id_list_suffix() << "(...))";
 }
 
-Statement take_leases(const Dialect& dialect, const Pieces& pieces, std::string_view rows) {
+Statement take_leases(const Dialect& dialect, const SqlBuilder& builder, std::string_view rows) {
     Writer text(dialect);
-    pieces.set_lease(text << "UPDATE " << rows << " SET ");
-    where_listed(text, pieces);
+    builder.set_lease(text << "UPDATE " << rows << " SET ");
+    where_listed(text, builder);
     return text.done();
 }
 
-Statement set_expiry(const Dialect& dialect, const Pieces& pieces, std::string_view rows) {
+Statement set_expiry(const Dialect& dialect, const SqlBuilder& builder, std::string_view rows) {
     Writer text(dialect);
-    text << "UPDATE " << rows << " SET " << pieces.column(Role::locked_until) << " = "
+    text << "UPDATE " << rows << " SET " << builder.column(Role::locked_until) << " = "
          << Parameter::expiry;
-    where_listed(text, pieces);
+    where_listed(text, builder);
     return text.done();
 }
 
 Statement taken(
-    const Dialect& dialect, const Table& table, const Pieces& pieces, std::string_view rows) {
-    const auto columns = content(table, pieces, true);
+    const Dialect& dialect, const Table& table, const SqlBuilder& builder, std::string_view rows) {
+    const auto columns = content(table, builder, true);
     Writer text(dialect);
     text << "SELECT " << expressions(columns) << " FROM " << rows;
-    where_listed(text, pieces);
-    text << " AND " << pieces.column(Role::locked_until) << " = " << Parameter::expiry;
+    where_listed(text, builder);
+    text << " AND " << builder.column(Role::locked_until) << " = " << Parameter::expiry;
     return text.returns(outputs(columns)).done();
 }
 
 enum class Listed : std::uint8_t { all, in_place };
 
 Statement tokens(
-    const Dialect& dialect, const Pieces& pieces, std::string_view rows, Listed which,
+    const Dialect& dialect, const SqlBuilder& builder, std::string_view rows, Listed which,
     std::string_view locking) {
     Writer text(dialect);
-    text << "SELECT " << pieces.column(Role::id) << ", " << pieces.column(Role::locked_until)
+    text << "SELECT " << builder.column(Role::id) << ", " << builder.column(Role::locked_until)
          << " FROM " << rows;
-    which == Listed::all ? where_listed(text, pieces) : where_in_place(text, pieces);
+    which == Listed::all ? where_listed(text, builder) : where_in_place(text, builder);
     text << locking;
     return text.returns({Output::id, Output::token}).done();
 }
 
 Statement ack_found(
-    const Dialect& dialect, const Table& table, const Pieces& pieces, std::string_view rows) {
+    const Dialect& dialect, const Table& table, const SqlBuilder& builder, std::string_view rows) {
     Writer text(dialect);
     if (table.has(Role::processed_at))
-        text << "UPDATE " << rows << " SET " << pieces.column(Role::processed_at) << " = "
-             << Parameter::now << ", " << pieces.column(Role::locked_until) << " = NULL";
+        text << "UPDATE " << rows << " SET " << builder.column(Role::processed_at) << " = "
+             << Parameter::now << ", " << builder.column(Role::locked_until) << " = NULL";
     else // the form that takes an index
-        text << "DELETE " << pieces.table() << " FROM " << rows;
-    where_in_place(text, pieces);
+        text << "DELETE " << builder.table() << " FROM " << rows;
+    where_in_place(text, builder);
     return text.done();
 }
 
@@ -307,34 +308,34 @@ Statement ack_found(
 void add_mysql_claims(
     Statements& statements, const Dialect& dialect, const Table& table, const Catalog& catalog,
     std::string_view dead_letter, bool from_a_place) {
-    const Pieces pieces(dialect, table, catalog, true);
+    const SqlBuilder builder(dialect, table, catalog, true);
     if (table.fifo()) {
         if (!table.all_groups())
-            statements.before_claim.push_back(take_group(dialect, table, pieces));
+            statements.before_claim.push_back(take_group(dialect, table, builder));
         if (table.strategy() == ClaimStrategy::lease)
-            statements.before_claim.push_back(clear_ended(dialect, table, catalog, pieces));
+            statements.before_claim.push_back(clear_ended(dialect, table, catalog, builder));
     }
-    if (table.all_groups()) add_groups(statements, dialect, table, catalog, pieces, dead_letter);
+    if (table.all_groups()) add_groups(statements, dialect, table, catalog, builder, dead_letter);
     if (table.strategy() == ClaimStrategy::row_lock)
-        statements.claim = due_rows(dialect, table, catalog, pieces);
+        statements.claim = due_rows(dialect, table, catalog, builder);
     if (table.strategy() == ClaimStrategy::row_lock && from_a_place &&
-        has_places(table, catalog, pieces))
-        statements.claim_behind = due_rows(dialect, table, catalog, pieces, From::place);
-    if (table.keeps_apart()) statements.claim_found = lock_found(dialect, table, pieces);
+        has_places(table, catalog, builder))
+        statements.claim_behind = due_rows(dialect, table, catalog, builder, From::place);
+    if (table.keeps_apart()) statements.claim_found = lock_found(dialect, table, builder);
     if (table.strategy() == ClaimStrategy::advisory)
-        add_mysql_key_claims(statements, dialect, table, pieces);
+        add_mysql_key_claims(statements, dialect, table, builder);
     if (table.strategy() != ClaimStrategy::lease) return;
-    const std::string rows = rows_by_id(table, catalog, pieces);
-    statements.candidates = due_rows(dialect, table, catalog, pieces);
-    if (has_places(table, catalog, pieces))
-        statements.candidates_behind = due_rows(dialect, table, catalog, pieces, From::place);
-    statements.take = take_leases(dialect, pieces, rows);
-    statements.taken = taken(dialect, table, pieces, rows);
-    statements.ack_many = tokens(dialect, pieces, rows, Listed::in_place, " FOR UPDATE");
-    statements.ack_found = ack_found(dialect, table, pieces, rows);
-    statements.renewable = tokens(dialect, pieces, rows, Listed::all, mysql_skipping);
-    statements.renew = set_expiry(dialect, pieces, rows);
-    statements.tokens = tokens(dialect, pieces, rows, Listed::all, "");
+    const std::string rows = rows_by_id(table, catalog, builder);
+    statements.candidates = due_rows(dialect, table, catalog, builder);
+    if (has_places(table, catalog, builder))
+        statements.candidates_behind = due_rows(dialect, table, catalog, builder, From::place);
+    statements.take = take_leases(dialect, builder, rows);
+    statements.taken = taken(dialect, table, builder, rows);
+    statements.ack_many = tokens(dialect, builder, rows, Listed::in_place, " FOR UPDATE");
+    statements.ack_found = ack_found(dialect, table, builder, rows);
+    statements.renewable = tokens(dialect, builder, rows, Listed::all, mysql_skipping);
+    statements.renew = set_expiry(dialect, builder, rows);
+    statements.tokens = tokens(dialect, builder, rows, Listed::all, "");
 }
 
 } // namespace rowq::detail::sql

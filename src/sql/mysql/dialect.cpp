@@ -3,7 +3,7 @@
 #include "db/values.hpp"
 #include "sql/mysql/catalog.hpp"
 #include "sql/mysql/claim.hpp"
-#include "sql/text.hpp"
+#include "sql/sql_builder.hpp"
 
 #include <utility>
 
@@ -13,7 +13,7 @@ namespace {
 
 class Mysql final : public Dialect {
     // Characters; bytes are counted, so that names beyond ASCII have to be shorter.
-    static constexpr std::size_t longest_name = 64;
+    static constexpr std::size_t max_name = 64;
 
 public:
     Mysql(std::string_view name, Version oldest, bool claims_from_a_place)
@@ -31,7 +31,7 @@ public:
         return "?" + std::to_string(number);
     }
     std::string quote(std::string_view name) const override {
-        return quoted(name, longest_name, name_, '`');
+        return quoted(name, max_name, name_, '`');
     }
     std::string_view text_type() const noexcept override { return "char"; }
     bool returns_rows() const noexcept override { return false; }
@@ -80,7 +80,7 @@ public:
     Statement server_clock() const override { return {"SELECT UTC_TIMESTAMP(6)", {}, {}}; }
     Statement time_limits(ClaimStrategy) const override { return {}; }
     std::string grant_to_look(const Table&) const override { return {}; }
-    Statement missing_rights(const Table&, const Catalog&, std::string_view) const override {
+    Statement missing_privileges(const Table&, const Catalog&, std::string_view) const override {
         return {};
     }
     std::vector<std::string> type_problems(
@@ -134,17 +134,17 @@ std::string Mysql::list_of(std::span<const Id> ids, std::span<const Timestamp> t
 
 Statement Mysql::due_groups(
     const Table& table, const Catalog& catalog, std::string_view dead_letter) const {
-    const Pieces pieces(*this, table, catalog, true);
-    const auto instants = pieces.undated() ? Instants::any : Instants::given;
+    const SqlBuilder builder(*this, table, catalog, true);
+    const auto instants = builder.undated() ? Instants::any : Instants::given;
     Writer text(*this);
     if (!table.named_column().empty()) {
         const std::string group = quote(table.named_column());
         text << "SELECT DISTINCT FIELD(" << group << ", " << Parameter::ids << "...) - 1 FROM "
-             << pieces.pending_rows() << " WHERE " << group << " IN (" << Parameter::ids << "...)";
-        pieces.due_in_group(text, " AND ", "", instants);
+             << builder.pending_rows() << " WHERE " << group << " IN (" << Parameter::ids << "...)";
+        builder.due_in_group(text, " AND ", "", instants);
     } else {
-        text << "SELECT 0 FROM " << pieces.pending_rows();
-        pieces.of_subscription(dead_letter).due(text, " WHERE ", "", instants);
+        text << "SELECT 0 FROM " << builder.pending_rows();
+        builder.of_subscription(dead_letter).due(text, " WHERE ", "", instants);
         text << " LIMIT 1";
     }
     return text.returns({Output::seen}).done();
@@ -152,22 +152,22 @@ Statement Mysql::due_groups(
 
 Statements Mysql::statements(
     const Table& table, const Catalog& catalog, std::string_view dead_letter) const {
-    const Pieces pieces(*this, table, catalog, true);
+    const SqlBuilder builder(*this, table, catalog, true);
     Statements s;
     add_mysql_claims(s, *this, table, catalog, dead_letter, claims_from_a_place_);
-    s.ack = pieces.ack();
-    s.retry = pieces.retry();
-    s.retry_after = pieces.retry_after();
-    s.give_back = pieces.give_back();
-    s.give_back_later = pieces.give_back_later();
-    s.look = pieces.look();
-    s.unfinished = pieces.of_subscription(dead_letter).unfinished("");
+    s.ack = builder.ack();
+    s.retry = builder.retry();
+    s.retry_after = builder.retry_after();
+    s.release = builder.release();
+    s.release_later = builder.release_later();
+    s.look = builder.look();
+    s.unfinished = builder.of_subscription(dead_letter).unfinished("");
     s.due_groups = due_groups(table, catalog, dead_letter);
     if (!dead_letter.empty()) {
         if (table.moves_dead_letters_to_queue())
-            s.dead_letter.push_back(pieces.dead_letter_to_queue());
+            s.dead_letter.push_back(builder.dead_letter_to_queue());
         else
-            s.dead_letter = pieces.dead_letter_to_table(catalog, dead_letter);
+            s.dead_letter = builder.dead_letter_to_table(catalog, dead_letter);
     }
     return s;
 }
@@ -192,14 +192,14 @@ std::vector<std::string> Mysql::advice(const Table& table, const Catalog& catalo
 
 // Partial indexes are unknown here.
 std::string Mysql::index_ddl(const Table& table, const IndexParts& index) const {
-    return "CREATE INDEX " + quote(index_name(table.relation(), index.ending, longest_name)) +
-           " ON " + quote_table(table.name()) + " " + index.columns;
+    return "CREATE INDEX " + quote(index_name(table.relation(), index.ending, max_name)) + " ON " +
+           quote_table(table.name()) + " " + index.columns;
 }
 
 // Groups that differ in case or accents are different, as on other databases. The index comes with the table: it cannot be made "if not there" later.
 std::vector<std::string> Mysql::init_ddl(const InitOptions& options) const {
     const Table table(init_description(options));
-    const auto index = Pieces(*this, table).claim_index();
+    const auto index = SqlBuilder(*this, table).claim_index();
     std::string text = "CREATE TABLE IF NOT EXISTS " + quote_table(options.table) +
                        " (\n"
                        "    id bigint NOT NULL AUTO_INCREMENT PRIMARY KEY,\n"
@@ -212,7 +212,7 @@ std::vector<std::string> Mysql::init_ddl(const InitOptions& options) const {
             "    payload longtext NOT NULL,\n"
             "    created_at datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),\n"
             "    INDEX " +
-            quote(index_name(table.relation(), index.ending, longest_name)) + " " + index.columns +
+            quote(index_name(table.relation(), index.ending, max_name)) + " " + index.columns +
             "\n) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin";
     return {std::move(text)};
 }

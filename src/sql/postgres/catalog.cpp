@@ -1,7 +1,7 @@
 // PostgreSQL: asking for a table's columns and indexes, and judging the columns' types.
 #include "sql/postgres/catalog.hpp"
 
-#include "sql/text.hpp"
+#include "sql/sql_builder.hpp"
 #include "sql/type_check.hpp"
 
 #include <algorithm>

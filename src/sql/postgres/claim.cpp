@@ -1,7 +1,7 @@
 // PostgreSQL: the statements that take rows and keep them. Names that start with rowq_ are ours: a user's table may be called "due".
 #include "sql/postgres/claim.hpp"
 
-#include "sql/own.hpp"
+#include "sql/custom_sql.hpp"
 #include "sql/postgres/due_rows.hpp"
 #include "sql/postgres/fifo.hpp"
 
@@ -40,36 +40,37 @@ std::string aliased(const std::vector<ResultColumn>& columns) {
 using Select = std::function<void(Writer&, std::string_view columns, std::string_view locking)>;
 
 // A row's place in the claim order, for the claim that starts behind it.
-void add_place(std::vector<ResultColumn>& columns, const Table& table, const Pieces& pieces) {
+void add_place(std::vector<ResultColumn>& columns, const Table& table, const SqlBuilder& builder) {
     if (table.has(Role::priority))
-        columns.push_back({pieces.column(Role::priority), Output::priority});
+        columns.push_back({builder.column(Role::priority), Output::priority});
     if (table.has(Role::retry_after))
-        columns.push_back({pieces.column(Role::retry_after), Output::retry_after});
+        columns.push_back({builder.column(Role::retry_after), Output::retry_after});
 }
 
-std::vector<ResultColumn> row_and_place(const Table& table, const Pieces& pieces) {
-    auto columns = pieces.results(0);
-    add_place(columns, table, pieces);
+std::vector<ResultColumn> row_and_place(const Table& table, const SqlBuilder& builder) {
+    auto columns = builder.results(0);
+    add_place(columns, table, builder);
     if (table.keeps_apart()) columns.push_back({"CAST(ctid AS text)", Output::version});
     return columns;
 }
 
 // By its place, too, which the settlement finds in the transaction's settings.
-Statement claim_found(const Dialect& dialect, const Table& table, const Pieces& pieces) {
-    auto columns = row_and_place(table, pieces);
+Statement claim_found(const Dialect& dialect, const Table& table, const SqlBuilder& builder) {
+    auto columns = row_and_place(table, builder);
     columns.back() = postgres_keep_row;
     Writer text(dialect);
-    text << "SELECT " << expressions(columns) << " FROM " << pieces.table() << " WHERE "
-         << pieces.column(Role::id) << " = " << Parameter::id << " AND ctid = CAST(CAST("
+    text << "SELECT " << expressions(columns) << " FROM " << builder.table() << " WHERE "
+         << builder.column(Role::id) << " = " << Parameter::id << " AND ctid = CAST(CAST("
          << Parameter::version << " AS text) AS tid)";
-    pieces.due(text, " AND ");
+    builder.due(text, " AND ");
     text << " FOR UPDATE SKIP LOCKED";
     return text.returns(outputs(columns)).done();
 }
 
 Statement claim_rows(
-    const Dialect& dialect, const Table& table, const Pieces& pieces, const Select& select_due) {
-    const auto columns = row_and_place(table, pieces);
+    const Dialect& dialect, const Table& table, const SqlBuilder& builder,
+    const Select& select_due) {
+    const auto columns = row_and_place(table, builder);
     Writer text(dialect);
     select_due(text, expressions(columns), " FOR UPDATE SKIP LOCKED");
     return text.returns(outputs(columns)).done();
@@ -77,9 +78,10 @@ Statement claim_rows(
 
 // Where rows stand that a claim may have to pass over.
 Statement due_places(
-    const Dialect& dialect, const Table& table, const Pieces& pieces, const Select& select_due) {
-    std::vector<ResultColumn> columns{{pieces.column(Role::id), Output::id}};
-    add_place(columns, table, pieces);
+    const Dialect& dialect, const Table& table, const SqlBuilder& builder,
+    const Select& select_due) {
+    std::vector<ResultColumn> columns{{builder.column(Role::id), Output::id}};
+    add_place(columns, table, builder);
     Writer text(dialect);
     select_due(text, expressions(columns), " FOR UPDATE SKIP LOCKED");
     return text.returns(outputs(columns)).done();
@@ -87,54 +89,56 @@ Statement due_places(
 
 // The due rows are materialised before they are updated: a plan that walked them once per row would take more than were asked for.
 Statement claim_leases(
-    const Dialect& dialect, const Table& table, const Pieces& pieces, const Select& select_due) {
-    auto columns = pieces.results(1);
-    add_place(columns, table, pieces);
-    const auto order = pieces.ordering();
+    const Dialect& dialect, const Table& table, const SqlBuilder& builder,
+    const Select& select_due) {
+    auto columns = builder.results(1);
+    add_place(columns, table, builder);
+    const auto order = builder.ordering();
     Writer text(dialect);
     text << "WITH rowq_due AS MATERIALIZED (";
-    std::string selected = pieces.column(Role::id) + " AS rowq_id";
+    std::string selected = builder.column(Role::id) + " AS rowq_id";
     if (table.has_crash_marker()) {
-        selected += ", " + pieces.crashed_attempt().expression + " AS rowq_crashed";
+        selected += ", " + builder.crashed_attempt().expression + " AS rowq_crashed";
         columns.push_back({"rowq_crashed", Output::crashed_attempt});
     }
     select_due(text, selected, " FOR UPDATE SKIP LOCKED");
-    text << "), rowq_taken AS (UPDATE " << pieces.table() << " SET ";
-    pieces.set_lease(text);
-    text << " FROM rowq_due WHERE " << pieces.column(Role::id) << " = rowq_id RETURNING "
+    text << "), rowq_taken AS (UPDATE " << builder.table() << " SET ";
+    builder.set_lease(text);
+    text << " FROM rowq_due WHERE " << builder.column(Role::id) << " = rowq_id RETURNING "
          << aliased(columns) << ", " << aliased(order, "o") << ") SELECT "
          << aliases(columns.size(), "c") << " FROM rowq_taken ORDER BY "
          << aliases(order.size(), "o");
     return text.returns(outputs(columns)).done();
 }
 
-std::string key_hash(const Pieces& pieces) {
-    return "hashtextextended(" + pieces.lock_key() + ", 0)";
+std::string key_hash(const SqlBuilder& builder) {
+    return "hashtextextended(" + builder.lock_key() + ", 0)";
 }
 
 // Whether the key is free and, with it in hand, the row is too: still due under the same key in its newest version (the statement's
 // snapshot may be older than the commit of the key's last holder), and locked by nobody. A key whose row is not to be had is let go of
 // at once. CASE keeps the order, and IS TRUE keeps the server from looking for the row by anything but its id.
-void try_key(Writer& text, const Dialect& dialect, const Table& table, const Pieces& pieces) {
+void try_key(Writer& text, const Dialect& dialect, const Table& table, const SqlBuilder& builder) {
     const auto& [lock, unlock] = table.key_lock();
-    text << "CASE WHEN " << own_lock(dialect, lock, "rowq_lock", "pg_try_advisory_lock(rowq_lock)")
-         << " THEN COALESCE((SELECT true FROM " << pieces.table() << " WHERE "
-         << pieces.column(Role::id) << " = rowq_id AND (" << key_hash(pieces) << " = rowq_lock";
-    pieces.due(text, " AND ");
+    text << "CASE WHEN "
+         << custom_lock(dialect, lock, "rowq_lock", "pg_try_advisory_lock(rowq_lock)")
+         << " THEN COALESCE((SELECT true FROM " << builder.table() << " WHERE "
+         << builder.column(Role::id) << " = rowq_id AND (" << key_hash(builder) << " = rowq_lock";
+    builder.due(text, " AND ");
     text << ") IS TRUE FOR UPDATE SKIP LOCKED), "
          << unlock_in_claim(dialect, unlock, "pg_advisory_unlock(rowq_lock)") << ") END";
 }
 
 // UPDATE and FOR UPDATE read the newest version; a plain read would not.
-void take_row(Writer& text, const Pieces& pieces, const std::vector<ResultColumn>& columns) {
-    text << "UPDATE " << pieces.table() << " SET " << pieces.next_attempt()
-         << " FROM rowq_tried WHERE " << pieces.column(Role::id) << " = rowq_id RETURNING "
+void take_row(Writer& text, const SqlBuilder& builder, const std::vector<ResultColumn>& columns) {
+    text << "UPDATE " << builder.table() << " SET " << builder.next_attempt()
+         << " FROM rowq_tried WHERE " << builder.column(Role::id) << " = rowq_id RETURNING "
          << aliased(columns);
 }
 
-void read_row(Writer& text, const Pieces& pieces, const std::vector<ResultColumn>& columns) {
-    text << "SELECT " << aliased(columns) << " FROM " << pieces.table()
-         << " AS rowq_row JOIN rowq_tried ON rowq_row." << pieces.column(Role::id)
+void read_row(Writer& text, const SqlBuilder& builder, const std::vector<ResultColumn>& columns) {
+    text << "SELECT " << aliased(columns) << " FROM " << builder.table()
+         << " AS rowq_row JOIN rowq_tried ON rowq_row." << builder.column(Role::id)
          << " = rowq_id FOR UPDATE OF rowq_row";
 }
 
@@ -158,22 +162,22 @@ void awaited(Writer& text, const Table& table, const Catalog& catalog) {
 // Reads no further than to the first row that it can have: only where there is none, all are counted.
 // Its commit does not wait for the disk: a server that crashes frees the key anyway, and may forget the attempt.
 Statement claim_key(
-    const Dialect& dialect, const Table& table, const Catalog& catalog, const Pieces& pieces,
+    const Dialect& dialect, const Table& table, const Catalog& catalog, const SqlBuilder& builder,
     const Select& select_due, bool lock_only = false) {
     const bool counts = table.has(Role::attempt) && !lock_only;
-    auto columns = pieces.results(counts ? 1 : 0);
-    add_place(columns, table, pieces);
+    auto columns = builder.results(counts ? 1 : 0);
+    add_place(columns, table, builder);
     Writer text(dialect);
     text << "WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (";
     select_due(
-        text, pieces.column(Role::id) + " AS rowq_id, " + key_hash(pieces) + " AS rowq_lock", "");
+        text, builder.column(Role::id) + " AS rowq_id, " + key_hash(builder) + " AS rowq_lock", "");
     text << ") AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE ";
-    try_key(text, dialect, table, pieces);
+    try_key(text, dialect, table, builder);
     text << " LIMIT 1), rowq_taken AS (";
     if (counts)
-        take_row(text, pieces, columns);
+        take_row(text, builder, columns);
     else
-        read_row(text, pieces, columns);
+        read_row(text, builder, columns);
     text << ") SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due)"
             " END, ";
     awaited(text, table, catalog);
@@ -189,47 +193,48 @@ Statement claim_key(
 
 void add_postgres_claims(
     Statements& statements, const Dialect& dialect, const Table& table, const Catalog& catalog) {
-    const Pieces pieces(dialect, table, catalog, false);
+    const SqlBuilder builder(dialect, table, catalog, false);
     const PostgresDueRows due(dialect, table, catalog);
     const auto claim = [&](const Select& select_due) {
         switch (table.strategy()) {
-        case ClaimStrategy::row_lock: return claim_rows(dialect, table, pieces, select_due);
-        case ClaimStrategy::lease: return claim_leases(dialect, table, pieces, select_due);
-        case ClaimStrategy::advisory: return claim_key(dialect, table, catalog, pieces, select_due);
+        case ClaimStrategy::row_lock: return claim_rows(dialect, table, builder, select_due);
+        case ClaimStrategy::lease: return claim_leases(dialect, table, builder, select_due);
+        case ClaimStrategy::advisory:
+            return claim_key(dialect, table, catalog, builder, select_due);
         }
         throw Error(ErrorCode::invalid_config, "no claim for this form");
     };
     if (table.all_groups()) {
         const PostgresFoundGroups found(table, catalog);
         if (table.strategy() == ClaimStrategy::lease)
-            statements.before_claim.push_back(found.clear_ended(dialect, pieces));
+            statements.before_claim.push_back(found.clear_ended(dialect, builder));
         statements.claim =
-            claim([&](Writer& text, auto&&... what) { found.due_heads(text, pieces, what...); });
+            claim([&](Writer& text, auto&&... what) { found.due_heads(text, builder, what...); });
         return;
     }
     if (table.fifo()) {
-        statements.before_claim.push_back(postgres_take_group(dialect, pieces));
+        statements.before_claim.push_back(postgres_take_group(dialect, builder));
         if (table.strategy() == ClaimStrategy::lease)
-            statements.before_claim.push_back(postgres_clear_ended(dialect, pieces));
+            statements.before_claim.push_back(postgres_clear_ended(dialect, builder));
         statements.claim =
-            claim([&](Writer& text, auto&&... what) { postgres_due_head(text, pieces, what...); });
+            claim([&](Writer& text, auto&&... what) { postgres_due_head(text, builder, what...); });
         return;
     }
     statements.claim = claim([&](auto&&... what) { due.first(what...); });
-    if (table.keeps_apart()) statements.claim_found = claim_found(dialect, table, pieces);
+    if (table.keeps_apart()) statements.claim_found = claim_found(dialect, table, builder);
     if (table.strategy() == ClaimStrategy::advisory && table.has(Role::attempt)) {
         statements.lock_next.push_back(claim_key(
-            dialect, table, catalog, pieces, [&](auto&&... what) { due.first(what...); }, true));
-        statements.take = pieces.count_attempt();
+            dialect, table, catalog, builder, [&](auto&&... what) { due.first(what...); }, true));
+        statements.take = builder.count_attempt();
     }
     if (table.strategy() == ClaimStrategy::lease)
         statements.candidates =
-            due_places(dialect, table, pieces, [&](auto&&... what) { due.first(what...); });
+            due_places(dialect, table, builder, [&](auto&&... what) { due.first(what...); });
     if (!due.has_places() || table.keyed()) return;
     const Select behind = [&](auto&&... what) { due.behind(what...); };
     statements.claim_behind = claim(behind);
     if (table.strategy() != ClaimStrategy::lease) return;
-    statements.candidates_behind = due_places(dialect, table, pieces, behind);
+    statements.candidates_behind = due_places(dialect, table, builder, behind);
 }
 
 Statement postgres_due_groups(
@@ -239,7 +244,7 @@ Statement postgres_due_groups(
     groups << "SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST(" << Parameter::ids
            << " AS " << postgres_any_length(catalog.find(table.named_column()))
            << "[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)";
-    return Pieces(dialect, table, catalog, false)
+    return SqlBuilder(dialect, table, catalog, false)
         .of_subscription(dead_letter)
         .due_groups(std::move(groups), "");
 }
@@ -257,50 +262,51 @@ void asked(Writer& text, const Table& table, const Catalog& catalog) {
 } // namespace
 
 Statement postgres_renewable(const Dialect& dialect, const Table& table, const Catalog& catalog) {
-    const Pieces pieces(dialect, table);
-    const std::string id = pieces.column(Role::id);
+    const SqlBuilder builder(dialect, table);
+    const std::string id = builder.column(Role::id);
     Writer text(dialect);
-    text << "SELECT " << id << ", " << pieces.column(Role::locked_until) << " FROM "
-         << pieces.table() << " WHERE " << id << " = ANY(CAST(" << Parameter::ids
+    text << "SELECT " << id << ", " << builder.column(Role::locked_until) << " FROM "
+         << builder.table() << " WHERE " << id << " = ANY(CAST(" << Parameter::ids
          << list_type(table, catalog, Role::id, "text") << ") FOR UPDATE SKIP LOCKED";
     return text.returns({Output::id, Output::token}).done();
 }
 
 // A row that somebody has locked must not keep the others from being renewed: it is passed over and answered with its old token.
 Statement postgres_renew(const Dialect& dialect, const Table& table, const Catalog& catalog) {
-    const Pieces pieces(dialect, table);
-    const std::string id = pieces.column(Role::id), lease = pieces.column(Role::locked_until);
+    const SqlBuilder builder(dialect, table);
+    const std::string id = builder.column(Role::id), lease = builder.column(Role::locked_until);
     const std::string in_place = " ON " + id + " = rowq_id AND " + lease +
                                  std::string(dialect.token_equals()) + "rowq_token";
     Writer text(dialect);
     text << "WITH rowq_asked AS MATERIALIZED (SELECT * FROM ";
     asked(text, table, catalog);
     text
-        << "), rowq_free AS MATERIALIZED (SELECT rowq_id FROM " << pieces.table()
+        << "), rowq_free AS MATERIALIZED (SELECT rowq_id FROM " << builder.table()
         << " AS rowq_row JOIN rowq_asked" << in_place
-        << " FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE " << pieces.table()
+        << " FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE " << builder.table()
         << " SET " << lease << " = " << Parameter::expiry << " FROM rowq_free WHERE " << id
         << " = rowq_id RETURNING rowq_id, " << lease
         << " AS rowq_token) SELECT rowq_id, rowq_token FROM rowq_renewed UNION ALL SELECT rowq_id, "
            "rowq_token FROM rowq_asked JOIN "
-        << pieces.table() << in_place << " WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed)";
+        << builder.table() << in_place
+        << " WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed)";
     return text.returns({Output::id, Output::token}).done();
 }
 
 // Returns rows only where one was not in its place: else a single one of NULLs.
 Statement postgres_ack_many(const Dialect& dialect, const Table& table, const Catalog& catalog) {
-    const Pieces pieces(dialect, table);
-    const std::string lease = pieces.column(Role::locked_until);
+    const SqlBuilder builder(dialect, table);
+    const std::string lease = builder.column(Role::locked_until);
     Writer text(dialect);
     text << "WITH rowq_done AS (";
     if (table.has(Role::processed_at))
-        text << "UPDATE " << pieces.table() << " SET " << pieces.column(Role::processed_at) << " = "
-             << Parameter::now << ", " << lease << " = NULL FROM ";
+        text << "UPDATE " << builder.table() << " SET " << builder.column(Role::processed_at)
+             << " = " << Parameter::now << ", " << lease << " = NULL FROM ";
     else
-        text << "DELETE FROM " << pieces.table() << " USING ";
+        text << "DELETE FROM " << builder.table() << " USING ";
     asked(text, table, catalog);
     text
-        << " WHERE " << pieces.column(Role::id) << " = rowq_id AND " << lease
+        << " WHERE " << builder.column(Role::id) << " = rowq_id AND " << lease
         << dialect.token_equals()
         << "rowq_token RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) = cardinality(CAST("
         << Parameter::ids << list_type(table, catalog, Role::id, "text")

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "sql/dialect.hpp"
-#include "sql/text.hpp"
+#include "sql/sql_builder.hpp"
 
 namespace rowq::detail::sql {
 

@@ -1,12 +1,12 @@
 // PostgreSQL. Advisory locks need hashtextextended (11), materialised WITH needs 12.
-#include "sql/own.hpp"
-#include "sql/postgres/announcing.hpp"
+#include "sql/custom_sql.hpp"
 #include "sql/postgres/catalog.hpp"
 #include "sql/postgres/claim.hpp"
 #include "sql/postgres/fifo.hpp"
 #include "sql/postgres/lists.hpp"
-#include "sql/postgres/rights.hpp"
-#include "sql/text.hpp"
+#include "sql/postgres/notify_trigger.hpp"
+#include "sql/postgres/privileges.hpp"
+#include "sql/sql_builder.hpp"
 
 #include <utility>
 
@@ -16,7 +16,7 @@ namespace {
 
 class Postgres final : public Dialect {
     // NAMEDATALEN of a stock server, less its zero byte; longer names would be cut silently.
-    static constexpr std::size_t longest_name = 63;
+    static constexpr std::size_t max_name = 63;
 
 public:
     std::string_view name() const noexcept override { return "PostgreSQL"; }
@@ -46,7 +46,7 @@ public:
         return "$" + std::to_string(number);
     }
     std::string quote(std::string_view name) const override {
-        return quoted(name, longest_name, "PostgreSQL");
+        return quoted(name, max_name, "PostgreSQL");
     }
 
     BulkWords bulk_words() const noexcept override {
@@ -93,9 +93,9 @@ public:
     std::string grant_to_look(const Table& table) const override {
         return table.schema().empty() ? "" : "GRANT USAGE ON SCHEMA " + quote(table.schema());
     }
-    Statement missing_rights(
+    Statement missing_privileges(
         const Table& table, const Catalog& catalog, std::string_view dead_letter) const override {
-        return postgres_missing_rights(*this, table, catalog, dead_letter);
+        return postgres_missing_privileges(*this, table, catalog, dead_letter);
     }
     std::vector<std::string> type_problems(
         const Table& table, const Catalog& catalog) const override {
@@ -126,16 +126,16 @@ Statement Postgres::time_limits(ClaimStrategy strategy) const {
 // What would be lost ends in an error, which undoes the rest: a number that is none, since SQL has no other way to fail.
 Statement Postgres::dead_letter_to_table(
     const Table& table, const Catalog& catalog, std::string_view destination) const {
-    const Pieces pieces(*this, table);
-    const auto [names, values] = pieces.moved(catalog);
+    const SqlBuilder builder(*this, table);
+    const auto [names, values] = builder.moved(catalog);
     const std::string list = joined(names, ", ");
     Writer text(*this);
-    text << "WITH rowq_gone AS (DELETE FROM " << pieces.table();
-    pieces.where_row(text);
+    text << "WITH rowq_gone AS (DELETE FROM " << builder.table();
+    builder.where_row(text);
     text << " RETURNING " << list << "), rowq_moved AS (INSERT INTO " << quote_table(destination)
          << " (" << list << ") OVERRIDING SYSTEM VALUE SELECT " << joined(values, ", ")
-         << " FROM rowq_gone RETURNING 1) SELECT CASE WHEN NOT " << pieces.same_columns(catalog)
-         << " THEN CAST(concat('rowq: ', " << literal(pieces.table())
+         << " FROM rowq_gone RETURNING 1) SELECT CASE WHEN NOT " << builder.same_columns(catalog)
+         << " THEN CAST(concat('rowq: ', " << literal(builder.table())
          << ", ' changed its columns during the move') AS integer)"
             " WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', "
          << literal(quote_table(destination))
@@ -152,22 +152,22 @@ Statement Postgres::unlock() const {
 
 Statements Postgres::statements(
     const Table& table, const Catalog& catalog, std::string_view dead_letter) const {
-    const Pieces pieces(*this, table);
+    const SqlBuilder builder(*this, table);
     Statements s;
     add_postgres_claims(s, *this, table, catalog);
-    s.ack = pieces.ack();
-    s.retry = pieces.retry();
-    s.retry_after = pieces.retry_after();
-    s.give_back = pieces.give_back();
-    s.give_back_later = pieces.give_back_later();
-    s.look = table.keeps_apart() ? pieces.look(postgres_keep_row) : pieces.look();
-    s.unfinished = pieces.of_subscription(dead_letter).unfinished("");
+    s.ack = builder.ack();
+    s.retry = builder.retry();
+    s.retry_after = builder.retry_after();
+    s.release = builder.release();
+    s.release_later = builder.release_later();
+    s.look = table.keeps_apart() ? builder.look(postgres_keep_row) : builder.look();
+    s.unfinished = builder.of_subscription(dead_letter).unfinished("");
     s.due_groups = postgres_due_groups(*this, table, catalog, dead_letter);
     if (table.all_groups()) add_postgres_groups(s, *this, table, catalog, dead_letter);
     if (!dead_letter.empty())
         s.dead_letter.push_back(
             table.moves_dead_letters_to_queue()
-                ? pieces.dead_letter_to_queue()
+                ? builder.dead_letter_to_queue()
                 : dead_letter_to_table(table, catalog, dead_letter));
     if (table.strategy() == ClaimStrategy::lease) {
         s.ack_many = postgres_ack_many(*this, table, catalog);
@@ -177,13 +177,13 @@ Statements Postgres::statements(
     if (table.strategy() == ClaimStrategy::advisory)
         s.unlock = table.key_lock().unlock.empty()
                        ? unlock()
-                       : own_unlock(*this, table.key_lock().unlock, "bigint");
+                       : custom_unlock(*this, table.key_lock().unlock, "bigint");
     return s;
 }
 
 std::string Postgres::index_ddl(const Table& table, const IndexParts& index) const {
     return "CREATE INDEX IF NOT EXISTS " +
-           quote(index_name(table.relation(), index.ending, longest_name)) + " ON " +
+           quote(index_name(table.relation(), index.ending, max_name)) + " ON " +
            quote_table(table.name()) + " " + index.columns +
            (index.predicate.empty() ? "" : " WHERE " + index.predicate);
 }

@@ -11,7 +11,7 @@ namespace rowq::detail::sql {
 namespace {
 
 // Priorities that are looked into one by one. Where more are without a due row, the rest is read as one range.
-constexpr std::string_view most_priorities = "100";
+constexpr std::string_view max_priorities = "100";
 
 using Condition = std::function<void(Writer&)>;
 
@@ -22,14 +22,14 @@ struct DueRange {
 
 // One select for each range.
 void select(
-    Writer& text, const Pieces& pieces, std::string_view columns, std::string_view locking,
+    Writer& text, const SqlBuilder& builder, std::string_view columns, std::string_view locking,
     const std::vector<DueRange>& ranges) {
-    const auto scan = pieces.for_ordered_scan();
+    const auto scan = builder.for_ordered_scan();
     const bool several = ranges.size() > 1;
     std::string_view glue;
     for (std::size_t i = 0; i < ranges.size(); ++i) {
         if (several) text << glue << "SELECT * FROM (";
-        text << "SELECT " << columns << " FROM " << pieces.table() << " WHERE ";
+        text << "SELECT " << columns << " FROM " << builder.table() << " WHERE ";
         ranges[i].condition(text);
         scan.due(text, " AND ", "", ranges[i].instants);
         text << " ORDER BY " << scan.scan_order() << " LIMIT " << Parameter::limit << locking;
@@ -42,7 +42,7 @@ void select(
 } // namespace
 
 PostgresDueRows::PostgresDueRows(const Dialect& dialect, const Table& table, const Catalog& catalog)
-    : table_(table), catalog_(catalog), pieces_(dialect, table, catalog, false) {
+    : table_(table), catalog_(catalog), builder_(dialect, table, catalog, false) {
     if (!table.has(Role::priority)) return;
     const auto* priority = catalog.find(table.column(Role::priority));
     loose_priority_ = priority == nullptr || priority->nullable;
@@ -52,58 +52,59 @@ PostgresDueRows::PostgresDueRows(const Dialect& dialect, const Table& table, con
 
 // The queue's priorities, each by one look into the index, as far as they are asked for.
 void PostgresDueRows::all_priorities(Writer& text) const {
-    const std::string priority = pieces_.column(Role::priority);
+    const std::string priority = builder_.column(Role::priority);
     text << "WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT " << priority
-         << ", 1 FROM " << pieces_.table();
-    pieces_.unfinished_rows(text, " WHERE ");
+         << ", 1 FROM " << builder_.table();
+    builder_.unfinished_rows(text, " WHERE ");
     text << " ORDER BY " << priority << " LIMIT 1) UNION ALL SELECT (SELECT " << priority
-         << " FROM " << pieces_.table() << " WHERE " << priority << " > rowq_priority";
-    pieces_.unfinished_rows(text, " AND ");
+         << " FROM " << builder_.table() << " WHERE " << priority << " > rowq_priority";
+    builder_.unfinished_rows(text, " AND ");
     text << " ORDER BY " << priority
          << " LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL"
             " AND rowq_number < "
-         << most_priorities << ") ";
+         << max_priorities << ") ";
 }
 
 void PostgresDueRows::first(
     Writer& text, std::string_view columns, std::string_view locking) const {
-    if (!by_priority_) return pieces_.select_due(text, columns, "", locking);
-    const std::string priority = pieces_.column(Role::priority);
+    if (!by_priority_) return builder_.select_due(text, columns, "", locking);
+    const std::string priority = builder_.column(Role::priority);
     const auto of_one = [&](Writer& to) { to << priority << " = rowq_priority"; };
     const auto of_the_rest = [&](Writer& to) {
-        to << priority << " > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = "
-           << most_priorities << ")";
+        to << priority
+           << " > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = " << max_priorities
+           << ")";
     };
     std::vector<DueRange> ranges{{of_one, Instants::given}};
-    if (pieces_.undated()) ranges.push_back({of_one, Instants::null});
+    if (builder_.undated()) ranges.push_back({of_one, Instants::null});
     all_priorities(text);
     text << "SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (";
-    select(text, pieces_, columns, locking, ranges);
+    select(text, builder_, columns, locking, ranges);
     text << ") AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (";
     select(
-        text, pieces_, columns, locking,
-        {{of_the_rest, pieces_.undated() ? Instants::any : Instants::given}});
+        text, builder_, columns, locking,
+        {{of_the_rest, builder_.undated() ? Instants::any : Instants::given}});
     text << ") AS rowq_rest LIMIT " << Parameter::limit;
 }
 
 void PostgresDueRows::behind(
     Writer& text, std::string_view columns, std::string_view locking) const {
-    if (pieces_.undated()) return behind_undated(text, columns, locking);
+    if (builder_.undated()) return behind_undated(text, columns, locking);
     const auto row = [&](Writer& to) {
-        to << "(" << pieces_.claim_order() << ") > (";
+        to << "(" << builder_.claim_order() << ") > (";
         if (table_.has(Role::priority)) to << Parameter::behind_priority << ", ";
         if (table_.has(Role::retry_after)) to << Parameter::behind_retry_after << ", ";
         to << Parameter::behind_id << ")";
     };
-    select(text, pieces_, columns, locking, {{row, Instants::given}});
+    select(text, builder_, columns, locking, {{row, Instants::given}});
 }
 
 // NULL comes last, and nothing is greater: rows without an instant are ranges of their own, one for places among them and one for those before.
 void PostgresDueRows::behind_undated(
     Writer& text, std::string_view columns, std::string_view locking) const {
     const std::string priority =
-        table_.has(Role::priority) ? pieces_.column(Role::priority) : std::string();
-    const std::string id = pieces_.column(Role::id);
+        table_.has(Role::priority) ? builder_.column(Role::priority) : std::string();
+    const std::string id = builder_.column(Role::id);
     const auto cast = [&](Writer& to, Parameter parameter, Role role) {
         const auto* column = catalog_.find(table_.column(role));
         to << "CAST(" << parameter << " AS " << postgres_any_length(column) << ")";
@@ -113,7 +114,7 @@ void PostgresDueRows::behind_undated(
         return to;
     };
     const auto dated = [&](Writer& to) {
-        in_priority(to) << "(" << pieces_.column(Role::retry_after) << ", " << id << ") > ("
+        in_priority(to) << "(" << builder_.column(Role::retry_after) << ", " << id << ") > ("
                         << Parameter::behind_retry_after << ", " << Parameter::behind_id << ")";
     };
     const auto among_undated = [&](Writer& to) {
@@ -133,7 +134,7 @@ void PostgresDueRows::behind_undated(
     std::vector<DueRange> ranges{
         {dated, Instants::given}, {among_undated, Instants::null}, {all_undated, Instants::null}};
     if (!priority.empty()) ranges.push_back({next_priorities, Instants::any});
-    select(text, pieces_, columns, locking, ranges);
+    select(text, builder_, columns, locking, ranges);
 }
 
 } // namespace rowq::detail::sql

@@ -1,7 +1,7 @@
 // PostgreSQL: due rows in claim order, read as ranges of the index that serves it.
 #pragma once
 
-#include "sql/text.hpp"
+#include "sql/sql_builder.hpp"
 
 #include <string>
 #include <string_view>
@@ -26,7 +26,7 @@ private:
 
     const Table& table_;
     const Catalog& catalog_;
-    Pieces pieces_;
+    SqlBuilder builder_;
     bool loose_priority_ = false; // it may be NULL
     bool by_priority_ = false;
 };

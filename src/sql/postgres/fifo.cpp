@@ -9,20 +9,20 @@ constexpr std::string_view group_taken = " AND current_setting('rowq.group_taken
 
 // group: a parameter or an expression.
 template <class Group>
-void try_group(Writer& text, const Pieces& pieces, Group group) {
+void try_group(Writer& text, const SqlBuilder& builder, Group group) {
     text << "pg_try_advisory_xact_lock(hashtextextended(";
-    if (pieces.has_queue()) text << "CAST(" << Parameter::queue << " AS text) || ' ' || ";
-    text << "CAST(" << group << " AS text), CAST(CAST(" << literal(pieces.table())
+    if (builder.has_queue()) text << "CAST(" << Parameter::queue << " AS text) || ' ' || ";
+    text << "CAST(" << group << " AS text), CAST(CAST(" << literal(builder.table())
          << " AS regclass) AS bigint)))";
 }
 
 // The first group that compares so: `comparison` and `to` may be empty.
 template <class Group>
 void first_group(
-    Writer& text, const Pieces& pieces, std::string_view comparison = "", Group to = {}) {
-    const std::string group = pieces.column(Role::queue);
-    text << "(SELECT " << group << " FROM " << pieces.table() << " WHERE " << pieces.unfinished();
-    pieces.in_queue(text, " AND ");
+    Writer& text, const SqlBuilder& builder, std::string_view comparison = "", Group to = {}) {
+    const std::string group = builder.column(Role::queue);
+    text << "(SELECT " << group << " FROM " << builder.table() << " WHERE " << builder.unfinished();
+    builder.in_queue(text, " AND ");
     if (!comparison.empty()) text << " AND " << group << comparison << to;
     text << " ORDER BY " << group << " LIMIT 1)";
 }
@@ -31,26 +31,26 @@ enum class Look : std::uint8_t { from_the_first, behind_one, at_one };
 
 // Each group by one look into the index, as far as they are asked for.
 Statement free_groups(
-    const Dialect& dialect, const Pieces& pieces, std::string_view dead_letter, Look look) {
+    const Dialect& dialect, const SqlBuilder& builder, std::string_view dead_letter, Look look) {
     Writer text(dialect);
     text << "WITH RECURSIVE rowq_groups(rowq_group) AS (";
     if (look == Look::from_the_first)
-        first_group<std::string_view>(text, pieces);
+        first_group<std::string_view>(text, builder);
     else
-        first_group(text, pieces, look == Look::at_one ? " = " : " > ", Parameter::group);
+        first_group(text, builder, look == Look::at_one ? " = " : " > ", Parameter::group);
     if (look != Look::at_one) {
         text << " UNION ALL SELECT ";
-        first_group(text, pieces, " > ", std::string_view("rowq_group"));
+        first_group(text, builder, " > ", std::string_view("rowq_group"));
         text << " FROM rowq_groups WHERE rowq_group IS NOT NULL";
     }
     text << "), rowq_free AS MATERIALIZED (SELECT"
             " rowq_group FROM rowq_groups WHERE ";
-    if (!dead_letter.empty() && !pieces.ordered_by_key())
+    if (!dead_letter.empty() && !builder.ordered_by_key())
         text << "rowq_group <> " << Parameter::destination << " AND ";
     text << "CASE WHEN ";
-    pieces.of_group("rowq_group").free_head(text, "");
+    builder.of_group("rowq_group").free_head(text, "");
     text << " THEN ";
-    try_group(text, pieces, std::string_view("rowq_group"));
+    try_group(text, builder, std::string_view("rowq_group"));
     text << " END LIMIT " << Parameter::limit
          << ") SELECT rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups',"
             " CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL";
@@ -59,52 +59,52 @@ Statement free_groups(
 
 // A row that is locked is being settled: its handler has returned.
 Statement clear_ended(
-    const Dialect& dialect, const Pieces& pieces, std::string_view further_condition) {
-    const std::string id = pieces.column(Role::id);
+    const Dialect& dialect, const SqlBuilder& builder, std::string_view further_condition) {
+    const std::string id = builder.column(Role::id);
     Writer text(dialect);
-    text << "UPDATE " << pieces.table() << " SET " << pieces.column(Role::locked_until)
-         << " = NULL WHERE " << id << " IN (SELECT " << id << " FROM " << pieces.table();
-    pieces.lease_ended(text, " WHERE ");
+    text << "UPDATE " << builder.table() << " SET " << builder.column(Role::locked_until)
+         << " = NULL WHERE " << id << " IN (SELECT " << id << " FROM " << builder.table();
+    builder.lease_ended(text, " WHERE ");
     text << further_condition << " FOR UPDATE SKIP LOCKED)";
     return text.done();
 }
 
 // "SELECT .." of the head, if it may be claimed.
-void due_head(Writer& text, const Pieces& pieces, std::string_view columns) {
-    text << "SELECT " << columns << " FROM " << pieces.table() << " WHERE "
-         << pieces.column(Role::id) << " = ";
-    pieces.head(text, "");
-    pieces.due(text, " AND ");
-    pieces.none_leased(text, " AND "); // an ended lease that could not be cleared is being renewed
+void due_head(Writer& text, const SqlBuilder& builder, std::string_view columns) {
+    text << "SELECT " << columns << " FROM " << builder.table() << " WHERE "
+         << builder.column(Role::id) << " = ";
+    builder.head(text, "");
+    builder.due(text, " AND ");
+    builder.none_leased(text, " AND "); // an ended lease that could not be cleared is being renewed
 }
 
 } // namespace
 
-Statement postgres_take_group(const Dialect& dialect, const Pieces& pieces) {
+Statement postgres_take_group(const Dialect& dialect, const SqlBuilder& builder) {
     Writer text(dialect);
     text << "SELECT set_config('rowq.group_taken', CAST(";
-    try_group(text, pieces, Parameter::group);
+    try_group(text, builder, Parameter::group);
     text << " AS text), true)";
     return text.done();
 }
 
-Statement postgres_clear_ended(const Dialect& dialect, const Pieces& pieces) {
-    return clear_ended(dialect, pieces, group_taken);
+Statement postgres_clear_ended(const Dialect& dialect, const SqlBuilder& builder) {
+    return clear_ended(dialect, builder, group_taken);
 }
 
 void postgres_due_head(
-    Writer& text, const Pieces& pieces, std::string_view columns, std::string_view locking) {
-    due_head(text, pieces, columns);
+    Writer& text, const SqlBuilder& builder, std::string_view columns, std::string_view locking) {
+    due_head(text, builder, columns);
     text << group_taken << locking;
 }
 
 void add_postgres_groups(
     Statements& statements, const Dialect& dialect, const Table& table, const Catalog& catalog,
     std::string_view dead_letter) {
-    const Pieces pieces(dialect, table, catalog, false);
-    statements.free_groups = free_groups(dialect, pieces, dead_letter, Look::from_the_first);
-    statements.free_groups_behind = free_groups(dialect, pieces, dead_letter, Look::behind_one);
-    statements.free_group = free_groups(dialect, pieces, dead_letter, Look::at_one);
+    const SqlBuilder builder(dialect, table, catalog, false);
+    statements.free_groups = free_groups(dialect, builder, dead_letter, Look::from_the_first);
+    statements.free_groups_behind = free_groups(dialect, builder, dead_letter, Look::behind_one);
+    statements.free_group = free_groups(dialect, builder, dead_letter, Look::at_one);
     statements.claims_found_groups = true;
 }
 
@@ -123,15 +123,17 @@ PostgresFoundGroups::PostgresFoundGroups(const Table& table, const Catalog& cata
             postgres_any_length(catalog.find(table.column(Role::queue))) + "[])";
 }
 
-Statement PostgresFoundGroups::clear_ended(const Dialect& dialect, const Pieces& pieces) const {
-    return sql::clear_ended(dialect, pieces.of_group("ANY(" + list_ + ")"), "");
+Statement PostgresFoundGroups::clear_ended(
+    const Dialect& dialect, const SqlBuilder& builder) const {
+    return sql::clear_ended(dialect, builder.of_group("ANY(" + list_ + ")"), "");
 }
 
 void PostgresFoundGroups::due_heads(
-    Writer& text, const Pieces& pieces, std::string_view columns, std::string_view locking) const {
+    Writer& text, const SqlBuilder& builder, std::string_view columns,
+    std::string_view locking) const {
     text << "SELECT rowq_head.* FROM unnest(" << list_
          << ") AS rowq_listed(rowq_group) CROSS JOIN LATERAL (";
-    due_head(text, pieces.of_group("rowq_group"), columns);
+    due_head(text, builder.of_group("rowq_group"), columns);
     text << locking << ") AS rowq_head";
 }
 

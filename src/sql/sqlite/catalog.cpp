@@ -1,7 +1,7 @@
 // SQLite: asking for a table's columns and indexes, and judging the columns' declared types.
 #include "sql/sqlite/catalog.hpp"
 
-#include "sql/text.hpp"
+#include "sql/sql_builder.hpp"
 
 #include <rowq/error.hpp>
 

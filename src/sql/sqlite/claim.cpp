@@ -2,7 +2,7 @@
 // claim starts, is not even passed over.
 #include "sql/sqlite/claim.hpp"
 
-#include "sql/text.hpp"
+#include "sql/sql_builder.hpp"
 
 #include <array>
 #include <utility>
@@ -46,7 +46,7 @@ private:
 
     const Dialect& dialect_;
     const Table& table_;
-    Pieces pieces_;
+    SqlBuilder builder_;
     std::string_view readable_;
     std::vector<OrderColumn> order_;
     bool by_priority_ =
@@ -57,7 +57,7 @@ DueRows::DueRows(
     const Dialect& dialect, const Table& table, const Catalog& catalog, std::string_view readable)
     : dialect_(dialect),
       table_(table),
-      pieces_(dialect, table, catalog, true),
+      builder_(dialect, table, catalog, true),
       readable_(readable) {
     for (const auto& column : order_columns) {
         if (table.has(column.role)) order_.push_back(column);
@@ -70,41 +70,41 @@ DueRows::DueRows(
 
 // Leases are taken without a second look, so all that a handler needs is read at once.
 std::vector<ResultColumn> DueRows::columns() const {
-    std::vector<ResultColumn> columns{{pieces_.column(Role::id), Output::id}};
+    std::vector<ResultColumn> columns{{builder_.column(Role::id), Output::id}};
     if (table_.strategy() == ClaimStrategy::lease) {
-        columns = pieces_.results(0);
+        columns = builder_.results(0);
         std::erase_if(columns, [](const auto& c) { return c.output == Output::token; });
     }
     if (table_.strategy() == ClaimStrategy::advisory)
-        columns.push_back({pieces_.lock_key(), Output::key});
+        columns.push_back({builder_.lock_key(), Output::key});
     if (table_.all_groups() && table_.strategy() == ClaimStrategy::row_lock)
-        columns.push_back(pieces_.group_result());
+        columns.push_back(builder_.group_result());
     if (table_.has(Role::priority))
-        columns.push_back({pieces_.column(Role::priority), Output::priority});
+        columns.push_back({builder_.column(Role::priority), Output::priority});
     if (table_.has(Role::retry_after))
-        columns.push_back({pieces_.column(Role::retry_after), Output::retry_after});
-    if (table_.has_crash_marker()) columns.push_back(pieces_.crashed_attempt());
+        columns.push_back({builder_.column(Role::retry_after), Output::retry_after});
+    if (table_.has_crash_marker()) columns.push_back(builder_.crashed_attempt());
     return columns;
 }
 
 // NULL comes before everything, and so does -9e999, whatever the column's type.
 void DueRows::select(Writer& text, const Range& range) const {
     std::string_view glue = " WHERE ";
-    text << "SELECT " << expressions(columns()) << " FROM " << pieces_.table();
+    text << "SELECT " << expressions(columns()) << " FROM " << builder_.table();
     for (std::size_t i = 0; i < range.equal; ++i) {
-        text << glue << pieces_.column(order_[i].role) << " IS " << order_[i].behind;
+        text << glue << builder_.column(order_[i].role) << " IS " << order_[i].behind;
         glue = " AND ";
     }
     if (range.behind) {
         const auto& column = order_[range.equal];
         const bool given =
-            column.role == Role::id || (column.role == Role::retry_after && !pieces_.undated());
-        text << glue << pieces_.column(column.role) << (given ? " > " : " > COALESCE(")
+            column.role == Role::id || (column.role == Role::retry_after && !builder_.undated());
+        text << glue << builder_.column(column.role) << (given ? " > " : " > COALESCE(")
              << column.behind << (given ? "" : ", -9e999)");
         glue = " AND ";
     }
-    pieces_.due(text, glue, readable_, range.instants);
-    text << " ORDER BY " << pieces_.claim_order() << " LIMIT " << Parameter::limit;
+    builder_.due(text, glue, readable_, range.instants);
+    text << " ORDER BY " << builder_.claim_order() << " LIMIT " << Parameter::limit;
 }
 
 Statement DueRows::select(const std::vector<Range>& ranges) const {
@@ -126,18 +126,18 @@ Statement DueRows::select(const std::vector<Range>& ranges) const {
 
 Statement DueRows::first() const {
     const std::size_t equal = by_priority_ ? 1 : 0;
-    if (pieces_.undated() && (by_priority_ || !table_.has(Role::priority)))
+    if (builder_.undated() && (by_priority_ || !table_.has(Role::priority)))
         return select({{equal, false, Instants::null}, {equal, false, Instants::given}});
     return select({{equal, false, instants(equal)}});
 }
 
 Statement DueRows::head() const {
     Writer text(dialect_);
-    text << "SELECT " << expressions(columns()) << " FROM " << pieces_.table() << " WHERE "
-         << pieces_.column(Role::id) << " = ";
-    pieces_.head(text, readable_);
-    pieces_.due(text, " AND ");
-    pieces_.none_leased(text, " AND ");
+    text << "SELECT " << expressions(columns()) << " FROM " << builder_.table() << " WHERE "
+         << builder_.column(Role::id) << " = ";
+    builder_.head(text, readable_);
+    builder_.due(text, " AND ");
+    builder_.none_leased(text, " AND ");
     return text.returns(outputs(columns())).done();
 }
 
@@ -145,7 +145,7 @@ Statement DueRows::head() const {
 Instants DueRows::instants(std::size_t equal) const {
     const auto& column = order_[equal];
     if (column.role == Role::id) return Instants::unasked;
-    const bool any = column.role == Role::priority && pieces_.undated();
+    const bool any = column.role == Role::priority && builder_.undated();
     return any ? Instants::any : Instants::given;
 }
 
@@ -158,70 +158,71 @@ Statement DueRows::behind() const {
 
 Statement DueRows::next_priority() const {
     if (!by_priority_) return {};
-    const std::string priority = pieces_.column(Role::priority);
+    const std::string priority = builder_.column(Role::priority);
     Writer text(dialect_);
-    text << "SELECT " << priority << " FROM " << pieces_.table() << " WHERE " << priority
+    text << "SELECT " << priority << " FROM " << builder_.table() << " WHERE " << priority
          << " > COALESCE(" << Parameter::behind_priority << ", -9e999)";
-    pieces_.unfinished_rows(text, " AND ");
+    builder_.unfinished_rows(text, " AND ");
     text << " ORDER BY " << priority << " LIMIT 1";
     return text.returns({Output::priority}).done();
 }
 
 // The join keeps its order: a look by id for each element of the list.
 Statement still_due(
-    const Dialect& dialect, const Table& table, const Pieces& pieces, std::string_view readable) {
-    auto columns = pieces.results(0);
+    const Dialect& dialect, const Table& table, const SqlBuilder& builder,
+    std::string_view readable) {
+    auto columns = builder.results(0);
     if (table.strategy() == ClaimStrategy::advisory)
-        columns.push_back({pieces.lock_key(), Output::key});
+        columns.push_back({builder.lock_key(), Output::key});
     Writer text(dialect);
     text << "SELECT " << expressions(columns) << " FROM (SELECT value AS rowq_id FROM json_each("
-         << Parameter::ids << ")) CROSS JOIN " << pieces.table()
-         << (table.all_groups() ? " AS rowq_row WHERE " : " WHERE ") << pieces.column(Role::id)
+         << Parameter::ids << ")) CROSS JOIN " << builder.table()
+         << (table.all_groups() ? " AS rowq_row WHERE " : " WHERE ") << builder.column(Role::id)
          << " = rowq_id";
     const auto own =
-        table.all_groups() ? pieces.of_group("rowq_row." + pieces.column(Role::queue)) : pieces;
+        table.all_groups() ? builder.of_group("rowq_row." + builder.column(Role::queue)) : builder;
     own.due(text, " AND ");
     if (table.fifo()) {
-        text << " AND " << pieces.column(Role::id) << " = ";
+        text << " AND " << builder.column(Role::id) << " = ";
         own.head(text, readable);
     }
     return text.returns(outputs(columns)).done();
 }
 
-Statement take(const Dialect& dialect, const Table& table, const Pieces& pieces) {
+Statement take(const Dialect& dialect, const Table& table, const SqlBuilder& builder) {
     const bool lease = table.strategy() == ClaimStrategy::lease;
     const bool counts = table.strategy() != ClaimStrategy::row_lock && table.has(Role::attempt);
     if (!lease && !counts) return {};
     Writer text(dialect);
-    text << "UPDATE " << pieces.table() << " SET ";
+    text << "UPDATE " << builder.table() << " SET ";
     if (lease)
-        pieces.set_lease(text);
+        builder.set_lease(text);
     else
-        text << pieces.next_attempt();
-    text << " WHERE " << pieces.column(Role::id) << " IN (SELECT value FROM json_each("
+        text << builder.next_attempt();
+    text << " WHERE " << builder.column(Role::id) << " IN (SELECT value FROM json_each("
          << Parameter::ids << "))";
     return text.done();
 }
 
-Statement clear_ended(const Dialect& dialect, const Pieces& pieces) {
+Statement clear_ended(const Dialect& dialect, const SqlBuilder& builder) {
     Writer text(dialect);
-    text << "UPDATE " << pieces.table() << " SET " << pieces.column(Role::locked_until)
+    text << "UPDATE " << builder.table() << " SET " << builder.column(Role::locked_until)
          << " = NULL";
-    pieces.lease_ended(text, " WHERE ");
+    builder.lease_ended(text, " WHERE ");
     return text.done();
 }
 
 // Each group by one look into the index, as far as they are asked for. Nothing is taken: whoever writes does so alone, and holds come later.
 Statement free_groups(
-    const Dialect& dialect, const Pieces& pieces, std::string_view readable,
+    const Dialect& dialect, const SqlBuilder& builder, std::string_view readable,
     std::string_view dead_letter, bool behind) {
-    const std::string group = pieces.column(Role::queue);
+    const std::string group = builder.column(Role::queue);
     const std::string first = " ORDER BY " + group + " LIMIT 1)";
     Writer text(dialect);
     const auto next = [&]() -> Writer& {
-        text << "(SELECT " << group << " FROM " << pieces.table() << " WHERE "
-             << pieces.unfinished();
-        pieces.in_queue(text, " AND ");
+        text << "(SELECT " << group << " FROM " << builder.table() << " WHERE "
+             << builder.unfinished();
+        builder.in_queue(text, " AND ");
         return text << " AND " << group;
     };
     text << "WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT ";
@@ -233,9 +234,9 @@ Statement free_groups(
     next() << " > rowq_group" << first
            << " FROM rowq_groups WHERE rowq_group IS NOT NULL) SELECT rowq_group FROM rowq_groups"
               " WHERE ";
-    if (!dead_letter.empty() && !pieces.ordered_by_key())
+    if (!dead_letter.empty() && !builder.ordered_by_key())
         text << "rowq_group <> " << Parameter::destination << " AND ";
-    pieces.of_group("rowq_group").free_head(text, readable);
+    builder.of_group("rowq_group").free_head(text, readable);
     text << " LIMIT " << Parameter::limit;
     return text.returns({Output::group}).done();
 }
@@ -245,15 +246,15 @@ Statement free_groups(
 void add_sqlite_claim(
     Statements& statements, const Dialect& dialect, const Table& table, const Catalog& catalog,
     std::string_view readable, std::string_view dead_letter) {
-    const Pieces pieces(dialect, table, catalog, true);
+    const SqlBuilder builder(dialect, table, catalog, true);
     if (table.all_groups()) {
-        statements.free_groups = free_groups(dialect, pieces, readable, dead_letter, false);
-        statements.free_groups_behind = free_groups(dialect, pieces, readable, dead_letter, true);
+        statements.free_groups = free_groups(dialect, builder, readable, dead_letter, false);
+        statements.free_groups_behind = free_groups(dialect, builder, readable, dead_letter, true);
     }
     const DueRows due(dialect, table, catalog, readable);
     if (table.fifo()) {
         if (table.strategy() == ClaimStrategy::lease)
-            statements.before_claim.push_back(clear_ended(dialect, pieces));
+            statements.before_claim.push_back(clear_ended(dialect, builder));
         statements.candidates = due.head();
     } else {
         statements.candidates = due.first();
@@ -261,8 +262,8 @@ void add_sqlite_claim(
         statements.next_priority = due.next_priority();
     }
     if (table.strategy() != ClaimStrategy::lease)
-        statements.still_due = still_due(dialect, table, pieces, readable);
-    statements.take = take(dialect, table, pieces);
+        statements.still_due = still_due(dialect, table, builder, readable);
+    statements.take = take(dialect, table, builder);
 }
 
 } // namespace rowq::detail::sql

@@ -1,8 +1,8 @@
 // SQLite. Updates return rows since 3.35, changes are counted in 64 bits since 3.37. Instants are text, as db/values.hpp writes them.
+#include "sql/sql_builder.hpp"
 #include "sql/sqlite/catalog.hpp"
 #include "sql/sqlite/claim.hpp"
 #include "sql/sqlite/lists.hpp"
-#include "sql/text.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -22,7 +22,7 @@ const CatalogIndex* rowid_index(const Catalog& catalog) {
 
 class Sqlite final : public Dialect {
     // SQLite knows no limit; a description's own holds.
-    static constexpr std::size_t longest_name = 128;
+    static constexpr std::size_t max_name = 128;
 
 public:
     std::string_view name() const noexcept override { return "SQLite"; }
@@ -41,7 +41,7 @@ public:
     }
 
     std::string quote(std::string_view name) const override {
-        return quoted(name, longest_name, "rowq");
+        return quoted(name, max_name, "rowq");
     }
 
     std::pair<std::string, std::string> each_of_list(std::string_view) const override {
@@ -71,7 +71,7 @@ public:
     Statement server_clock() const override { return {}; }
     Statement time_limits(ClaimStrategy) const override { return {}; }
     std::string grant_to_look(const Table&) const override { return {}; }
-    Statement missing_rights(const Table&, const Catalog&, std::string_view) const override {
+    Statement missing_privileges(const Table&, const Catalog&, std::string_view) const override {
         return {};
     }
     std::vector<std::string> type_problems(
@@ -84,7 +84,7 @@ public:
 private:
     std::string readable_id(const Table& table, const Catalog& catalog) const;
     Statement unreadable(
-        const Pieces& pieces, const Catalog& catalog, std::string_view readable) const;
+        const SqlBuilder& builder, const Catalog& catalog, std::string_view readable) const;
     Statement renew(const Table& table) const;
 };
 
@@ -96,24 +96,24 @@ std::string Sqlite::readable_id(const Table& table, const Catalog& catalog) cons
 }
 
 Statement Sqlite::unreadable(
-    const Pieces& pieces, const Catalog& catalog, std::string_view readable) const {
+    const SqlBuilder& builder, const Catalog& catalog, std::string_view readable) const {
     if (readable.empty()) return {};
     Writer text(*this);
     text << "SELECT count(*) OVER (), " << (rowid_index(catalog) == nullptr ? "NULL" : "rowid")
-         << " FROM " << pieces.table();
-    pieces.due(text, " WHERE ", std::string("NOT ").append(readable));
+         << " FROM " << builder.table();
+    builder.due(text, " WHERE ", std::string("NOT ").append(readable));
     text << " LIMIT 5";
     return text.done();
 }
 
 // The lists are materialised, or one would be parsed again for each element of the other.
 Statement Sqlite::renew(const Table& table) const {
-    const Pieces pieces(*this, table);
-    const std::string id = pieces.column(Role::id), lease = pieces.column(Role::locked_until);
+    const SqlBuilder builder(*this, table);
+    const std::string id = builder.column(Role::id), lease = builder.column(Role::locked_until);
     Writer text(*this);
     text << "WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(" << Parameter::ids
          << ")), rowq_tokens AS MATERIALIZED (SELECT key, value FROM json_each("
-         << Parameter::tokens << ")) UPDATE " << pieces.table() << " SET " << lease << " = "
+         << Parameter::tokens << ")) UPDATE " << builder.table() << " SET " << lease << " = "
          << Parameter::expiry << " WHERE (" << id << ", " << lease
          << ") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t"
             " ON t.key = i.key) RETURNING "
@@ -123,15 +123,15 @@ Statement Sqlite::renew(const Table& table) const {
 
 Statements Sqlite::statements(
     const Table& table, const Catalog& catalog, std::string_view dead_letter) const {
-    const Pieces pieces(*this, table, catalog, true);
-    const Pieces all = pieces.of_subscription(dead_letter);
+    const SqlBuilder builder(*this, table, catalog, true);
+    const SqlBuilder all = builder.of_subscription(dead_letter);
     Statements s;
-    s.ack = pieces.ack();
-    s.retry = pieces.retry();
-    s.retry_after = pieces.retry_after();
-    s.give_back = pieces.give_back();
-    s.give_back_later = pieces.give_back_later();
-    s.look = pieces.look();
+    s.ack = builder.ack();
+    s.retry = builder.retry();
+    s.retry_after = builder.retry_after();
+    s.release = builder.release();
+    s.release_later = builder.release_later();
+    s.look = builder.look();
     const std::string readable = readable_id(table, catalog);
     s.unfinished = all.unfinished(readable);
     Writer groups(*this);
@@ -141,9 +141,9 @@ Statements Sqlite::statements(
     s.unreadable = unreadable(all, catalog, readable);
     if (!dead_letter.empty()) {
         if (table.moves_dead_letters_to_queue())
-            s.dead_letter.push_back(pieces.dead_letter_to_queue());
+            s.dead_letter.push_back(builder.dead_letter_to_queue());
         else
-            s.dead_letter = pieces.dead_letter_to_table(catalog, dead_letter);
+            s.dead_letter = builder.dead_letter_to_table(catalog, dead_letter);
     }
     add_sqlite_claim(s, *this, table, catalog, readable, dead_letter);
     if (table.strategy() == ClaimStrategy::lease) s.renew = renew(table);
@@ -153,7 +153,7 @@ Statements Sqlite::statements(
 std::string Sqlite::index_ddl(const Table& table, const IndexParts& index) const {
     const std::string schema = table.schema().empty() ? "" : quote(table.schema()) + ".";
     return "CREATE INDEX IF NOT EXISTS " + schema +
-           quote(index_name(table.relation(), index.ending, longest_name)) + " ON " +
+           quote(index_name(table.relation(), index.ending, max_name)) + " ON " +
            quote(table.relation()) + " " + index.columns +
            (index.predicate.empty() ? "" : " WHERE " + index.predicate);
 }

@@ -1,0 +1,53 @@
+// How a delivery hears of what happens to its row.
+#pragma once
+
+#include "claim/callback_scope.hpp"
+
+#include <atomic>
+#include <mutex>
+#include <stop_token>
+
+namespace rowq::detail::claim {
+
+// Shared with whoever may have to raise it. Few handlers ask for a token, so there is none before. Safe to use from any thread.
+class Cancellation {
+public:
+    // Stops when the row is or may be lost, and when the broker stops.
+    [[nodiscard]] std::stop_token stop_token() {
+        const std::lock_guard lock(mutex_);
+        if (!source_.stop_possible()) {
+            source_ = std::stop_source();
+            if (stop_requested_) source_.request_stop();
+        }
+        return source_.get_token();
+    }
+    void request_stop() {
+        std::unique_lock lock(mutex_);
+        stop_requested_ = true;
+        auto source = source_;
+        lock.unlock(); // whoever is told may ask for more
+        const CallbackScope callback;
+        source.request_stop();
+    }
+    [[nodiscard]] bool stop_requested() const noexcept { return stop_requested_; }
+
+    // Whether the handler has asked for the stop token.
+    [[nodiscard]] bool observed() {
+        const std::lock_guard lock(mutex_);
+        return source_.stop_possible();
+    }
+
+    // What held the row is gone.
+    void raise_lost() {
+        lost = true;
+        request_stop();
+    }
+    std::atomic<bool> lost{false};
+
+private:
+    std::mutex mutex_;
+    std::stop_source source_{std::nostopstate};
+    std::atomic<bool> stop_requested_{false};
+};
+
+} // namespace rowq::detail::claim

@@ -1,0 +1,75 @@
+// Acks within a handler's transaction.
+#include "claim/detached_claim.hpp"
+
+#include "claim/custom_statements.hpp"
+#include "claim/session.hpp"
+#include "claim/settle/settlement.hpp"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+namespace rowq::detail::claim {
+
+namespace {
+
+// Throws unless the row was this delivery's until now.
+void ack(
+    const Queue& queue, db::Connection& session, const Content& content,
+    const LeaseTable::Tokens& tokens, LockWaitWarning& warning) {
+    const db::Frame frame{.lock_wait = &warning};
+    const auto ask = [&](const db::Call& call) {
+        return std::move(session.run(std::span(&call, 1), frame).front());
+    };
+    const auto acked = [&](std::optional<Timestamp> token) {
+        if (confirms_token(queue, {}))
+            return settle_with_custom_sql(queue, content, {}, *token, ask);
+        return !changed_nothing(session.run(settlement_calls(queue, content, {}, token), frame));
+    };
+    if (tokens.empty() ? acked(std::nullopt) : std::any_of(tokens.begin(), tokens.end(), acked))
+        return;
+    throw unchanged_error(
+        queue, Outcome::Kind::ack, content.id, session.run(look_at(queue, content.id)), tokens);
+}
+
+} // namespace
+
+void DetachedClaim::open_transaction() {
+    transaction = std::make_shared<db::OpenTransaction>([this]() -> db::Connection& {
+        if (queue_.database.file_locks() != nullptr) before_others_wait();
+        loan = queue_.database.lend(queue_.limits());
+        return loan->session();
+    });
+}
+
+bool settle_with_writes(
+    const Queue& queue, const Reports& reports, Finished& finished,
+    const LeaseTable::Tokens& tokens, const std::function<void(Held&, bool unstarted)>& release) {
+    auto& held = static_cast<DetachedClaim&>(*finished.held);
+    if (!held.wrote()) return false;
+    if (finished.settlement.kind != Outcome::Kind::ack || finished.settlement.unstarted) {
+        held.loan.reset();
+        return false;
+    }
+    bool conflict = false;
+    const auto refused = failure_of([&] {
+        try {
+            held.transaction->check_whole();
+            LockWaitWarning warning(reports, held.content.id, event_name(Outcome::Kind::ack));
+            ack(queue, held.loan->session(), held.content, tokens, warning);
+            held.loan->commit();
+        } catch (const Error& error) {
+            conflict =
+                error.cause() == ErrorCause::conflict || error.cause() == ErrorCause::read_only;
+            if (error.row()) throw;
+            throw settlement_error(queue, error, Outcome::Kind::ack, held.content.id);
+        }
+    });
+    held.loan.reset();
+    if (refused) static_cast<void>(failure_of([&] { release(held, conflict); }));
+    finished.held.reset();
+    finished.owner->settled(refused);
+    return true;
+}
+
+} // namespace rowq::detail::claim

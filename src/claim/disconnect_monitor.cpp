@@ -1,0 +1,113 @@
+// epoll on hang-ups: no wake-up of the thread when sockets come and go, which they do with every delivery.
+#include "claim/disconnect_monitor.hpp"
+
+#include <rowq/error.hpp>
+
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include <array>
+#include <cstdint>
+#include <utility>
+
+namespace rowq::detail::claim {
+
+namespace {
+
+constexpr std::uint32_t hang_ups = EPOLLRDHUP | EPOLLHUP | EPOLLERR | EPOLLONESHOT;
+
+void control(int epoll, int operation, int socket, std::uint32_t events, std::uint64_t number) {
+    epoll_event event{};
+    event.events = events;
+    event.data.u64 = number;
+    epoll_ctl(epoll, operation, socket, &event);
+}
+
+} // namespace
+
+DisconnectMonitor::DisconnectMonitor()
+    : epoll_(epoll_create1(EPOLL_CLOEXEC)), wake_(eventfd(0, EFD_CLOEXEC)) {
+    epoll_event event{};
+    event.events = EPOLLIN;
+    event.data.u64 = 0; // no socket's
+    try {
+        if (epoll_ < 0 || wake_ < 0 || epoll_ctl(epoll_, EPOLL_CTL_ADD, wake_, &event) != 0)
+            throw Error(ErrorCode::connect, "out of file descriptors: raise the limit (ulimit -n)");
+        thread_ = std::jthread([this] { run(); });
+    } catch (...) {
+        for (const int file : {epoll_, wake_})
+            if (file >= 0) close(file);
+        throw;
+    }
+}
+
+DisconnectMonitor::~DisconnectMonitor() {
+    stop();
+    close(epoll_);
+    close(wake_);
+}
+
+void DisconnectMonitor::stop() noexcept {
+    if (!thread_.joinable()) return;
+    const std::uint64_t one = 1;
+    [[maybe_unused]] const auto written = write(wake_, &one, sizeof one);
+    thread_.join();
+}
+
+DisconnectMonitor::Number DisconnectMonitor::watch(int socket, std::function<void()> on_hang_up) {
+    if (socket < 0) return 0;
+    const std::lock_guard lock(mutex_);
+    watched_[++last_] = {socket, std::move(on_hang_up)};
+    control(epoll_, EPOLL_CTL_ADD, socket, hang_ups, last_);
+    return last_;
+}
+
+void DisconnectMonitor::rest(Number number) noexcept {
+    const std::lock_guard lock(mutex_);
+    const auto found = watched_.find(number);
+    if (found != watched_.end()) found->second.on_hang_up = nullptr;
+}
+
+void DisconnectMonitor::watch_on(Number number, std::function<void()> on_hang_up) {
+    const std::lock_guard lock(mutex_);
+    const auto found = watched_.find(number);
+    if (found == watched_.end()) return;
+    auto& watched = found->second;
+    watched.on_hang_up = std::move(on_hang_up);
+    if (std::exchange(watched.hung_up, false)) // while at rest: have it told again
+        control(epoll_, EPOLL_CTL_MOD, watched.socket, hang_ups, number);
+}
+
+void DisconnectMonitor::forget(Number number, bool closed) noexcept {
+    const std::lock_guard lock(mutex_);
+    const auto found = watched_.find(number);
+    if (found == watched_.end()) return;
+    if (!closed) control(epoll_, EPOLL_CTL_DEL, found->second.socket, 0, number);
+    watched_.erase(found);
+}
+
+void DisconnectMonitor::run() noexcept {
+    std::array<epoll_event, 16> events;
+    for (;;) {
+        const int count = epoll_wait(epoll_, events.data(), static_cast<int>(events.size()), -1);
+        for (int i = 0; i < count; ++i) {
+            const Number number = events[static_cast<std::size_t>(i)].data.u64;
+            if (number == 0) return;
+            hang_up(number);
+        }
+    }
+}
+
+// The callback runs outside the lock: it may reach code of a user, who may settle, which forgets sockets.
+void DisconnectMonitor::hang_up(Number number) {
+    std::unique_lock lock(mutex_);
+    const auto found = watched_.find(number);
+    if (found == watched_.end()) return;
+    found->second.hung_up = true;
+    const auto callback = std::exchange(found->second.on_hang_up, nullptr);
+    lock.unlock();
+    if (callback) callback();
+}
+
+} // namespace rowq::detail::claim

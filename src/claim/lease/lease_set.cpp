@@ -1,0 +1,359 @@
+// The leases of one subscription: kept, renewed in rounds, and told of.
+#include "claim/lease/lease_renewer.hpp"
+#include "claim/schema_tracker.hpp"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <optional>
+#include <utility>
+
+namespace rowq::detail::claim {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+// Rows that somebody has locked are passed over.
+constexpr auto wait_for_table = 100ms;
+
+} // namespace
+
+LeaseRenewer::LeaseSet::LeaseSet(LeaseRenewer& renewer, const Queue& queue, Reports reports)
+    : renewer_(renewer),
+      queue_(queue),
+      reports_(std::move(reports)),
+      lease_table_(queue.lease, &entries_) {
+    renewer_.enter(*this);
+}
+
+LeaseRenewer::LeaseSet::~LeaseSet() {
+    abandon();
+    renewer_.leave(*this);
+}
+
+void LeaseRenewer::LeaseSet::abandon() noexcept {
+    const std::lock_guard lock(mutex_);
+    abandoned_ = true;
+    renewer_.strike(*this);
+}
+
+LeaseTable::Number LeaseRenewer::LeaseSet::keep(
+    const Id& id, Timestamp token, std::shared_ptr<Cancellation> signal) {
+    Lock lock(mutex_);
+    const auto older = lease_table_.supersede(id);
+    const auto number = lease_table_.add(id, token, std::move(signal));
+    *queue_.oldest_lease = lease_table_.oldest_end();
+    expect_visits();
+    lock.unlock();
+    if (older) {
+        older->signal->raise_lost();
+        reports_.lost(id);
+    }
+    return number;
+}
+
+void LeaseRenewer::LeaseSet::forget(LeaseTable::Number number) noexcept {
+    const std::lock_guard lock(mutex_);
+    lease_table_.remove(number);
+    *queue_.oldest_lease = lease_table_.oldest_end();
+}
+
+bool LeaseRenewer::LeaseSet::ended(LeaseTable::Number number, Timestamp now) {
+    const std::lock_guard lock(mutex_);
+    const auto tokens = lease_table_.tokens(number);
+    return std::all_of(tokens.begin(), tokens.end(), [&](Timestamp end) { return end <= now; });
+}
+
+LeaseTable::Tokens LeaseRenewer::LeaseSet::begin_settling(LeaseTable::Number number) {
+    Lock lock(mutex_);
+    round_ended_.wait(lock, [&] { return lease_table_.begin_settling(number); });
+    return lease_table_.tokens(number);
+}
+
+void LeaseRenewer::LeaseSet::resume(LeaseTable::Number number) {
+    const std::lock_guard lock(mutex_);
+    lease_table_.resume(number);
+    expect_visits();
+}
+
+void LeaseRenewer::LeaseSet::extend(
+    std::span<const LeaseTable::Number> numbers, std::chrono::milliseconds extra) {
+    Lock lock(mutex_);
+    if (abandoned_) return;
+    Round round;
+    for (const auto number : numbers) lease_table_.add_renewals(number, round);
+    lock.unlock();
+    Timestamp expiry;
+    std::map<Id, Timestamp> tokens;
+    try {
+        tokens = send(round, expiry, extra);
+    } catch (const Error& error) {
+        if (!error.outcome_unknown()) throw;
+        lock.lock();
+        for (const auto number : numbers) lease_table_.extended(number, expiry, false);
+        return;
+    }
+    lock.lock();
+    for (const auto& renewal : round) {
+        if (const auto found = tokens.find(renewal.id); found != tokens.end())
+            lease_table_.extended(renewal.number, found->second, true);
+    }
+    *queue_.oldest_lease = lease_table_.oldest_end();
+}
+
+// Called under the mutex after each change that may bring a visit forward. One that is put off is found to be early, and costs less than telling the
+// keeper each time a lease comes and goes.
+void LeaseRenewer::LeaseSet::expect_visits() {
+    if (abandoned_) return;
+    const auto expect = [this](Task task, std::optional<Timestamp> at) {
+        if (at && *at < expected_[static_cast<std::size_t>(task)].load())
+            renewer_.expect(*this, task, *at);
+    };
+    expect(Task::renew, lease_table_.next_round());
+    expect(Task::tell_ends, lease_table_.next_end());
+}
+
+void LeaseRenewer::LeaseSet::tell_ends() {
+    Lock lock(mutex_);
+    if (abandoned_) return;
+    // While a handler holds the database's only write lock, leases can be neither renewed nor taken
+    // over. The renewal that follows finds out whether they are intact.
+    if (lease_table_.next_end() && queue_.database.held_write_lock_within(queue_.lease / 2))
+        return renewer_.expect(*this, Task::tell_ends, queue_.clock.now() + queue_.lease / 8);
+    const auto ended = lease_table_.ended(queue_.clock.now());
+    expect_visits();
+    lock.unlock();
+    for (const auto& [id, signal] : ended) {
+        signal->request_stop();
+        reports_.ended(id);
+    }
+}
+
+void LeaseRenewer::LeaseSet::renew() {
+    Lock lock(mutex_);
+    const auto now = queue_.clock.now();
+    const auto due = lease_table_.next_round();
+    if (abandoned_ || !due || *due > now) return expect_visits();
+    const auto round = lease_table_.begin_round(now);
+    Timestamp expiry;
+    std::map<Id, Timestamp> tokens;
+    std::optional<Error> error;
+    lock.unlock();
+    try {
+        tokens = queue_.gate->pass(
+            [&] { return retry_on_schema_change(queue_, [&] { return send(round, expiry); }); });
+    } catch (const Error& e) {
+        error = e;
+    } catch (const std::exception& e) {
+        error = Error(ErrorCode::database, e.what());
+    }
+    lock.lock();
+    if (error)
+        failed(lock, round, *error, expiry);
+    else
+        answered(lock, round, tokens);
+}
+
+Inputs LeaseRenewer::LeaseSet::inputs_of(const Round& round) const {
+    std::vector<Id> ids;
+    std::vector<Timestamp> old_tokens;
+    for (const auto& renewal : round) {
+        ids.push_back(renewal.id);
+        old_tokens.push_back(renewal.token);
+    }
+    auto inputs = queue_.inputs();
+    inputs.ids = queue_.dialect.list_of(ids);
+    inputs.tokens = queue_.dialect.list_of(ids, old_tokens);
+    return inputs;
+}
+
+// Bounded by a quarter of the lease: what is claimed meanwhile waits for its renewal.
+std::map<Id, Timestamp> LeaseRenewer::LeaseSet::send(
+    const Round& round, Timestamp& expiry, std::chrono::milliseconds extra) const {
+    if (!queue_.statements.custom_renew.empty()) {
+        expiry = queue_.end_of_lease(queue_.clock.now() + extra);
+        return send_own(round, expiry);
+    }
+    auto inputs = inputs_of(round);
+    const auto& renew = queue_.statements.renew;
+    std::map<Id, Timestamp> tokens;
+    queue_.database.transact(
+        [&](db::Transaction& transaction) {
+            inputs.expiry = expiry = queue_.end_of_lease(queue_.clock.now() + extra);
+            if (!queue_.statements.tokens.empty())
+                return renew_free(round, transaction, inputs, tokens);
+            auto results = transaction.finish(std::array{renew.call(inputs)});
+            tokens = read_tokens(renew, results.back());
+            return results;
+        },
+        // An extension is part of a settlement and has its timeout.
+        extra.count() > 0 ? db::Limits{.lock = wait_for_table} : limits());
+    return tokens;
+}
+
+db::Limits LeaseRenewer::LeaseSet::limits() const {
+    return {
+        .answer = std::max<std::chrono::milliseconds>(1s, queue_.lease / 4),
+        .lock = wait_for_table};
+}
+
+// Where a renewal cannot tell which rows it has found. Those that are locked by others keep their token, if they have it.
+db::Results LeaseRenewer::LeaseSet::renew_free(
+    const Round& round, db::Transaction& transaction, Inputs inputs,
+    std::map<Id, Timestamp>& tokens) const {
+    tokens.clear(); // of a transaction that was undone
+    const auto free = free_of(round, transaction, inputs);
+    for (const auto& id : free) tokens.emplace(id, inputs.expiry);
+    const bool look = free.size() < round.size();
+    std::vector<db::Call> calls;
+    if (look) calls.push_back(queue_.statements.tokens.call(inputs));
+    inputs.ids = queue_.dialect.list_of(free);
+    if (!free.empty()) calls.push_back(queue_.statements.renew.call(inputs));
+    auto results = transaction.finish(calls);
+    if (!look) return results;
+    const auto found = read_tokens(queue_.statements.tokens, results.front());
+    for (const auto& renewal : round) {
+        const auto place = found.find(renewal.id);
+        if (place != found.end() && place->second == renewal.token) tokens.insert(*place);
+    }
+    return results;
+}
+
+// All together. Where somebody has locked one of the rows, each by itself, so that the others go on.
+std::map<Id, Timestamp> LeaseRenewer::LeaseSet::send_own(
+    const Round& round, Timestamp expiry) const {
+    try {
+        return renew_with_custom_sql(round, expiry);
+    } catch (const Error& error) {
+        if (error.cause() != ErrorCause::lock_not_available || round.size() == 1) throw;
+    }
+    std::map<Id, Timestamp> tokens;
+    for (const auto& renewal : round) {
+        try {
+            tokens.merge(renew_with_custom_sql({renewal}, expiry));
+        } catch (const Error& error) {
+            if (error.cause() == ErrorCause::lock_not_available) {
+                tokens.emplace(renewal.id, renewal.token);
+                continue;
+            }
+            auto details = error.details(); // those before it may have the new end
+            details.outcome_unknown = true;
+            throw Error(error.code(), error.text(), std::move(details));
+        }
+    }
+    return tokens;
+}
+
+// The user's statement changes a row, or not; what the row holds then decides. Another token than the old one is ours only where it has changed
+// something.
+std::map<Id, Timestamp> LeaseRenewer::LeaseSet::renew_with_custom_sql(
+    const Round& round, Timestamp expiry) const {
+    const auto& own = queue_.statements.custom_renew;
+    const auto& look = queue_.statements.look;
+    std::map<Id, Timestamp> tokens;
+    const auto work = [&](db::Transaction& transaction) {
+        tokens.clear(); // of a transaction that was undone
+        auto inputs = inputs_of(round);
+        inputs.expiry = expiry;
+        const bool waits = queue_.statements.tokens.empty(); // for locked rows
+        const auto free = waits ? std::vector<Id>() : free_of(round, transaction, inputs);
+        std::vector<db::Call> calls;
+        for (const auto& renewal : round) {
+            inputs.id = renewal.id;
+            inputs.token = renewal.token;
+            if (waits || std::ranges::find(free, renewal.id) != free.end())
+                calls.push_back(own.call(inputs));
+            calls.push_back(look.call(inputs));
+        }
+        auto results = transaction.finish(calls);
+        auto renewal = round.begin();
+        bool changed = false;
+        for (std::size_t i = 0; i < calls.size(); ++i) {
+            if (calls[i].query == &own.query()) {
+                changed = results[i].affected > 0;
+                continue;
+            }
+            for (const auto& [id, token] : read_tokens(look, results[i])) {
+                if (changed || token == renewal->token) tokens.emplace(id, token);
+            }
+            changed = false;
+            ++renewal;
+        }
+        return results;
+    };
+    queue_.database.transact(work, limits());
+    return tokens;
+}
+
+// The rows that still have their token, and that nobody else has locked.
+std::vector<Id> LeaseRenewer::LeaseSet::free_of(
+    const Round& round, db::Transaction& transaction, const Inputs& inputs) const {
+    const auto& renewable = queue_.statements.renewable;
+    auto found = transaction.run(std::array{renewable.call(inputs)});
+    const auto tokens = read_tokens(renewable, found.front());
+    std::vector<Id> free;
+    for (const auto& renewal : round) {
+        const auto place = tokens.find(renewal.id);
+        if (place != tokens.end() && place->second == renewal.token) free.push_back(renewal.id);
+    }
+    return free;
+}
+
+std::map<Id, Timestamp> LeaseRenewer::LeaseSet::read_tokens(
+    const Prepared& statement, db::Result& result) {
+    std::map<Id, Timestamp> tokens;
+    for (std::size_t i = 0; i < result.rows(); ++i) {
+        auto row = read_claimed(statement.statement(), result, i);
+        if (row.has_id && row.token) tokens.emplace(std::move(row.content.id), *row.token);
+    }
+    return tokens;
+}
+
+// A row that still has the old token is locked by somebody for now.
+void LeaseRenewer::LeaseSet::answered(
+    Lock& lock, const Round& round, const std::map<Id, Timestamp>& tokens) {
+    std::vector<LeaseTable::Concerned> lost;
+    std::size_t renewed = 0;
+    for (const auto& [number, id, token] : round) {
+        const auto found = tokens.find(id);
+        if (found == tokens.end()) {
+            if (auto concerned = lease_table_.lost(number)) lost.push_back(std::move(*concerned));
+        } else if (found->second == token) {
+            lease_table_.failed(number);
+        } else {
+            lease_table_.renewed(number, found->second);
+            ++renewed;
+        }
+    }
+    end_round();
+    lock.unlock();
+    if (renewed > 0) reports_.renewed(renewed);
+    for (const auto& [id, signal] : lost) {
+        signal->raise_lost();
+        reports_.lost(id);
+    }
+}
+
+void LeaseRenewer::LeaseSet::failed(
+    Lock& lock, const Round& round, const Error& error, Timestamp expiry) {
+    const auto maybe = error.outcome_unknown() ? std::optional(expiry) : std::nullopt;
+    for (const auto& renewal : round) lease_table_.failed(renewal.number, maybe);
+    end_round();
+    lock.unlock();
+    if (error.cause() == ErrorCause::lock_not_available)
+        return; // should a lease end by it, that is told
+    reports_.error(queue_.located(
+        Error(error.code(), "renewing leases failed: " + error.text(), error.details())));
+}
+
+// The next one comes after a pause: what could not be renewed now cannot be in a moment.
+void LeaseRenewer::LeaseSet::end_round() {
+    const auto pause = std::min<std::chrono::microseconds>(1s, queue_.lease / 8);
+    lease_table_.end_round(queue_.clock.now() + pause);
+    *queue_.oldest_lease = lease_table_.oldest_end();
+    expect_visits();
+    round_ended_.notify_all();
+}
+
+} // namespace rowq::detail::claim

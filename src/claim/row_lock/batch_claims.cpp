@@ -1,0 +1,182 @@
+// One transaction holds all rows of a batch while the handler runs, and commits what became of each.
+#include "claim/row_lock/batch_claims.hpp"
+
+#include "claim/row_lock/row_locks.hpp"
+#include "claim/session.hpp"
+#include "claim/settle/settlement.hpp"
+
+#include <exception>
+#include <mutex>
+#include <optional>
+#include <span>
+#include <utility>
+
+namespace rowq::detail::claim {
+
+namespace {
+
+// Shared by the rows that are still held: when the last is gone, the transaction ends.
+using SharedSession = std::shared_ptr<WatchedSession>;
+
+class HeldInBatch final : public Held {
+public:
+    HeldInBatch(Content&& c, SharedSession s) : Held(std::move(c)), session(std::move(s)) {}
+    void open_transaction() override {
+        throw Error(ErrorCode::invalid_config, "a handler of batches has no transaction");
+    }
+    void let_go() noexcept override { session->discard(); }
+    SharedSession session;
+};
+
+SharedSession& session_of(const Finished& finished) {
+    return static_cast<HeldInBatch&>(*finished.held).session;
+}
+
+class RowLockBatches final : public Claims {
+public:
+    RowLockBatches(const Queue& queue, DisconnectMonitor& monitor, Reports reports)
+        : queue_(queue), monitor_(monitor), reports_(std::move(reports)) {}
+
+    Claimed claim(std::size_t n, std::stop_token stop) override;
+    void settle(Finished finished, bool flush_now) override;
+    void settle_batch(std::vector<Finished> batch, bool flush_now) override;
+    void release(Held& held, bool) override { static_cast<HeldInBatch&>(held).session.reset(); }
+    void wake(std::string_view) override { locks_.freed(""); }
+
+private:
+    // By row; empty: settled.
+    using Refusals = std::span<std::optional<Error>>;
+
+    [[nodiscard]] std::optional<Error> commit(std::span<const Finished> batch, Refusals refusals);
+    void settle(
+        db::Connection& session, std::span<const Finished> rows, Refusals refusals,
+        LockWaitWarning& warning);
+    [[nodiscard]] std::optional<Error> check(
+        db::Connection& session, const Finished& row, const db::Result& changed) const;
+
+    const Queue& queue_;
+    DisconnectMonitor& monitor_;
+    Reports reports_;
+    std::mutex acquire_mutex_; // for connections
+    RowLocks locks_{queue_};
+    const Prepared check_constraints_{queue_.dialect.check_constraints()};
+};
+
+Claimed RowLockBatches::claim(std::size_t n, std::stop_token stop) {
+    const auto session = std::make_shared<WatchedSession>(
+        queue_.database.pool()->acquire_spare(acquire_mutex_, std::move(stop)), monitor_);
+    auto rows = locks_.take(**session, n).rows;
+    Claimed claimed;
+    claimed.full = rows.size() >= n;
+    std::vector<std::pair<Id, std::shared_ptr<Cancellation>>> signals;
+    for (auto& row : rows) {
+        claimed.rows.push_back(std::make_unique<HeldInBatch>(std::move(row.content), session));
+        const auto& held = *claimed.rows.back();
+        signals.emplace_back(held.content.id, held.signal);
+    }
+    if (!rows.empty())
+        session->watch([signals = std::move(signals), report = reports_.lost] {
+            for (const auto& [id, signal] : signals) signal->raise_lost();
+            for (const auto& [id, signal] : signals) report(id);
+        });
+    return claimed;
+}
+
+// One that is given back alone: the others keep their transaction.
+void RowLockBatches::settle(Finished finished, bool flush_now) {
+    if (!finished.settlement.unstarted) {
+        std::vector<Finished> batch;
+        batch.push_back(std::move(finished));
+        return settle_batch(std::move(batch), flush_now);
+    }
+    finished.held.reset();
+    finished.owner->settled(nullptr);
+}
+
+void RowLockBatches::settle_batch(std::vector<Finished> batch, bool) {
+    std::vector<std::optional<Error>> refusals(batch.size());
+    const auto lost = commit(batch, refusals);
+    for (std::size_t i = 0; i < batch.size(); ++i) {
+        auto& refusal = refusals[i];
+        if (!refusal && lost) refusal = queue_.located(*lost, batch[i].held->content.id);
+        batch[i].held.reset();
+        batch[i].owner->settled(refusal ? std::make_exception_ptr(*refusal) : nullptr);
+    }
+}
+
+// Returns what all of them suffer together.
+std::optional<Error> RowLockBatches::commit(std::span<const Finished> batch, Refusals refusals) {
+    auto session = std::move(*session_of(batch.front()));
+    session.rest();
+    if (!session || !session->usable()) {
+        session.discard();
+        return Error(
+            ErrorCode::lock_lost,
+            "the connection that held the batch has ended; nothing was changed, its rows run again");
+    }
+    LockWaitWarning warning(reports_, batch.front().held->content.id, "settling the batch");
+    const auto ran = db::ran([&] {
+        settle(*session, batch, refusals, warning);
+        return session->run({}, {.commit = true, .lock_wait = &warning});
+    });
+    if (!ran.error) return std::nullopt;
+    if (batch.size() == 1 || ran.error->outcome_unknown())
+        return Error(
+            ran.error->code(), "settling the batch failed: " + ran.error->text(),
+            ran.error->details());
+    return Error(
+        ErrorCode::batch_rolled_back,
+        "the batch was rolled back as a whole, and its rows run again: " + ran.error->text(),
+        ran.error->details());
+}
+
+// Together at first. Where that is refused, each half is tried, down to the row that it is refused for: it alone returns.
+void RowLockBatches::settle(
+    db::Connection& session, std::span<const Finished> rows, Refusals refusals,
+    LockWaitWarning& warning) {
+    std::vector<db::Call> calls;
+    std::vector<std::size_t> first; // call of each row
+    for (const auto& row : rows) {
+        first.push_back(calls.size());
+        for (auto& call : settlement_calls(queue_, row.held->content, row.settlement))
+            calls.push_back(std::move(call));
+    }
+    first.push_back(calls.size());
+    if (calls.empty()) return;
+    if (!check_constraints_.empty()) calls.push_back(check_constraints_.call({}));
+    session.savepoint();
+    const auto settled = session.try_run({calls, {.lock_wait = &warning}});
+    if (!settled.error) {
+        for (std::size_t i = 0; i < rows.size(); ++i) {
+            if (first[i] < first[i + 1])
+                refusals[i] = check(session, rows[i], settled.results[first[i]]);
+        }
+        return;
+    }
+    if (db::ran([&] { return session.rollback_to_savepoint(), db::Results(); }).error)
+        throw Error(*settled.error); // it has ended the whole transaction
+    if (rows.size() == 1) {
+        refusals[0] = settlement_error(
+            queue_, *settled.error, rows[0].settlement.kind, rows[0].held->content.id);
+        return;
+    }
+    const std::size_t half = rows.size() / 2;
+    settle(session, rows.first(half), refusals.first(half), warning);
+    settle(session, rows.subspan(half), refusals.subspan(half), warning);
+}
+
+std::optional<Error> RowLockBatches::check(
+    db::Connection& session, const Finished& row, const db::Result& changed) const {
+    if (changed.affected > 0) return std::nullopt;
+    const Id& id = row.held->content.id;
+    return unchanged_error(queue_, row.settlement.kind, id, session.run(look_at(queue_, id)));
+}
+
+} // namespace
+
+std::unique_ptr<Claims> row_lock_batches(
+    const Queue& queue, DisconnectMonitor& monitor, Reports reports) {
+    return std::make_unique<RowLockBatches>(queue, monitor, std::move(reports));
+}
+
+} // namespace rowq::detail::claim

@@ -1,0 +1,152 @@
+// A transaction selects the row and stays open while the handler runs; the settling statement commits it.
+#include "claim/row_lock/row_lock_claims.hpp"
+
+#include "claim/row_lock/row_locks.hpp"
+#include "claim/session.hpp"
+#include "claim/settle/settlement.hpp"
+
+#include <mutex>
+#include <span>
+#include <tuple>
+#include <utility>
+
+namespace rowq::detail::claim {
+
+namespace {
+
+class RowLockClaims final : public SettledAtOnce {
+public:
+    RowLockClaims(const Queue& queue, DisconnectMonitor& monitor, Reports reports)
+        : queue_(queue), monitor_(monitor), reports_(std::move(reports)) {}
+
+    Claimed claim(std::size_t n, std::stop_token stop) override;
+    std::optional<Claimed> settle_and_claim(Finished finished, std::stop_token stop) override;
+    void settle_now(Held& held, const Settlement& settlement) override;
+    void release(Held& held, bool unstarted) override;
+    void wake(std::string_view group) override { locks_.freed(group); }
+    void poll_all_groups() override { locks_.poll_all_groups(); }
+
+private:
+    [[nodiscard]] db::Ran settle_again(
+        db::Connection& session, const HeldBySession& held, std::span<const db::Call> settling,
+        LockWaitWarning& warning);
+    [[nodiscard]] Claimed keep(RowLocks::Taken taken, WatchedSession session);
+
+    const Queue& queue_;
+    DisconnectMonitor& monitor_;
+    Reports reports_;
+    std::mutex acquire_mutex_; // for connections
+    RowLocks locks_{queue_};
+};
+
+// One row: each delivery in work has a transaction of its own.
+Claimed RowLockClaims::claim(std::size_t, std::stop_token stop) {
+    WatchedSession session(
+        queue_.database.pool()->acquire_spare(acquire_mutex_, std::move(stop)), monitor_);
+    auto taken = locks_.take(*session);
+    return keep(std::move(taken), std::move(session));
+}
+
+Claimed RowLockClaims::keep(RowLocks::Taken taken, WatchedSession session) {
+    Claimed claimed;
+    claimed.everywhere = taken.everywhere;
+    claimed.full = taken.everywhere ? !taken.rows.empty() : locks_.more();
+    if (taken.rows.empty()) return claimed;
+    auto& row = taken.rows.front();
+    auto held =
+        std::make_unique<HeldBySession>(std::move(row.content), std::move(session), reports_.lost);
+    held->version = std::move(row.version);
+    claimed.rows.push_back(std::move(held));
+    return claimed;
+}
+
+// Settlement, COMMIT, BEGIN and the next claim share a round trip, unless somebody waits for the connection.
+std::optional<Claimed> RowLockClaims::settle_and_claim(Finished finished, std::stop_token stop) {
+    const Id& id = finished.held->content.id;
+    const auto kind = finished.settlement.kind;
+    const bool looks_first = queue_.table.all_groups() && !queue_.statements.claims_found_groups;
+    if (queue_.database.pool()->waiting() > 0 || looks_first || queue_.table.keeps_apart() ||
+        finished.held->wrote())
+        return SettledAtOnce::settle_and_claim(std::move(finished), std::move(stop));
+    WatchedSession session;
+    db::Ran claimed;
+    if (kind == Outcome::Kind::retry) locks_.freed("");
+    auto begun = locks_.begin();
+    const auto refused = failure_of([&] {
+        const auto settling = settlement_calls(queue_, finished.held->content, finished.settlement);
+        session = static_cast<HeldBySession&>(*finished.held).take(queue_, kind);
+        const auto claiming = locks_.calls(begun);
+        db::Ran settled;
+        LockWaitWarning warning(reports_, id, event_name(kind));
+        std::tie(settled, claimed) = session->run_both(
+            {settling, {.commit = true, .lock_wait = &warning}},
+            {claiming, {.begin = true, .limits = queue_.limits()}});
+        check_settled(queue_, *session, settled, kind, id);
+    });
+    finished.owner->settled(refused);
+    if (refused) return std::nullopt;
+    const bool conflict = claimed.error && claimed.error->cause() == ErrorCause::conflict;
+    if (claimed.error && !conflict) throw Error(*claimed.error);
+    RowLocks::Taken taken;
+    if (!conflict) taken.rows = locks_.read(claimed.results, begun);
+    const bool all_groups = queue_.table.all_groups();
+    if (taken.rows.empty() &&
+        (conflict || begun.behind() || all_groups)) { // there may be more at the head
+        begun.ended();
+        const bool holds_group = !conflict && claimed.results.front().rows() > 0;
+        taken = locks_.take(*session, 1, all_groups && !conflict && !holds_group);
+    }
+    return keep(std::move(taken), std::move(session));
+}
+
+void RowLockClaims::settle_now(Held& held, const Settlement& settlement) {
+    auto session = static_cast<HeldBySession&>(held).take(queue_, settlement.kind);
+    const auto calls = settlement_calls(queue_, held.content, settlement);
+    if (calls.empty()) return session->rollback();
+    const bool commits_writes = held.wrote() && settlement.kind == Outcome::Kind::ack;
+    LockWaitWarning warning(reports_, held.content.id, event_name(settlement.kind));
+    auto settled = commits_writes
+                       ? ack_with_writes(queue_, *session, calls, held.content.id, &warning)
+                       : session->try_run({calls, {.commit = true, .lock_wait = &warning}});
+    if (settled.error && settled.error->cause() == ErrorCause::conflict &&
+        queue_.table.keeps_apart() && !commits_writes)
+        settled = settle_again(*session, static_cast<HeldBySession&>(held), calls, warning);
+    check_settled(queue_, *session, settled, settlement.kind, held.content.id);
+}
+
+// A conflict has ended the transaction that held the row. It is locked anew before others have found it, as a rule; else they run it.
+db::Ran RowLockClaims::settle_again(
+    db::Connection& session, const HeldBySession& held, std::span<const db::Call> settling,
+    LockWaitWarning& warning) {
+    constexpr int tries = 5;
+    for (int attempt = 1;; ++attempt) {
+        queue_.database.met_conflict();
+        auto settled = db::ran([&] {
+            auto locked = locks_.take_found(session, held.content.id, held.version);
+            const auto& statement = queue_.statements.claim_found.statement();
+            if (locked.back().rows() == 0 ||
+                read_claimed(statement, locked.back(), 0).content.attempt != held.content.attempt)
+                throw Error(
+                    ErrorCode::lock_lost,
+                    "a conflict ended the transaction that held the row, and another worker has taken it "
+                    "since; nothing was changed, the row runs again");
+            return session.run(settling, {.commit = true, .lock_wait = &warning});
+        });
+        if (session.in_transaction()) session.rollback();
+        if (!settled.error || settled.error->cause() != ErrorCause::conflict || attempt == tries)
+            return settled;
+    }
+}
+
+void RowLockClaims::release(Held& held, bool) {
+    static_cast<HeldBySession&>(held).take(queue_)->rollback();
+}
+
+} // namespace
+
+std::unique_ptr<Claims> row_lock_claims(
+    const Queue& queue, DisconnectMonitor& monitor, Reports reports) {
+    return std::make_unique<RowLockClaims>(queue, monitor, std::move(reports));
+}
+
+} // namespace rowq::detail::claim

@@ -1,0 +1,132 @@
+// Which statements settle, and how their failures are told.
+#include "claim/settle/settlement.hpp"
+
+#include "claim/custom_statements.hpp"
+#include "claim/schema_tracker.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+namespace rowq::detail::claim {
+
+namespace {
+
+// None where letting go is enough.
+std::span<const Prepared> statements_for(
+    const QueueStatements& statements, const Settlement& settlement) {
+    const auto one = [](const Prepared& statement) {
+        return std::span(&statement, statement.empty() ? 0 : 1);
+    };
+    if (const auto* own = custom_settlement(statements, settlement)) return one(*own);
+    if (settlement.unstarted && settlement.kind == Outcome::Kind::retry_after &&
+        !statements.release_later.empty())
+        return one(statements.release_later);
+    if (settlement.unstarted) return one(statements.release);
+    switch (settlement.kind) {
+    case Outcome::Kind::ack:
+    case Outcome::Kind::drop: return one(statements.ack);
+    case Outcome::Kind::retry: return one(statements.retry);
+    case Outcome::Kind::retry_after:
+        return one(statements.retry_after.empty() ? statements.retry : statements.retry_after);
+    case Outcome::Kind::dead_letter: return statements.dead_letter;
+    }
+    return {};
+}
+
+} // namespace
+
+// Not where the settlement was refused: its subscription makes a pause.
+std::optional<Claimed> SettledAtOnce::settle_and_claim(Finished finished, std::stop_token stop) {
+    if (!settled(std::move(finished))) return std::nullopt;
+    return claim(1, std::move(stop));
+}
+
+bool SettledAtOnce::settled(Finished finished) {
+    std::exception_ptr refused;
+    try {
+        if (finished.settlement.unstarted && finished.settlement.kind == Outcome::Kind::retry)
+            release(*finished.held, true);
+        else
+            settle_now(*finished.held, finished.settlement);
+    } catch (...) {
+        refused = std::current_exception();
+    }
+    finished.owner->settled(refused);
+    return refused == nullptr;
+}
+
+std::string_view event_name(Outcome::Kind kind) noexcept {
+    switch (kind) {
+    case Outcome::Kind::ack: return "ack";
+    case Outcome::Kind::drop: return "drop";
+    case Outcome::Kind::retry: return "retry";
+    case Outcome::Kind::retry_after: return "retry_after";
+    case Outcome::Kind::dead_letter: return "dead letter";
+    }
+    return "";
+}
+
+void LockWaitWarning::blocked() {
+    if (std::exchange(warned_, true) || !reports_.warning) return;
+    reports_.warning(
+        id_, std::string(action_) +
+                 " is waiting for a lock held by another session and will commit "
+                 "when the lock is released; look for long-running transactions");
+}
+
+SettlementCalls settlement_calls(
+    const Queue& queue, const Content& content, const Settlement& settlement,
+    std::optional<Timestamp> token) {
+    if (settlement.kind == Outcome::Kind::dead_letter) queue.schema->refresh_columns(queue);
+    Inputs inputs = queue.inputs();
+    if (queue.group.empty()) inputs.group = content.queue;
+    inputs.id = content.id;
+    inputs.due_at = settlement.due_at;
+    // A release undoes the claim exactly, so the evidence of a crash stays for the next claim.
+    if (content.lease_expired) inputs.released_lease = inputs.now - queue.lease;
+    inputs.refunds_attempt = !content.attempt_spared;
+    if (token) inputs.token = *token;
+    SettlementCalls calls;
+    for (const auto& statement : statements_for(queue.statements, settlement)) {
+        calls.push_back(statement.call(inputs));
+        calls.back().completes_move = calls.size() > 1;
+    }
+    return calls;
+}
+
+Error settlement_error(const Queue& queue, const Error& error, Outcome::Kind kind, const Id& id) {
+    const std::string text = std::string(event_name(kind)) + " failed: " + error.text();
+    return queue.located(Error(error.code(), text, error.details()), id);
+}
+
+bool changed_nothing(const db::Results& results) noexcept {
+    return !results.empty() && results.front().affected == 0;
+}
+
+std::vector<db::Call> look_at(const Queue& queue, const Id& id) {
+    Inputs inputs;
+    inputs.id = id;
+    return {queue.statements.look.call(inputs)};
+}
+
+Error unchanged_error(
+    const Queue& queue, Outcome::Kind kind, const Id& id, db::Results looked,
+    std::span<const Timestamp> tokens) {
+    const bool lease = queue.table.strategy() == ClaimStrategy::lease;
+    const auto error = [&](ErrorCode code, std::string_view why) {
+        const std::string text = std::string(event_name(kind)).append(" changed nothing: ");
+        return queue.located(Error(code, text + std::string(why)), id);
+    };
+    const auto lost = lease ? ErrorCode::lease_lost : ErrorCode::lock_lost;
+    if (looked.front().rows() == 0) return error(lost, "the row is gone");
+    const auto row = read_claimed(queue.statements.look.statement(), looked.front(), 0);
+    if (lease &&
+        (!row.token || std::find(tokens.begin(), tokens.end(), *row.token) == tokens.end()))
+        return error(lost, "the lease ended and another took the row over");
+    return error(
+        ErrorCode::database,
+        "the row is there, but the database keeps it as it is (a policy, trigger, rule or view)");
+}
+
+} // namespace rowq::detail::claim

@@ -1,0 +1,78 @@
+// Many settlements as the calls of one transaction.
+#include "claim/settle/settlement_batch.hpp"
+
+#include "claim/custom_statements.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <utility>
+
+namespace rowq::detail::claim {
+
+void SettlementBatch::clear() noexcept {
+    count_ = 0;
+    singles_.clear();
+    acks_.clear();
+    calls_.clear();
+}
+
+void SettlementBatch::add(
+    std::size_t number, const Queue& queue, const Content& content, const Settlement& settlement,
+    Timestamp token) {
+    ++count_;
+    const bool ack =
+        !settlement.unstarted && custom_settlement(queue.statements, settlement) == nullptr &&
+        (settlement.kind == Outcome::Kind::ack || settlement.kind == Outcome::Kind::drop);
+    if (!ack || queue.statements.ack_many.empty()) {
+        auto calls = settlement_calls(queue, content, settlement, token);
+        singles_.push_back({number, calls.size()});
+        std::move(calls.begin(), calls.end(), std::back_inserter(calls_));
+        return;
+    }
+    auto found = std::find_if(acks_.begin(), acks_.end(), [&](const Acks& acks) {
+        return acks.queue == &queue ||
+               acks.queue->statements.ack_many.query() == queue.statements.ack_many.query();
+    });
+    if (found == acks_.end()) found = acks_.insert(acks_.end(), {&queue, {}, {}, {}});
+    found->numbers.push_back(number);
+    found->ids.push_back(content.id);
+    found->tokens.push_back(token);
+}
+
+std::span<const db::Call> SettlementBatch::calls() {
+    for (const auto& acks : acks_) {
+        auto inputs = acks.queue->inputs();
+        inputs.ids = acks.queue->dialect.list_of(acks.ids);
+        inputs.tokens = acks.queue->dialect.list_of(acks.ids, acks.tokens);
+        calls_.push_back(acks.queue->statements.ack_many.call(inputs));
+        if (!acks.queue->statements.ack_found.empty())
+            calls_.push_back(acks.queue->statements.ack_found.call(inputs));
+    }
+    return calls_;
+}
+
+std::vector<bool> SettlementBatch::changed(db::Results results) const {
+    std::vector<bool> changed(count_, true);
+    std::size_t call = 0;
+    for (const auto& single : singles_) {
+        if (single.calls > 0) changed[single.number] = results.at(call).affected > 0;
+        call += single.calls;
+    }
+    for (const auto& acks : acks_) {
+        auto& result = results.at(call++);
+        if (!acks.queue->statements.ack_found.empty()) ++call;
+        const bool all = result.rows() == 1 && std::holds_alternative<Null>(result.at(0, 0));
+        if (all || result.rows() == acks.ids.size()) continue;
+        std::set<std::pair<Id, Timestamp>> settled; // a row may be asked for by an older lease, too
+        for (std::size_t i = 0; i < result.rows(); ++i) {
+            auto row = query::read_claimed(acks.queue->statements.ack_many.statement(), result, i);
+            settled.emplace(std::move(row.content.id), row.token.value());
+        }
+        for (std::size_t i = 0; i < acks.ids.size(); ++i)
+            changed[acks.numbers[i]] = settled.contains({acks.ids[i], acks.tokens[i]});
+    }
+    return changed;
+}
+
+} // namespace rowq::detail::claim

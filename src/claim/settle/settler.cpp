@@ -1,0 +1,517 @@
+// The settler's thread, and what becomes of each outcome.
+#include "claim/settle/settler.hpp"
+
+#include "claim/custom_statements.hpp"
+#include "db/retrying.hpp"
+
+#include <algorithm>
+#include <array>
+#include <exception>
+#include <functional>
+#include <iterator>
+#include <optional>
+#include <set>
+#include <system_error>
+#include <utility>
+
+namespace rowq::detail::claim {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::size_t max_together = 1'000;
+
+constexpr auto max_until_unlocked = 500ms; // for rows that stay so: each look costs something
+
+// Its row and key are free before anybody hears of it, and looks for the next.
+void tell(Finished& item, const std::exception_ptr& refused) noexcept {
+    item.held.reset();
+    item.owner->settled(refused);
+}
+
+bool is_unreachable(const Error& error) {
+    return error.connection_lost() || error.retryable() || error.code() == ErrorCode::connect;
+}
+
+// What is being handled.
+Error database_error() {
+    try {
+        throw;
+    } catch (const Error& error) {
+        return error;
+    } catch (const std::exception& error) {
+        return {ErrorCode::database, error.what()};
+    }
+}
+
+} // namespace
+
+void Settler::SettleQueue::enqueue(Arrival outcome) {
+    Item item{std::move(outcome.finished), this, std::move(outcome.tokens), outcome.lease};
+    item.alone = confirms_token(queue_, item.settlement);
+    item.slow = item.settlement.kind == Outcome::Kind::dead_letter &&
+                (item.alone || !queue_.table.moves_dead_letters_to_queue());
+    ++open_;
+    if (item.slow)
+        settler_.schedule(std::move(item));
+    else
+        settler_.fast_.waiting.push_back(std::move(item));
+}
+
+void Settler::SettleQueue::add(Arrival outcome, bool flush_now) {
+    Lock lock(settler_.mutex_);
+    enqueue(std::move(outcome));
+    arrived(lock, flush_now);
+}
+
+void Settler::SettleQueue::add(std::vector<Arrival> outcomes, bool flush_now) {
+    Lock lock(settler_.mutex_);
+    for (auto& outcome : outcomes) enqueue(std::move(outcome));
+    arrived(lock, flush_now);
+}
+
+void Settler::SettleQueue::arrived(Lock& lock, bool flush_now) {
+    Lane& lane = settler_.fast_;
+    const bool known = std::exchange(lane.next, Time::min()) == Time::min();
+    if (flush_now && !lane.busy) {
+        settler_.settle_waiting(lane, lock);
+        if (lane.next != Time::max() || settler_.stopping_) lane.arrived.notify_one();
+    } else if (!known) {
+        lane.arrived.notify_one();
+    }
+}
+
+void Settler::SettleQueue::abandon() noexcept {
+    abandoned_ = true;
+    const std::lock_guard lock(settler_.mutex_);
+    for (Lane* lane : {&settler_.fast_, &settler_.slow_}) {
+        lane->next = Time::min();
+        lane->arrived.notify_one();
+    }
+}
+
+Settler::Settler(db::Database& database) : database_(database) {
+    fast_.thread = std::jthread([this] { run(fast_); });
+}
+
+Settler::~Settler() {
+    const std::lock_guard lock(mutex_);
+    stopping_ = true;
+    fast_.arrived.notify_one();
+    slow_.arrived.notify_one();
+}
+
+// Returns false if there is no slow lane: SQLite has a single writer, or no thread is available.
+bool Settler::start_slow_lane() noexcept try {
+    if (database_.pool() == nullptr) return false;
+    if (!slow_.thread.joinable()) slow_.thread = std::jthread([this] { run(slow_); });
+    return true;
+} catch (const std::system_error&) {
+    return false;
+}
+
+// Requires the mutex.
+void Settler::schedule(Item item) {
+    Lane& lane = item.slow && start_slow_lane() ? slow_ : fast_;
+    lane.next = std::min(lane.next, item.again_at);
+    lane.waiting.push_back(std::move(item));
+    lane.arrived.notify_one();
+}
+
+void Settler::finish(SettleQueue& line) noexcept {
+    line.abandon();
+    Lock lock(mutex_);
+    answered_.wait(lock, [&] { return line.open_ == 0; });
+}
+
+void Settler::run(Lane& lane) {
+    Lock lock(mutex_);
+    while (!stopping_ || lane.busy || !lane.waiting.empty()) {
+        if (lane.busy || (lane.next == Time::max() && !stopping_)) {
+            lane.arrived.wait(lock);
+            continue;
+        }
+        if (lane.next > std::chrono::steady_clock::now()) {
+            lane.arrived.wait_until(lock, lane.next);
+            if (lane.busy || lane.next > std::chrono::steady_clock::now()) continue;
+        }
+        settle_waiting(lane, lock);
+    }
+}
+
+void Settler::settle_waiting(Lane& lane, Lock& lock) {
+    lane.busy = true;
+    auto due = take_due(lane, lock);
+    std::vector<SettleQueue*> lines;
+    for (const auto& item : due) lines.push_back(item.line);
+    lock.unlock();
+    Round round{lane};
+    settle_due(due, round);
+    due.clear(); // the leases and jobs of what is settled end here
+    lock.lock();
+    for (auto* line : lines) --line->open_;
+    for (auto& item : round.again) {
+        ++item.line->open_;
+        schedule(std::move(item));
+    }
+    lane.busy = false;
+    answered_.notify_all();
+}
+
+// What is left keeps its order. Beyond what one commit takes, nothing is looked at: thousands may wait.
+Settler::Items Settler::take_due(Lane& lane, Lock&) {
+    const auto now = std::chrono::steady_clock::now();
+    Items due;
+    due.reserve(std::min(lane.waiting.size(), max_together));
+    lane.next = Time::max();
+    auto kept = lane.waiting.begin();
+    auto item = lane.waiting.begin();
+    for (; item != lane.waiting.end() && due.size() < max_together; ++item) {
+        if (item->again_at <= now || item->line->abandoned_) {
+            due.push_back(std::move(*item));
+            continue;
+        }
+        lane.next = std::min(lane.next, item->again_at);
+        if (kept != item) *kept = std::move(*item);
+        ++kept;
+    }
+    if (item != lane.waiting.end()) lane.next = Time::min();
+    lane.waiting.erase(kept, item);
+    return due;
+}
+
+// What is known to be locked waits. The others go all together; where that is refused, each subscription for itself, so that none waits for locks on
+// another's rows. What was locked goes alone: the others need not fail with it again.
+void Settler::settle_due(std::span<Item> due, Round& round) {
+    const auto closed = std::stable_partition(due.begin(), due.end(), [](const Item& item) {
+        return item.line->abandoned_ || !item.line->queue_.gate->closed();
+    });
+    postpone({closed, due.end()}, round);
+    due = {due.begin(), closed};
+    const auto kind = [](const Item& item) { return std::pair(item.alone, item.line); };
+    std::stable_sort(due.begin(), due.end(), [&](const Item& a, const Item& b) {
+        return std::less<>()(kind(a), kind(b));
+    });
+    const auto fresh = static_cast<std::size_t>(
+        std::count_if(due.begin(), due.end(), [](const Item& item) { return !item.alone; }));
+    const bool several = fresh > 0 && due[0].line != due[fresh - 1].line;
+    const bool same_isolation = std::ranges::all_of(due.first(fresh), [&](const Item& item) {
+        return item.line->queue_.table.isolation() == due[0].line->queue_.table.isolation();
+    });
+    if (several && same_isolation && !commit(due.first(fresh), round)) due = due.subspan(fresh);
+    while (!due.empty()) {
+        const auto end = std::find_if(
+            due.begin(), due.end(), [&](const Item& item) { return kind(item) != kind(due[0]); });
+        const auto group = due.first(static_cast<std::size_t>(end - due.begin()));
+        due = due.subspan(group.size());
+        if (group[0].alone)
+            sync_settle(group, round);
+        else
+            settle(group, round);
+    }
+}
+
+// Where the whole is refused, each half is tried: one row among a thousand costs ten more commits, not a thousand.
+void Settler::settle(std::span<Item> items, Round& round) {
+    if (items.size() == 1) return settle_alone(items[0], round);
+    if (waits_too_long(*items[0].line, round)) return postpone(items, round);
+    const auto refused = commit(items, round);
+    if (!refused) return;
+    if (refused->cause() == ErrorCause::lock_not_available) {
+        const auto free = pass_locked(items, std::make_shared<const Error>(*refused), round);
+        if (free.size() < items.size()) return free.empty() ? void() : settle(free, round);
+        // Something other than the jobs' rows is locked. Single attempts show which jobs need it.
+        if (items[0].line->abandoned_) return sync_settle(items, round);
+        for (auto& item : items) {
+            item.alone = item.slow = true;
+            retry_blocked(item, 0ms, round);
+        }
+        return;
+    }
+    settle(items.first(items.size() / 2), round);
+    settle(items.subspan(items.size() / 2), round);
+}
+
+// Skips jobs whose rows are still locked, unless they are exposed. A round allows only a few lock
+// waits, so the least recently tried go first.
+void Settler::sync_settle(std::span<Item> items, Round& round) {
+    const auto known = std::stable_partition(items.begin(), items.end(), [](const Item& item) {
+        return !item.locked || is_exposed(item);
+    });
+    auto count = static_cast<std::size_t>(known - items.begin());
+    if (count < items.size()) count += pass_locked(items.subspan(count), nullptr, round).size();
+    items = items.first(count);
+    std::stable_sort(items.begin(), items.end(), [](const Item& a, const Item& b) {
+        return a.tried_at < b.tried_at;
+    });
+    for (auto& item : items) settle_alone(item, round);
+}
+
+// Empty: all have ended. Else what the database refuses the whole for; it is not known for whose sake.
+std::optional<Error> Settler::commit(std::span<Item> items, Round& round) {
+    std::vector<bool> committed;
+    try {
+        secure_leases(items);
+        committed = commit_together(items, round.lane.gathered);
+    } catch (...) {
+        auto error = database_error();
+        const bool locked = error.cause() == ErrorCause::lock_not_available;
+        if (locked) ++round.waits[items[0].line->queue_.table.name()].rows;
+        if (!is_unreachable(error) || locked) {
+            for (auto& item : items) {
+                if (item.line->leases_ != nullptr) item.line->leases_->resume(item.lease);
+            }
+            return error;
+        }
+        for (auto& item : items) failed(item, error, round);
+        return std::nullopt;
+    }
+    for (std::size_t i = 0; i < items.size(); ++i) {
+        if (committed[i])
+            tell(items[i], nullptr);
+        else
+            settle_alone(items[i], round);
+    }
+    return std::nullopt;
+}
+
+std::vector<bool> Settler::commit_together(std::span<const Item> items, SettlementBatch& gathered) {
+    gathered.clear();
+    for (std::size_t i = 0; i < items.size(); ++i)
+        gathered.add(
+            i, items[i].line->queue_, items[i].held->content, items[i].settlement,
+            items[i].tokens.front());
+    const auto calls = gathered.calls();
+    auto limits = items.front().line->queue_.limits();
+    limits.lock = wait_for_lock;
+    return gathered.changed(
+        db::retrying(database_, [&] { return database_.write(calls, limits); }));
+}
+
+// True if one of the tokens was in the row.
+bool Settler::commit_alone(const Item& item) {
+    auto limits = item.line->queue_.limits();
+    limits.lock = is_exposed(item) ? max_until_unlocked : wait_for_lock;
+    return std::any_of(item.tokens.begin(), item.tokens.end(), [&](Timestamp token) {
+        if (confirms_token(item.line->queue_, item.settlement))
+            return commit_own(item, token, limits);
+        const auto calls =
+            settlement_calls(item.line->queue_, item.held->content, item.settlement, token);
+        return !changed_nothing(
+            db::retrying(database_, [&] { return database_.write(calls, limits); }));
+    });
+}
+
+bool Settler::commit_own(const Item& item, Timestamp token, const db::Limits& limits) {
+    bool settled = false;
+    const auto work = [&](db::Transaction& transaction) {
+        const auto ask = [&](const db::Call& call) {
+            return std::move(transaction.run(std::span(&call, 1)).front());
+        };
+        settled = settle_with_custom_sql(
+            item.line->queue_, item.held->content, item.settlement, token, ask);
+        return transaction.finish({});
+    };
+    db::retrying(database_, [&] { return database_.transact(work, limits); });
+    return settled;
+}
+
+void Settler::settle_alone(Item& item, Round& round) {
+    if (waits_too_long(*item.line, round)) return postpone({&item, 1}, round);
+    const auto& queue = item.line->queue_;
+    const Id& id = item.held->content.id;
+    item.tried_at = std::chrono::steady_clock::now();
+    try {
+        secure_leases({&item, 1});
+        if (commit_alone(item)) return tell(item, nullptr);
+    } catch (const Error& error) {
+        if (error.cause() == ErrorCause::lock_not_available) ++round.waits[queue.table.name()].rows;
+        return failed(item, error, round);
+    } catch (...) {
+        return tell(item, std::current_exception());
+    }
+    try {
+        tell(
+            item, verdict(
+                      item, unchanged_error(
+                                queue, item.settlement.kind, id, database_.read(look_at(queue, id)),
+                                item.tokens)));
+    } catch (const Error& error) {
+        auto details = error.details();
+        details.outcome_unknown = false; // it only looked
+        failed(item, Error(error.code(), error.text(), std::move(details)), round);
+    } catch (...) {
+        tell(item, std::current_exception());
+    }
+}
+
+// After a commit whose answer was lost, a token that is no longer in the row before its time is our own doing: nobody else may take the row
+// before then. Later it may be either's; a renewal of unknown outcome has made nothing sure.
+std::exception_ptr Settler::verdict(const Item& item, const Error& unchanged) {
+    const bool gone =
+        unchanged.code() == ErrorCode::lease_lost || unchanged.code() == ErrorCode::lock_lost;
+    if (!gone || !item.unknown) return std::make_exception_ptr(unchanged);
+    const auto& queue = item.line->queue_;
+    const auto end = *std::min_element(item.tokens.begin(), item.tokens.end());
+    if (queue.clock.now() < end) return nullptr;
+    Error::Details details;
+    details.connection_lost = details.outcome_unknown = true;
+    const Error error(
+        ErrorCode::database,
+        "the connection was lost before the answer, and the lease has ended since: either this has settled the row, or somebody else has it",
+        std::move(details));
+    return std::make_exception_ptr(
+        settlement_error(queue, error, item.settlement.kind, item.held->content.id));
+}
+
+// A database that is away is waited for while the lease lasts; a row that somebody has locked for longer, since nobody else can take it.
+void Settler::failed(Item& item, const Error& error, Round& round) {
+    const auto& queue = item.line->queue_;
+    const auto end = *std::max_element(item.tokens.begin(), item.tokens.end());
+    const bool locked = error.cause() == ErrorCause::lock_not_available;
+    item.unknown = item.unknown || error.outcome_unknown();
+    if ((!locked && (!is_unreachable(error) || queue.clock.now() >= end)) ||
+        item.line->abandoned_) {
+        auto details = error.details();
+        details.outcome_unknown = item.unknown; // by this try or one before
+        const auto why = settlement_error(
+            queue, Error(error.code(), error.text(), std::move(details)), item.settlement.kind,
+            item.held->content.id);
+        return tell(item, std::make_exception_ptr(why));
+    }
+    item.alone = locked || item.unknown || confirms_token(queue, item.settlement);
+    item.locked = locked ? std::make_shared<const Error>(error) : nullptr;
+    ++item.tries;
+    const std::chrono::milliseconds pause =
+        locked
+            ? std::min<std::chrono::milliseconds>(max_until_unlocked, until_unlocked * item.tries)
+            : std::min<std::chrono::milliseconds>(2s, 100ms * (1 << std::min(item.tries, 5)));
+    if (locked) {
+        item.slow = true;
+        return retry_blocked(item, is_exposed(item) ? 1ms : pause, round);
+    }
+    item.again_at = std::chrono::steady_clock::now() + pause;
+    round.again.push_back(std::move(item));
+}
+
+namespace {
+
+constexpr int max_waits = 3; // a round, for each table
+
+} // namespace
+
+// Of one subscription. To wait for each locked row would keep all others waiting, so those are put off unless they are free by now. Returns the rest.
+// locked: what they were refused with; null: each for itself.
+std::span<Settler::Item> Settler::pass_locked(
+    std::span<Item> items, const std::shared_ptr<const Error>& locked, Round& round) {
+    const SettleQueue& line = *items[0].line;
+    if (line.queue_.statements.renewable.empty() || line.abandoned_) return items;
+    std::vector<bool> are;
+    try {
+        are = are_locked(items);
+    } catch (const Error& error) {
+        if (error.cause() != ErrorCause::lock_not_available)
+            return items; // the next commit finds out
+        round.waits[line.queue_.table.name()].table = true;
+        postpone(items, round);
+        return {};
+    }
+    std::size_t free = 0;
+    for (std::size_t i = 0; i < items.size(); ++i) {
+        if (are[i])
+            failed(items[i], locked ? *locked : *items[i].locked, round);
+        else if (free++ != i)
+            items[free - 1] = std::move(items[i]);
+    }
+    return items.first(free);
+}
+
+// Rows that cannot be had, though they are there. Throws where the table is locked as a whole.
+std::vector<bool> Settler::are_locked(std::span<const Item> items) const {
+    const auto& queue = items[0].line->queue_;
+    const auto& renewable = queue.statements.renewable;
+    std::vector<Id> ids;
+    for (const auto& item : items) ids.push_back(item.held->content.id);
+    auto inputs = queue.inputs();
+    inputs.ids = queue.dialect.list_of(ids);
+    auto limits = queue.limits();
+    limits.lock = wait_for_lock;
+    auto found = std::move(database_.write(std::array{renewable.call(inputs)}, limits).back());
+    std::set<Id> free;
+    for (std::size_t i = 0; i < found.rows(); ++i)
+        free.insert(read_claimed(renewable.statement(), found, i).content.id);
+    std::vector<bool> locked;
+    std::vector<db::Call> looks;
+    for (const auto& id : ids) {
+        locked.push_back(!free.contains(id));
+        if (locked.back()) std::ranges::move(look_at(queue, id), std::back_inserter(looks));
+    }
+    if (looks.empty()) return locked;
+    const auto looked = database_.read(looks);
+    auto answer = looked.begin();
+    for (std::size_t i = 0; i < ids.size(); ++i)
+        if (locked[i]) locked[i] = (answer++)->rows() > 0;
+    return locked;
+}
+
+bool Settler::waits_too_long(const SettleQueue& line, const Round& round) {
+    const auto found = round.waits.find(line.queue_.table.name());
+    return found != round.waits.end() && !line.abandoned_ &&
+           (found->second.table || found->second.rows > max_waits);
+}
+
+void Settler::postpone(std::span<Item> items, Round& round) {
+    for (auto& item : items) retry_blocked(item, until_unlocked, round);
+}
+
+void Settler::retry_blocked(Item& item, std::chrono::milliseconds delay, Round& round) {
+    if (item.line->leases_ != nullptr) item.line->leases_->resume(item.lease);
+    const auto now = std::chrono::steady_clock::now();
+    if (!item.warn_at) item.warn_at = now + std::chrono::seconds(1);
+    if (now >= *item.warn_at && (item.locked || !item.alone || item.line->queue_.gate->locked())) {
+        item.warn_at = Time::max();
+        LockWaitWarning(
+            item.line->reports_, item.held->content.id, event_name(item.settlement.kind))
+            .blocked();
+    }
+    item.again_at = now + delay;
+    round.again.push_back(std::move(item));
+}
+
+// True if a lock has also prevented renewal and the lease has expired. Other brokers can claim the
+// job once the lock ends, so its settlement waits in the server's lock queue instead of polling.
+bool Settler::is_exposed(const Item& item) {
+    const SettleQueue& line = *item.line;
+    return item.locked && !line.abandoned_ && line.leases_ != nullptr &&
+           line.queue_.database.pool() != nullptr &&
+           line.leases_->ended(item.lease, line.queue_.clock.now());
+}
+
+// Suspends renewal for one attempt and fetches the current tokens. Leases that could expire during
+// the attempt's lock wait are extended first.
+void Settler::secure_leases(std::span<Item> items) const {
+    const auto margin = database_.max_lock_wait(wait_for_lock);
+    const auto needed_until = items.front().line->queue_.clock.now() + margin;
+    std::map<LeaseRenewer::LeaseSet*, std::vector<LeaseTable::Number>> expiring;
+    for (auto& item : items) {
+        auto* const leases = item.line->leases_;
+        if (leases == nullptr) continue;
+        item.tokens = leases->begin_settling(item.lease);
+        if (item.tokens.front() < needed_until) expiring[leases].push_back(item.lease);
+    }
+    if (expiring.empty() || database_.pool() == nullptr) return;
+    for (const auto& [leases, numbers] : expiring) {
+        try {
+            leases->extend(numbers, margin);
+        } catch (const Error& error) {
+            if (error.retryable()) throw; // otherwise the settlement itself may still succeed
+        }
+    }
+    for (auto& item : items) {
+        if (item.line->leases_ != nullptr)
+            item.tokens = item.line->leases_->begin_settling(item.lease);
+    }
+}
+
+} // namespace rowq::detail::claim

@@ -1,0 +1,159 @@
+// Holds by open-file-description locks on files beside the database.
+#include "db/ofd_file_locks.hpp"
+
+#include <rowq/error.hpp>
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <limits>
+#include <system_error>
+
+namespace rowq::detail::db {
+
+namespace {
+
+// Below the largest offset, so that offset + length stays one too. The two largest numbers share a byte: a hold too few, never one too
+// many.
+std::uint64_t byte_of(std::uint64_t number) noexcept {
+    constexpr auto largest = static_cast<std::uint64_t>(std::numeric_limits<off_t>::max());
+    return std::min(number & largest, largest - 1);
+}
+
+struct flock range(short type, std::uint64_t byte) noexcept {
+    struct flock lock {};
+    lock.l_type = type;
+    lock.l_whence = SEEK_SET;
+    lock.l_start = static_cast<off_t>(byte);
+    lock.l_len = 1;
+    return lock;
+}
+
+std::string reason(int error) { return std::generic_category().message(error); }
+
+[[noreturn]] void fail(std::string_view text, int error = 0) {
+    Error::Details details;
+    if (error != 0) details.server_text = reason(error);
+    throw Error(ErrorCode::database, text, std::move(details));
+}
+
+[[noreturn]] void fail_replaced(const std::string& path) {
+    fail(fmt::format(
+        "{} was removed or replaced while in use, so rows held by other processes cannot be seen; "
+        "stop every process that uses this database, then start them again",
+        path));
+}
+
+// Gives a new file the permissions and owner of the database, as SQLite does with its own files beside it: whoever may write the one may
+// hold. If that fails it keeps what the umask left.
+void share_with_users_of(const std::string& database, int file, bool folder) {
+    struct stat status {};
+    if (::stat(database.c_str(), &status) != 0) return;
+    if (::geteuid() == 0 && ::fchown(file, status.st_uid, status.st_gid) != 0) return;
+    const mode_t mode = status.st_mode & 0666;
+    static_cast<void>(::fchmod(file, folder ? mode | (mode & 0444) >> 2 : mode));
+}
+
+bool in_place(int file, const std::string& path) noexcept {
+    struct stat mine {};
+    struct stat named {};
+    return ::fstat(file, &mine) == 0 && mine.st_nlink > 0 && ::stat(path.c_str(), &named) == 0 &&
+           mine.st_dev == named.st_dev && mine.st_ino == named.st_ino;
+}
+
+} // namespace
+
+OfdFileLocks::OfdFileLocks(const std::string& database_path)
+    : database_(database_path), path_(database_path.empty() ? "" : database_path + "-rowq") {}
+
+OfdFileLocks::~OfdFileLocks() {
+    for (const File& file : files_)
+        if (file.descriptor >= 0) ::close(file.descriptor);
+    if (folder_ >= 0) ::close(folder_);
+}
+
+std::optional<FileLock> OfdFileLocks::try_lock(std::uint64_t number) {
+    const std::uint64_t byte = byte_of(number);
+    const std::lock_guard lock(mutex_);
+    const auto [place, inserted] = held_.insert(byte);
+    if (!inserted) return std::nullopt;
+    try {
+        if (lock_byte(byte)) return FileLock{*this, number};
+    } catch (...) {
+        held_.erase(place);
+        throw;
+    }
+    held_.erase(place);
+    return std::nullopt;
+}
+
+void OfdFileLocks::release(std::uint64_t number) noexcept {
+    const std::uint64_t byte = byte_of(number);
+    const std::lock_guard lock(mutex_);
+    if (held_.erase(byte) > 0) unlock_byte(byte);
+}
+
+void OfdFileLocks::open_folder() {
+    const bool created = ::mkdir(path_.c_str(), 0777) == 0;
+    if (created || errno == EEXIST)
+        folder_ = ::open(path_.c_str(), O_DIRECTORY | O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    if (folder_ < 0)
+        fail(fmt::format("the folder that keeps row holds, {}, cannot be opened", path_), errno);
+    if (created) share_with_users_of(database_, folder_, true);
+}
+
+const OfdFileLocks::File& OfdFileLocks::file_of(std::uint64_t byte) {
+    const std::size_t number = byte % files_.size();
+    File& file = files_.at(number);
+    if (file.descriptor >= 0) return file;
+    if (folder_ < 0) open_folder();
+    constexpr int flags = O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW;
+    const std::string name = std::to_string(number);
+    file.path = path_ + '/' + name;
+    file.descriptor = ::openat(folder_, name.c_str(), flags | O_EXCL, 0666);
+    const bool created = file.descriptor >= 0;
+    if (!created && errno == EEXIST) file.descriptor = ::openat(folder_, name.c_str(), flags, 0666);
+    if (file.descriptor < 0 && errno == ENOENT) fail_replaced(path_);
+    if (file.descriptor < 0)
+        fail(fmt::format("a file that keeps row holds, {}, cannot be opened", file.path), errno);
+    if (created) share_with_users_of(database_, file.descriptor, false);
+    file.close_on_fork.emplace(file.descriptor);
+    return file;
+}
+
+bool OfdFileLocks::lock_byte(std::uint64_t byte) {
+    if (path_.empty()) return true;
+    const File& file = file_of(byte);
+    struct flock lock = range(F_WRLCK, byte);
+    if (::fcntl(file.descriptor, F_OFD_SETLK, &lock) != 0) {
+        const int error = errno;
+        if (error == EAGAIN || error == EACCES) return false;
+        if (error == EINVAL || error == EOPNOTSUPP || error == ENOSYS || error == ENOLCK)
+            fail(
+                fmt::format(
+                    "the file system of {} gives no open-file-description locks, which rowq needs "
+                    "to hold rows; put the database on a local file system",
+                    path_),
+                error);
+        fail(fmt::format("a lock on {} failed", file.path), error);
+    }
+    // Checked with the lock in hand: a file replaced before this moment is noticed, whenever it happened.
+    if (in_place(file.descriptor, file.path)) return true;
+    unlock_byte(byte);
+    fail_replaced(path_);
+}
+
+void OfdFileLocks::unlock_byte(std::uint64_t byte) noexcept {
+    const int file = files_.at(byte % files_.size()).descriptor;
+    if (file < 0) return;
+    struct flock lock = range(F_UNLCK, byte);
+    ::fcntl(
+        file, F_OFD_SETLK,
+        &lock); // cannot fail: bytes of one file are never neighbours, so no range is split
+}
+
+} // namespace rowq::detail::db

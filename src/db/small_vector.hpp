@@ -1,0 +1,85 @@
+// A list that is short for most messages.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <initializer_list>
+#include <iterator>
+#include <stdexcept>
+#include <utility>
+#include <vector>
+
+namespace rowq::detail::db {
+
+// A vector whose first N elements stand in place, so that a short one takes nothing from the heap. T has a default, which fills what is free.
+template <class T, std::size_t N>
+class SmallVector {
+public:
+    SmallVector() = default;
+    SmallVector(const SmallVector&) = default;
+    SmallVector& operator=(const SmallVector&) = default;
+    SmallVector(SmallVector&& other) noexcept
+        : few_(std::move(other.few_)),
+          in_place_(std::exchange(other.in_place_, 0)),
+          many_(std::move(other.many_)) {}
+    SmallVector& operator=(SmallVector&& other) noexcept {
+        few_ = std::move(other.few_);
+        in_place_ = std::exchange(other.in_place_, 0);
+        many_ = std::move(other.many_);
+        return *this;
+    }
+    ~SmallVector() = default;
+    SmallVector(std::initializer_list<T> elements) {
+        for (const T& element : elements) push_back(element);
+    }
+    SmallVector(std::vector<T> elements) : many_(std::move(elements)) {}
+
+    void push_back(T element) {
+        if (many_.empty() && in_place_ < N) {
+            few_[in_place_++] = std::move(element);
+            return;
+        }
+        if (many_.empty())
+            many_.assign(
+                std::make_move_iterator(few_.begin()), std::make_move_iterator(few_.end()));
+        many_.push_back(std::move(element));
+    }
+
+    [[nodiscard]] std::size_t size() const noexcept {
+        return many_.empty() ? in_place_ : many_.size();
+    }
+    [[nodiscard]] bool empty() const noexcept { return size() == 0; }
+
+    [[nodiscard]] T* data() noexcept { return many_.empty() ? few_.data() : many_.data(); }
+    [[nodiscard]] const T* data() const noexcept {
+        return many_.empty() ? few_.data() : many_.data();
+    }
+    [[nodiscard]] T* begin() noexcept { return data(); }
+    [[nodiscard]] T* end() noexcept { return data() + size(); }
+    [[nodiscard]] const T* begin() const noexcept { return data(); }
+    [[nodiscard]] const T* end() const noexcept { return data() + size(); }
+    [[nodiscard]] T& operator[](std::size_t i) noexcept { return data()[i]; }
+    [[nodiscard]] const T& operator[](std::size_t i) const noexcept { return data()[i]; }
+    [[nodiscard]] const T& front() const noexcept { return data()[0]; }
+    [[nodiscard]] T& front() noexcept { return data()[0]; }
+    [[nodiscard]] T& back() noexcept { return data()[size() - 1]; }
+
+    [[nodiscard]] const T& back() const noexcept { return data()[size() - 1]; }
+
+    [[nodiscard]] T& at(std::size_t i) { return data()[checked(i)]; }
+    [[nodiscard]] const T& at(std::size_t i) const { return data()[checked(i)]; }
+
+    void clear() noexcept { *this = SmallVector(); }
+
+private:
+    [[nodiscard]] std::size_t checked(std::size_t i) const {
+        if (i >= size()) throw std::out_of_range("a list ends before the element asked for");
+        return i;
+    }
+
+    std::array<T, N> few_{};
+    std::size_t in_place_ = 0;
+    std::vector<T> many_; // all, where they are more
+};
+
+} // namespace rowq::detail::db

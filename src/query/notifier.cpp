@@ -1,0 +1,87 @@
+// One thread, and what it sends.
+#include "query/notifier.hpp"
+
+#include "sql/dialect.hpp"
+
+#include <chrono>
+#include <utility>
+#include <vector>
+
+namespace rowq::detail::query {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// Who publishes all the time announces so often, whatever comes between.
+constexpr auto pause = 5ms;
+
+// Beyond that, all groups of the table are told to look.
+constexpr std::size_t max_queues = 100;
+constexpr std::size_t max_group = 100;
+
+} // namespace
+
+std::string channel_of(std::string_view table) {
+    const auto dot = table.rfind('.');
+    return std::string(dot == std::string_view::npos ? table : table.substr(dot + 1));
+}
+
+Notifier::Notifier(db::Database& database, bool heard)
+    : database_(database),
+      statement_(heard ? sql::dialect_for(database.kind()).announce() : sql::Statement()) {}
+
+void Notifier::finish() {
+    {
+        const std::lock_guard lock(mutex_);
+        if (std::exchange(finished_, true)) return;
+    }
+    thread_.request_stop();
+    if (thread_.joinable()) thread_.join();
+}
+
+void Notifier::announce(std::string_view table, std::string_view group) {
+    if (statement_.empty()) return;
+    const std::lock_guard lock(mutex_);
+    if (finished_) return;
+    const bool all = group.size() > max_group || waiting_.size() >= max_queues;
+    waiting_.emplace(channel_of(table), all ? "" : group);
+    if (!thread_.joinable())
+        thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
+    arrived_.notify_one();
+}
+
+std::optional<db::Call> Notifier::announcement(
+    std::string_view table, std::string_view group) const {
+    if (statement_.empty()) return std::nullopt;
+    Inputs inputs;
+    inputs.channel = channel_of(table);
+    inputs.group = std::string(group.size() > max_group ? "" : group);
+    return statement_.call(inputs);
+}
+
+void Notifier::run(const std::stop_token& stop) {
+    std::unique_lock lock(mutex_);
+    while (arrived_.wait(lock, stop, [this] { return !waiting_.empty(); })) {
+        const Queues queues = std::exchange(waiting_, {});
+        lock.unlock();
+        send(queues);
+        lock.lock();
+        arrived_.wait_for(lock, stop, pause, [] { return false; });
+    }
+}
+
+void Notifier::send(const Queues& queues) noexcept try {
+    std::vector<db::Call> calls;
+    Inputs inputs;
+    for (const auto& [channel, group] : queues) {
+        inputs.channel = channel;
+        inputs.group = group;
+        calls.push_back(statement_.call(inputs));
+    }
+    static_cast<void>(database_.write(calls));
+} catch (...) {
+    return;
+}
+
+} // namespace rowq::detail::query

@@ -1,0 +1,48 @@
+// A trigger a table, and one function for all of a schema.
+#include "sql/postgres/notify_trigger.hpp"
+
+#include "sql/sql_builder.hpp"
+
+namespace rowq::detail::sql {
+
+// The function stays as whoever made it first has left it: others may not replace it. Once a statement, however many rows it writes; each group once, and all at once where they are many. A payload that is too long would fail the insert.
+std::string postgres_announcing_ddl(const Dialect& dialect, std::string_view table) {
+    const auto dot = table.rfind('.');
+    const std::string schema(dot == std::string_view::npos ? "" : table.substr(0, dot + 1));
+    const std::string function = dialect.quote_table(schema + "rowq_announce");
+    const std::string name = dialect.quote_table(table);
+    return "DO $rowq$\n"
+           "BEGIN\n"
+           "    PERFORM pg_advisory_xact_lock(hashtextextended('rowq init', 0));\n"
+           "    IF to_regprocedure(" +
+           literal(function + "()") +
+           ") IS NULL THEN\n"
+           "    CREATE FUNCTION " +
+           function +
+           "() RETURNS trigger LANGUAGE plpgsql AS $announce$\n"
+           "    DECLARE\n"
+           "        queues text[];\n"
+           "    BEGIN\n"
+           "        SELECT array_agg(queue) INTO queues"
+           " FROM (SELECT DISTINCT queue FROM rowq_new LIMIT 101) AS rowq_queues;\n"
+           "        IF cardinality(queues) > 100 THEN queues := ARRAY['']; END IF;\n"
+           "        PERFORM pg_notify(TG_TABLE_NAME, CASE WHEN octet_length(name) > 100 THEN ''"
+           " ELSE name END) FROM unnest(queues) AS rowq_queue(name);\n"
+           "        RETURN NULL;\n"
+           "    END\n"
+           "    $announce$;\n"
+           "    END IF;\n"
+           "    IF NOT EXISTS (SELECT 1 FROM pg_trigger WHERE tgname = 'rowq_announce'"
+           " AND tgrelid = CAST(" +
+           literal(name) +
+           " AS regclass)) THEN\n"
+           "        CREATE TRIGGER rowq_announce AFTER INSERT ON " +
+           name + " REFERENCING NEW TABLE AS rowq_new FOR EACH STATEMENT EXECUTE FUNCTION " +
+           function +
+           "();\n"
+           "    END IF;\n"
+           "END\n"
+           "$rowq$";
+}
+
+} // namespace rowq::detail::sql

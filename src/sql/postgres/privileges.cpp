@@ -1,0 +1,93 @@
+// PostgreSQL: the rights that a subscription's statements need, and the GRANTs for those that the user lacks.
+#include "sql/postgres/privileges.hpp"
+
+#include "sql/sql_builder.hpp"
+
+namespace rowq::detail::sql {
+
+namespace {
+
+// VALUES of table, privilege and column; without a column the privilege on the table, or on any of its columns.
+class Needed {
+public:
+    Needed(const Dialect& dialect, std::string_view table)
+        : table_(literal(dialect.quote_table(table))) {}
+
+    void add(std::string_view privilege, std::string_view column = {}) {
+        const std::string name = column.empty() ? "NULL" : literal(column);
+        rows.push_back("(" + table_ + ", " + literal(privilege) + ", " + name + ")");
+    }
+
+    std::vector<std::string> rows;
+
+private:
+    std::string table_;
+};
+
+std::vector<std::string> rights_on_queue(
+    const Dialect& dialect, const Table& table, std::string_view dead_letter) {
+    Needed needed(dialect, table.name());
+    for (const auto& column : table.columns()) needed.add("SELECT", column.name);
+    for (const auto& part : table.lock_key()) {
+        if (part.is_column) needed.add("SELECT", part.text);
+    }
+    bool updates = false;
+    const auto update = [&](Role role) {
+        if (!table.has(role)) return;
+        needed.add("UPDATE", table.column(role));
+        updates = true;
+    };
+    for (const Role role :
+         {Role::retry_after, Role::attempt, Role::locked_until, Role::processed_at})
+        update(role);
+    if (!dead_letter.empty()) update(Role::queue);
+    if (!updates) needed.add("UPDATE"); // FOR UPDATE asks for it
+    const bool moves = !dead_letter.empty() && !table.has(Role::queue);
+    if (moves || !table.has(Role::processed_at)) needed.add("DELETE");
+    return std::move(needed.rows);
+}
+
+// Rows are moved with all their columns.
+std::vector<std::string> rights_to_move(
+    const Dialect& dialect, const Table& table, const Catalog& catalog,
+    std::string_view destination) {
+    Needed from(dialect, table.name());
+    Needed to(dialect, destination);
+    for (const auto& column : catalog.columns) {
+        if (column.computed) continue;
+        from.add("SELECT", column.name);
+        to.add("INSERT", column.name);
+    }
+    from.rows.insert(from.rows.end(), to.rows.begin(), to.rows.end());
+    return std::move(from.rows);
+}
+
+} // namespace
+
+// Columns are named only where the user has the privilege on others of the table.
+Statement postgres_missing_privileges(
+    const Dialect& dialect, const Table& table, const Catalog& catalog,
+    std::string_view dead_letter) {
+    auto needed = rights_on_queue(dialect, table, dead_letter);
+    if (!dead_letter.empty() && !table.has(Role::queue)) {
+        const auto more = rights_to_move(dialect, table, catalog, dead_letter);
+        needed.insert(needed.end(), more.begin(), more.end());
+    }
+    Writer text(dialect);
+    text << "SELECT concat('GRANT ', string_agg(rowq_right, ', ' ORDER BY rowq_right), ' ON ',"
+            " rowq_table, ' TO ', quote_ident(current_user)) FROM (SELECT rowq_table,"
+            " rowq_privilege || CASE WHEN bool_or(rowq_column IS NULL) THEN ''"
+            " WHEN has_any_column_privilege(rowq_table, rowq_privilege) THEN"
+            " ' (' || string_agg(DISTINCT quote_ident(rowq_column), ', ') || ')'"
+            " ELSE '' END AS rowq_right FROM (VALUES "
+         << joined(needed, ", ")
+         << ") AS rowq_needed(rowq_table, rowq_privilege, rowq_column) WHERE NOT"
+            " CASE WHEN rowq_privilege = 'DELETE' THEN has_table_privilege(rowq_table, 'DELETE')"
+            " WHEN rowq_column IS NULL THEN has_any_column_privilege(rowq_table, rowq_privilege)"
+            " ELSE has_column_privilege(rowq_table, rowq_column, rowq_privilege) END"
+            " GROUP BY rowq_table, rowq_privilege) AS rowq_missing GROUP BY rowq_table"
+            " ORDER BY rowq_table";
+    return text.done();
+}
+
+} // namespace rowq::detail::sql

@@ -1,4 +1,4 @@
-// Progress on one line of the terminal, which is gone before anything else is written.
+// Shows progress on one terminal line and erases it before any other output.
 #include "bulk.hpp"
 
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-// What commands share that change many rows at once: a look at how far they are, and the count at the end.
+// Progress and result output for commands that change many rows.
 #pragma once
 
 #include "common.hpp"
@@ -9,8 +9,8 @@
 
 namespace rowq::cli {
 
-// Runs the work, which returns a number of rows, and prints that with the word for what became of them: "12 deleted", or {"deleted":12}.
-// Meanwhile a terminal on standard error shows how many there are so far. Returns the number.
+// Runs `work`, then prints and returns its row count. `word` labels the count: "12 deleted" or
+// {"deleted":12}. Shows progress meanwhile if standard error is a terminal.
 std::int64_t count_rows(
     const Globals& globals, const std::string& word,
     const std::function<std::int64_t(const detail::ops::Progress&)>& work);

@@ -1,4 +1,4 @@
-// The commands: each adds itself to the command line and runs when chosen.
+// Functions that register each subcommand with the command-line parser.
 #pragma once
 
 #include "common.hpp"

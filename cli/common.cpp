@@ -1,4 +1,4 @@
-// Durations, output, and finding the table.
+// Duration parsing, table lookup and output helpers for all commands.
 #include "common.hpp"
 
 #include "config.hpp"
@@ -78,7 +78,8 @@ detail::Description describe(const Globals& globals, const std::string& key) {
         const auto& tables = configured(globals).tables;
         const auto found = tables.find(globals.table);
         if (found != tables.end() && !key.empty())
-            throw UsageError("--key: the table's lock_key stands in the file that --config names");
+            throw UsageError(
+                "--key: this table is described by --config; set lock_key there instead");
         if (found != tables.end()) return found->second;
     }
     detail::sql::InitOptions options;
@@ -93,7 +94,9 @@ detail::Description describe(const Globals& globals, const std::string& key) {
             if (error.text().find("there is no such file") == std::string_view::npos) throw;
             throw Error(
                 error.code(),
-                fmt::format("{}; --db names another file, \"rowq init\" creates one", error.text()),
+                fmt::format(
+                    "{}; choose another file with --db, or create it with \"rowq init\"",
+                    error.text()),
                 error.details());
         }
     }();
@@ -107,7 +110,7 @@ detail::Description describe(const Globals& globals, const std::string& key) {
         std::find(columns.begin(), columns.end(), "locked_until") != columns.end();
     if (!key.empty() && has_lease)
         throw UsageError(fmt::format(
-            "--key: {} is in the lease form, whose rows a key does not hold; leave --key out, or create the "
+            "--key: {} uses the lease strategy, which has no lock key; leave --key out, or create the "
             "table with rowq init --claim advisory",
             globals.table));
     if (!key.empty()) {
@@ -122,7 +125,7 @@ detail::Description describe(const Globals& globals, const std::string& key) {
 std::string queue_to_use(
     const detail::Description& description, const std::optional<std::string>& given) {
     if (detail::Table(description).has(detail::Role::queue)) return given.value_or("default");
-    if (given) throw UsageError("--queue: the table has no group column: leave it out");
+    if (given) throw UsageError("--queue: the table has no queue column; leave --queue out");
     return {};
 }
 
@@ -134,9 +137,9 @@ Route route_to_use(
         return {Table<void>(description, {}), queue_to_use(description, queue)};
     }
     if (globals.config.empty())
-        throw UsageError("--route: the names stand in a file: name it with --config");
-    if (globals.table_given) throw UsageError("--route names a table, too: leave --table out");
-    // Only the table that the name leads to has to be there.
+        throw UsageError("--route requires --config, the file that defines the routes");
+    if (globals.table_given) throw UsageError("--route already selects a table: leave --table out");
+    // Resolve the route with placeholder descriptions, so that only the selected table must exist.
     Routes routes;
     for (const auto& known : configured(globals).routes) {
         const auto table = rowq::table(known.table).id("id").queue("queue");
@@ -174,7 +177,7 @@ void print_error(const std::string& text) noexcept {
 
 void print_table(
     const std::vector<std::string>& head, std::vector<std::vector<std::string>> cells) {
-    for (auto& row : cells) { // names and ids may hold what would draw another table
+    for (auto& row : cells) { // control characters in names and ids could break the layout
         for (auto& cell : row) cell = detail::on_one_line(std::move(cell));
     }
     std::vector<std::size_t> widths;

@@ -1,4 +1,4 @@
-// What every command shares: the global options, the database and the table they name, and how results are written.
+// Global options, database and table lookup, and output helpers for all commands.
 #pragma once
 
 #include "db/database.hpp"
@@ -30,52 +30,54 @@ struct Globals {
     mutable std::shared_ptr<const Config> read; // see configured()
 };
 
-// A command line that cannot be meant: exit code 2.
+// An invalid command line. The CLI exits with code 2.
 class UsageError : public std::runtime_error {
 public:
     using std::runtime_error::runtime_error;
 };
 
-// "500ms", "30s", "5m", "2h", fractions allowed. Throws UsageError naming the option.
+// Parses "500ms", "30s", "5m" or "2h"; fractions are allowed. Throws UsageError naming `option`.
 [[nodiscard]] std::chrono::milliseconds duration(std::string_view option, const std::string& text);
 
-// "3s ago", "in 2m".
+// Formats a relative time, such as "3s ago" or "in 2m".
 [[nodiscard]] std::string distance(std::chrono::microseconds from_now);
 
-// The address as commands other than init use it: a SQLite file that is not there is an error, not a new file.
+// Adjusts a connection URL so that a missing SQLite file is an error instead of being created. Used
+// by every command except init.
 [[nodiscard]] std::string existing(const std::string& url);
 
 [[nodiscard]] std::shared_ptr<detail::db::Database> open(const Globals& globals);
 
-// By the database's clock: hosts may differ.
+// Returns the database's current time, because host clocks may be skewed.
 [[nodiscard]] Timestamp now(const std::shared_ptr<detail::db::Database>& database);
 
-// What --config describes, read once: it may be a pipe.
+// Returns the parsed --config file. The result is cached, because a pipe can be read only once.
 [[nodiscard]] const Config& configured(const Globals& globals);
 
-// The table's description: from --config where that has it, else that of the recommended table, in the form that the table's columns and the key tell.
-// Throws Error `schema` for a table that is not there, saying how to create it.
+// Returns the table's description from --config if it is there. Otherwise assumes the recommended
+// schema, infers the claim strategy from the columns and `key`, and throws Error `schema` if the
+// table does not exist.
 [[nodiscard]] detail::Description describe(const Globals& globals, const std::string& key = {});
 
-// The group a command works on: the one given, else "default"; empty where the table has none. Throws UsageError for one that a table
-// without groups cannot have.
+// Returns the given queue name or "default". For a table without a queue column, returns an empty
+// string, or throws UsageError if a name was given.
 [[nodiscard]] std::string queue_to_use(
     const detail::Description& description, const std::optional<std::string>& given);
 
-// The queue that a name stands for by the routes of --config; without a name, that of the global options and the group.
+// Resolves `route` using --config. Without a route, uses --table and `queue`.
 [[nodiscard]] Route route_to_use(
     const Globals& globals, const std::optional<std::string>& route,
     const std::optional<std::string>& queue);
 
-// Standard output, checked: throws std::runtime_error when it cannot be written (closed, full).
+// These write to standard output and throw std::runtime_error if it is closed or full.
 void print_line(std::string_view line);
 void print_json(const nlohmann::json& object);
 void flush_output();
 
-// Standard error, which may be closed or full: that changes nothing.
+// Writes to standard error and ignores write failures.
 void print_error(const std::string& text) noexcept;
 
-// Columns padded to their widest cell, two blanks between.
+// Prints aligned columns separated by two spaces.
 void print_table(const std::vector<std::string>& head, std::vector<std::vector<std::string>> cells);
 
 } // namespace rowq::cli

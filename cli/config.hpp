@@ -1,4 +1,4 @@
-// --config: tables, routes to them, and subscriptions, in a TOML file.
+// The contents of the --config TOML file: tables, routes and subscriptions.
 #pragma once
 
 #include <rowq/detail/description.hpp>
@@ -12,7 +12,7 @@
 
 namespace rowq::cli {
 
-// How rowq work serves a queue.
+// The options of one `rowq work` subscription.
 struct WorkOptions {
     std::string exec; // for sh -c
     std::optional<std::string> queue;
@@ -31,11 +31,11 @@ struct Config {
         std::string name;
         bool is_prefix = false;
         std::string table;
-        std::string queue; // empty: the name
+        std::string queue; // if empty, `name` is the queue name
     };
     struct Subscription {
         std::string table;
-        std::optional<std::string> route; // in place of table and group
+        std::optional<std::string> route; // an alternative to table and queue
         WorkOptions options;
     };
 
@@ -44,7 +44,7 @@ struct Config {
     std::vector<Subscription> subscriptions;
 };
 
-// Throws std::runtime_error with file, line and column.
+// Parses the file. Throws std::runtime_error with the file, line and column of a mistake.
 [[nodiscard]] Config read_config(const std::string& file);
 
 } // namespace rowq::cli

@@ -1,4 +1,4 @@
-// A file descriptor that is closed when it goes.
+// An RAII wrapper that closes a file descriptor.
 #pragma once
 
 #include <unistd.h>

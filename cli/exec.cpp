@@ -1,4 +1,4 @@
-// Start, wait, end.
+// Starts a command, waits for it, and terminates it on timeout or request.
 #include "exec.hpp"
 
 #include "session.hpp"
@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr auto kill_after = 3s;       // from SIGTERM to SIGKILL
-constexpr auto between_looks = 100ms; // at the urgency
+constexpr auto between_looks = 100ms; // interval between timeout and urgency checks
 
 bool has_ended(pid_t process) {
     siginfo_t info{};
@@ -45,7 +45,7 @@ CommandEnd run_command(
         }
         if (kill_at && now >= *kill_at) end_session(process);
     }
-    if (kill_at) end_session(process); // what it left behind when it was told to end
+    if (kill_at) end_session(process); // kill any children that survived SIGTERM
     keeper.ended(process);
     int status = 0;
     waitpid(process, &status, 0);

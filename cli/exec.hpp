@@ -1,4 +1,4 @@
-// Runs a shell command for a row: payload on its standard input, its end awaited, nothing of it left behind.
+// Runs a shell command for a job, with the payload on standard input, and waits for it.
 #pragma once
 
 #include "keeper.hpp"
@@ -15,9 +15,10 @@ namespace rowq::cli {
 struct Command {
     std::string shell_text;
     std::string input;
-    std::vector<std::pair<std::string, std::string>> environment; // added to this process's
+    // Added to the inherited variables.
+    std::vector<std::pair<std::string, std::string>> environment;
     std::optional<std::chrono::milliseconds> timeout;
-    bool output_to_errors = false; // its standard output joins standard error
+    bool output_to_errors = false; // redirects standard output to standard error
 };
 
 // How a command ended.
@@ -28,11 +29,11 @@ struct CommandEnd {
     bool terminated = false;
 };
 
-// How urgently a running command should end; asked several times a second.
+// Whether a running command should be terminated. Polled several times per second.
 enum class Urgency { none, end };
 
-// Each command is a session of its own. SIGTERM to all its processes when it must end, SIGKILL a few seconds later. Safe to call from several threads at once.
-// Throws std::runtime_error if it cannot be started.
+// Runs the command in a new process session. To terminate it, sends SIGTERM to the whole session
+// and SIGKILL a few seconds later. Throws std::runtime_error if it cannot start. Thread safe.
 [[nodiscard]] CommandEnd run_command(
     const CommandKeeper& keeper, const Command& command, const std::function<Urgency()>& urgency);
 

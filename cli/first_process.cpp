@@ -1,4 +1,4 @@
-// What `docker run --init` would do.
+// A minimal init process, like `docker run --init`: forwards signals and reaps orphans.
 #include "first_process.hpp"
 
 #include <sys/wait.h>
@@ -10,7 +10,7 @@ namespace rowq::cli {
 
 namespace {
 
-// Reaps all that have ended; the child's exit status once it has.
+// Reaps all exited processes. Returns the exit status of `child` if it was among them.
 std::optional<int> reap(pid_t child) {
     std::optional<int> ended;
     int status = 0;
@@ -27,10 +27,10 @@ std::optional<int> run_beneath_first_process() {
     if (getpid() != 1) return std::nullopt;
     sigset_t all, before;
     sigfillset(&all);
-    sigprocmask(SIG_BLOCK, &all, &before); // else those that come before we wait would be dropped
-    std::signal(SIGCHLD, SIG_DFL);         // ignored, nobody would be told of its end
+    sigprocmask(SIG_BLOCK, &all, &before); // keep early signals pending for sigwaitinfo()
+    std::signal(SIGCHLD, SIG_DFL);         // an inherited SIG_IGN would hide the child's exit
     const pid_t child = fork();
-    if (child <= 0) { // without one, we do the work ourselves
+    if (child <= 0) { // in the child, or fork() failed: run the CLI in this process
         sigprocmask(SIG_SETMASK, &before, nullptr);
         return std::nullopt;
     }
@@ -39,7 +39,7 @@ std::optional<int> run_beneath_first_process() {
         const int signal = sigwaitinfo(&all, &info);
         if (signal == SIGCHLD) {
             if (const auto status = reap(child)) return status;
-        } else if (signal > 0 && info.si_code != SI_KERNEL) { // the terminal's reach the child, too
+        } else if (signal > 0 && info.si_code != SI_KERNEL) { // the child gets tty signals itself
             kill(child, signal);
         }
     }

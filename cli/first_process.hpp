@@ -1,12 +1,13 @@
-// A container's first process is not like others: it inherits those whose parents have ended, and a signal that it does not handle does not end it.
+// Support for running as PID 1 in a container. PID 1 inherits orphaned processes and ignores
+// signals for which it has no handler.
 #pragma once
 
 #include <optional>
 
 namespace rowq::cli {
 
-// If we are that process, everything else runs in a child, to whom signals are passed on, and its exit status is returned. Else, and in the child:
-// nothing. To be called before any thread starts.
+// If this is PID 1, forks, forwards signals to the child and returns its exit status. Returns
+// std::nullopt in the process that should run the CLI. Call before starting any thread.
 [[nodiscard]] std::optional<int> run_beneath_first_process();
 
 } // namespace rowq::cli

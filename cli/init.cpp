@@ -1,4 +1,4 @@
-// rowq init: the recommended table, created or printed.
+// rowq init: creates the recommended table or prints its DDL.
 #include "commands.hpp"
 #include "ops/inspect.hpp"
 
@@ -28,13 +28,13 @@ detail::sql::InitOptions init_options(const Globals& globals, const InitCommand&
     if (command.strategy == "row-lock") options.strategy = detail::ClaimStrategy::row_lock;
     if (command.strategy == "advisory") options.strategy = detail::ClaimStrategy::advisory;
     if (!command.key.empty() && options.strategy != detail::ClaimStrategy::advisory)
-        throw UsageError("--key: only the advisory form has a key; add --claim advisory");
+        throw UsageError("--key: only the advisory strategy has a lock key; add --claim advisory");
     options.lock_key = command.key.empty() ? "{id}" : command.key;
     options.announces = command.trigger;
     return options;
 }
 
-// IF NOT EXISTS also passes over a table that is there already and looks different.
+// Verifies the columns, because IF NOT EXISTS also accepts an existing table with another schema.
 void check_created(detail::db::Database& database, const detail::sql::InitOptions& options) {
     const detail::Table table(detail::sql::init_description(options));
     const auto names = detail::ops::columns(database, table);
@@ -46,20 +46,20 @@ void check_created(detail::db::Database& database, const detail::sql::InitOption
         if (!has(column.name)) difference = fmt::format("it has no column {}", column.name);
     }
     if (options.strategy != detail::ClaimStrategy::lease && has("locked_until"))
-        difference = "it is in the lease form, since it has a column locked_until";
+        difference = "it has a locked_until column, which selects the lease strategy";
     for (const auto& part : table.lock_key()) {
         if (part.is_column && !has(part.text))
             throw Error(
                 ErrorCode::schema,
                 fmt::format(
-                    "--key: {} has no column {}; the table is there, give workers another key",
+                    "--key: {} has no column {}; the table exists, but workers need a different key",
                     options.table, part.text));
     }
     if (!difference.empty())
         throw Error(
             ErrorCode::schema,
             fmt::format(
-                "{} was there already and is not what init creates: {}; name another with --table, or describe "
+                "{} already exists with a different schema: {}; name another with --table, or describe "
                 "it with --config",
                 options.table, difference));
 }
@@ -72,7 +72,7 @@ void run(const Globals& globals, const InitCommand& command) {
     const auto& dialect = detail::sql::dialect_for(database->kind());
     if (command.trigger && dialect.announce().empty())
         throw UsageError(fmt::format(
-            "--trigger: {} has nothing like PostgreSQL's NOTIFY; workers find such rows at their next poll",
+            "--trigger: {} has nothing like PostgreSQL's NOTIFY; leave --trigger out, and workers find new jobs by polling",
             dialect.name()));
     if (command.print) {
         for (const auto& statement : dialect.init_ddl(options))
@@ -97,17 +97,15 @@ void add_init(CLI::App& app, const Globals& globals) {
     init->footer(
         "Example:\n  rowq init --db postgresql://localhost/app\n  rowq init --claim row-lock --print");
     init->add_option(
-            "--claim", command->strategy,
-            "How rows are held while in work: lease (default), row-lock or advisory")
+            "--claim", command->strategy, "Claim strategy: lease (default), row-lock or advisory")
         ->check(CLI::IsMember({"lease", "row-lock", "advisory"}));
     init->add_option(
         "--key", command->key,
-        "Advisory form: what rows exclude each other by, e.g. \"account-{queue}\"; the same for rowq work");
+        "Advisory lock key, e.g. \"account-{queue}\"; pass the same key to rowq work");
     init->add_flag(
         "--trigger", command->trigger,
-        "PostgreSQL: rows that any program inserts wake the workers at once");
-    init->add_flag(
-        "--print", command->print, "Print the DDL instead of running it; connects to nothing");
+        "PostgreSQL: add a trigger that wakes workers when any program inserts a job");
+    init->add_flag("--print", command->print, "Print the DDL without connecting to the database");
     init->callback([&globals, command] { run(globals, *command); });
 }
 

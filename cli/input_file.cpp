@@ -1,4 +1,4 @@
-// A sealed file in memory, else an unlinked one on disk.
+// Stores a command's input in a sealed memfd, falling back to an unlinked temporary file.
 #include "input_file.hpp"
 
 #include <fcntl.h>
@@ -15,14 +15,14 @@ namespace {
 
 [[noreturn]] void fail() {
     throw std::system_error(
-        errno, std::generic_category(), "the payload cannot be laid out for a command");
+        errno, std::generic_category(), "cannot write the payload to the command's input file");
 }
 
 bool has_no_memory_files(int error) {
     return error == ENOSYS || error == EPERM || error == EACCES || error == EINVAL;
 }
 
-// Where it begins stays its position: nothing is written at the position.
+// Uses pwrite() so that the file offset stays at 0, where the command starts reading.
 void fill(const Descriptor& file, std::string_view content) {
     for (off_t at = 0; !content.empty();) {
         const auto written = pwrite(file.get(), content.data(), content.size(), at);
@@ -33,7 +33,7 @@ void fill(const Descriptor& file, std::string_view content) {
     }
 }
 
-// Where there is no /proc, the file that could be written to.
+// Reopens the file read-only. Returns the writable descriptor if /proc is not mounted.
 Descriptor to_read_only(Descriptor file) {
     const auto path = "/proc/self/fd/" + std::to_string(file.get());
     Descriptor read_only(::open(path.c_str(), O_RDONLY | O_CLOEXEC));

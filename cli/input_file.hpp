@@ -1,4 +1,4 @@
-// What a command reads as its standard input: a file of its own that holds all of it.
+// Creates the file that a command reads as its standard input.
 #pragma once
 
 #include "descriptor.hpp"
@@ -7,9 +7,9 @@
 
 namespace rowq::cli {
 
-// Whole before the command starts: were it fed through a pipe, a worker killed half-way would look like the end of the payload. In
-// memory, or in the folder for temporary files where the kernel has no files in memory. Nothing else can write to it, and its name is gone.
-// Throws std::system_error.
+// Returns an unnamed, read-only file with `content`, in memory if the kernel allows it and
+// otherwise in TMPDIR. A pipe would be unsafe: if the worker died while writing, the command would
+// mistake the truncated payload for a complete one. Throws std::system_error.
 [[nodiscard]] Descriptor input_file(std::string_view content);
 
 // Creates an unnamed file in TMPDIR. On failure the descriptor is empty and errno is set.

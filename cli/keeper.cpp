@@ -1,4 +1,4 @@
-// A process that outlives its worker for as long as it takes.
+// The watchdog process that kills running commands when their worker dies.
 #include "keeper.hpp"
 
 #include "session.hpp"
@@ -24,7 +24,8 @@ namespace rowq::cli {
 
 namespace {
 
-// What travels to the keeper: a session that has begun, or, negative, one that has ended.
+// The watchdog's main loop. Each message is a session id: positive when a command starts, negative
+// when it ends. At EOF the worker is gone, so all remaining sessions are killed.
 [[noreturn]] void keep(int pipe) {
     for (const int signal : {SIGINT, SIGTERM, SIGHUP, SIGQUIT}) std::signal(signal, SIG_IGN);
     setpgid(0, 0);
@@ -55,13 +56,15 @@ unsigned behind_all_files() {
 CommandKeeper::CommandKeeper() : own_files_(behind_all_files()) {
     std::array<int, 2> ends{};
     if (pipe2(ends.data(), O_CLOEXEC) != 0)
-        throw std::system_error(errno, std::generic_category(), "no pipe for commands");
+        throw std::system_error(
+            errno, std::generic_category(), "cannot create the watchdog's pipe");
     const Descriptor read_end(ends[0]);
     pipe_ = Descriptor(ends[1]);
-    std::signal(SIGCHLD, SIG_DFL); // ignored, it would take away how commands end
+    std::signal(SIGCHLD, SIG_DFL); // an inherited SIG_IGN would discard exit statuses
     process_ = fork();
     if (process_ < 0)
-        throw std::system_error(errno, std::generic_category(), "a process cannot be started");
+        throw std::system_error(
+            errno, std::generic_category(), "cannot start the watchdog process");
     if (process_ > 0) return;
     close(pipe_.get());
     keep(read_end.get());
@@ -79,10 +82,10 @@ void CommandKeeper::ended(pid_t session) const noexcept {
 
 KeeperWatch::KeeperWatch(const CommandKeeper& keeper, std::function<void()> action)
     : over_(eventfd(0, EFD_CLOEXEC)) {
-    if (!over_) throw std::system_error(errno, std::generic_category(), "no event for commands");
+    if (!over_) throw std::system_error(errno, std::generic_category(), "cannot create an eventfd");
     thread_ = std::thread([pipe = keeper.pipe(), over = over_.get(), action = std::move(action)] {
-        std::array<pollfd, 2> either{
-            {{pipe, 0, 0}, {over, POLLIN, 0}}}; // a pipe without a reader is an error
+        std::array<pollfd, 2> either{// POLLERR on the pipe means that its reader has died.
+                                     {{pipe, 0, 0}, {over, POLLIN, 0}}};
         while (poll(either.data(), either.size(), -1) < 0) {
         }
         if (either[0].revents != 0) action();

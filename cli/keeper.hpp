@@ -1,4 +1,4 @@
-// Ends the commands of a worker that died.
+// Kills running commands when their worker dies.
 #pragma once
 
 #include "descriptor.hpp"
@@ -10,8 +10,9 @@
 
 namespace rowq::cli {
 
-// Ends the sessions of commands whose worker died, so that none goes on beside the row's next run. A small process of its own that
-// waits for the end of a pipe only this process writes to. Made before any thread; one a process.
+// A watchdog process that kills a dead worker's commands, so that they cannot overlap with the
+// redelivery of their jobs. It detects the death as EOF on a pipe. Create one per process, before
+// starting any thread.
 class CommandKeeper {
 public:
     CommandKeeper();
@@ -19,11 +20,11 @@ public:
     CommandKeeper(const CommandKeeper&) = delete;
     CommandKeeper& operator=(const CommandKeeper&) = delete;
 
-    // Where a command's process writes its number before it becomes the command.
+    // The pipe to which each command's process writes its PID before exec.
     [[nodiscard]] int pipe() const noexcept { return pipe_.get(); }
     void ended(pid_t session) const noexcept;
 
-    // Files with this number or a higher one were opened by this process, not given to it.
+    // File descriptors from this number upwards were opened by this process, not inherited.
     [[nodiscard]] unsigned own_files() const noexcept { return own_files_; }
 
 private:
@@ -32,7 +33,8 @@ private:
     pid_t process_ = -1;
 };
 
-// Calls `action`, from a thread of its own, as soon as the keeper has died: from then on commands could outlive their worker.
+// Calls `action` on a background thread if the watchdog dies, because commands could then outlive
+// their worker.
 class KeeperWatch {
 public:
     KeeperWatch(const CommandKeeper& keeper, std::function<void()> action);
@@ -41,7 +43,7 @@ public:
     KeeperWatch& operator=(const KeeperWatch&) = delete;
 
 private:
-    Descriptor over_; // an event: nothing to watch for any more
+    Descriptor over_; // eventfd that tells the thread to exit
     std::thread thread_;
 };
 

@@ -1,4 +1,4 @@
-// rowq ls: rows in claim order.
+// rowq ls: lists jobs in claim order.
 #include "commands.hpp"
 #include "db/values.hpp"
 #include "ops/inspect.hpp"
@@ -55,7 +55,7 @@ void print_rows(
 void run(const Globals& globals, const LsCommand& command) {
     if ((command.state == "dead") == command.dead_letter.empty())
         throw UsageError(
-            "--state dead and --dead-letter come together: which rows, and the name that \"rowq work\" gives their place");
+            "--state dead and --dead-letter must be used together; pass the same --dead-letter as to \"rowq work\"");
     auto description = describe(globals);
     if (!command.dead_letter.empty() && !detail::Table(description).has(detail::Role::queue))
         detail::set_table(description, command.dead_letter);
@@ -72,15 +72,15 @@ void run(const Globals& globals, const LsCommand& command) {
 void add_ls(CLI::App& app, const Globals& globals) {
     const auto command = std::make_shared<LsCommand>();
     auto* ls =
-        app.add_subcommand("ls", "List rows with state, attempt and due time, in claim order");
+        app.add_subcommand("ls", "List jobs with state, attempt and due time, in claim order");
     ls->footer("Example:\n  rowq ls --state delayed --limit 50");
     ls->add_option(
-          "--state", command->state, "Only rows that are due, delayed, running, done or dead")
+          "--state", command->state, "Only jobs that are due, delayed, running, done or dead")
         ->check(CLI::IsMember({"due", "delayed", "running", "done", "dead"}));
     ls->add_option(
         "--dead-letter", command->dead_letter,
-        "With --state dead: the group (or, in a table without groups, the table) that \"rowq work\" moves them to");
-    ls->add_option("--limit", command->limit, "Rows at most. Default: 20")
+        "With --state dead: the dead-letter queue (a table if there is no queue column)");
+    ls->add_option("--limit", command->limit, "Maximum number of jobs. Default: 20")
         ->check(CLI::Range(1, 1'000'000'000));
     ls->add_flag("--payload", command->payload, "Show the beginning of each payload");
     ls->callback([&globals, command] { run(globals, *command); });

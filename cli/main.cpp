@@ -1,4 +1,4 @@
-// The rowq program: global options, commands, exit codes.
+// The CLI's entry point: global options, command dispatch and exit codes.
 #include "commands.hpp"
 #include "first_process.hpp"
 #include "table/one_line.hpp"
@@ -19,21 +19,22 @@
 namespace {
 
 constexpr const char* about =
-    "Durable task queues in your own SQL tables.\n"
+    "Durable job queues in your own SQL tables.\n"
     "\n"
     "  rowq init                                create a table in sqlite:rowq.db\n"
     "  rowq push 'hello'                        enqueue a payload\n"
-    "  rowq work --exec 'cat; echo' --drain     run a command for each row\n"
-    "  rowq stats                               see what waits\n"
+    "  rowq work --exec 'cat; echo' --drain     run a command for each job\n"
+    "  rowq stats                               count the jobs in each queue\n"
     "\n"
-    "The same with --db postgresql://user@host/db, or ROWQ_DB set to it.";
+    "For another database, pass --db postgresql://user@host/db or set ROWQ_DB.";
 
 int failed(int code, const char* text) {
     rowq::cli::print_error(fmt::format("rowq: {}\n", rowq::detail::on_one_line(text)));
     return code;
 }
 
-// A misplaced argument may be an address with its password: what follows a scheme, up to the next blank, is left out.
+// Redacts everything from "://" to the next whitespace, because a misplaced argument may be a
+// connection URL with a password.
 std::string without_addresses(std::string text) {
     constexpr std::string_view mark = "://";
     for (auto at = text.find(mark); at != std::string::npos; at = text.find(mark, at)) {
@@ -43,13 +44,13 @@ std::string without_addresses(std::string text) {
     return text;
 }
 
-// CLI11 takes the next argument where nothing follows the equals sign.
+// Rejects `--option=`, for which CLI11 would silently use the next argument as the value.
 void refuse_empty_values(std::span<char*> arguments) {
     for (const std::string_view argument : arguments) {
         if (argument == "--") return;
         if (argument.starts_with("--") && argument.find('=') == argument.size() - 1)
             throw rowq::cli::UsageError(fmt::format(
-                "{} has nothing behind the equals sign (see \"rowq --help\")", argument));
+                "{} needs a value after the equals sign (see \"rowq --help\")", argument));
     }
 }
 
@@ -62,17 +63,15 @@ int run(int argc, char** argv) {
     app.fallthrough();
     app.add_option(
            "--db", globals.db,
-           "Database: sqlite:FILE, postgresql://.. or mysql://.. Default: sqlite:rowq.db")
+           "Connection URL: sqlite:FILE, postgresql://.. or mysql://.. Default: sqlite:rowq.db")
         ->envname("ROWQ_DB");
-    app.add_option("--table", globals.table, "Default: rowq_jobs")->each([&](const std::string&) {
-        globals.table_given = true;
-    });
+    app.add_option("--table", globals.table, "Job table. Default: rowq_jobs")
+        ->each([&](const std::string&) { globals.table_given = true; });
     app.add_option(
-        "--config", globals.config,
-        "A TOML file with descriptions of tables, routes to them, and subscriptions");
-    app.add_flag("--json", globals.json, "One JSON object a line on standard output");
-    app.add_flag("-q,--quiet", globals.quiet, "Only errors");
-    app.add_flag("-v,--verbose", globals.verbose, "Everything that happens, on standard error");
+        "--config", globals.config, "A TOML file that defines tables, routes and subscriptions");
+    app.add_flag("--json", globals.json, "Print one JSON object per line on standard output");
+    app.add_flag("-q,--quiet", globals.quiet, "Print only errors");
+    app.add_flag("-v,--verbose", globals.verbose, "Log every event to standard error");
     rowq::cli::add_init(app, globals);
     rowq::cli::add_push(app, globals);
     rowq::cli::add_work(app, globals);
@@ -96,12 +95,12 @@ int run(int argc, char** argv) {
     }
 }
 
-// Were one of the standard files closed, a database connection could get its number, and our output with it. What stands in for it here can be used the
-// other way only, so that reading or writing it still fails.
+// Opens /dev/null for any closed standard descriptor. Otherwise a database connection could reuse
+// the number and receive our output. The access mode is reversed so that I/O on it still fails.
 void occupy_standard_files() {
     for (const int file : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
-        if (fcntl(file, F_GETFD) < 0)
-            open("/dev/null", file == STDIN_FILENO ? O_WRONLY : O_RDONLY); // the first free number
+        // Open() returns the lowest free descriptor, which is `file`.
+        if (fcntl(file, F_GETFD) < 0) open("/dev/null", file == STDIN_FILENO ? O_WRONLY : O_RDONLY);
     }
 }
 
@@ -110,7 +109,7 @@ void occupy_standard_files() {
 int main(int argc, char** argv) {
     occupy_standard_files();
     if (const auto status = rowq::cli::run_beneath_first_process()) return *status;
-    // A reader that went away and a file that grew too large are errors to report, not deaths.
+    // Report a broken pipe or an exceeded file size limit as an error instead of dying.
     for (const int signal : {SIGPIPE, SIGXFSZ}) std::signal(signal, SIG_IGN);
     try {
         return run(argc, argv);

@@ -1,4 +1,4 @@
-// rowq purge: finished rows that nobody needs any more.
+// rowq purge: deletes old finished jobs.
 #include "bulk.hpp"
 #include "commands.hpp"
 
@@ -25,7 +25,7 @@ void run(const Globals& globals, const PurgeCommand& command) {
     if (!table.has(detail::Role::processed_at))
         throw UsageError(fmt::format(
             "{} keeps no finished rows to purge: without processed_at they are deleted at once; if it has such a "
-            "column, name it in a file for --config",
+            "column, declare it in the --config file",
             globals.table));
     if (command.queue) static_cast<void>(queue_to_use(description, command.queue));
     const auto database = open(globals);
@@ -40,16 +40,16 @@ void run(const Globals& globals, const PurgeCommand& command) {
 void add_purge(CLI::App& app, const Globals& globals) {
     const auto command = std::make_shared<PurgeCommand>();
     auto* purge = app.add_subcommand(
-        "purge", "Delete rows that were finished long ago, in a table that keeps them");
+        "purge", "Delete old finished jobs from a table with a processed_at column");
     purge->footer("Example:\n  rowq --config rowq.toml --table email_jobs purge --older-than 168h\n"
-                  "where rowq.toml names the column that says when: processed_at = \"..\"");
+                  "where rowq.toml names the completion time column: processed_at = \"..\"");
     purge
         ->add_option(
             "--older-than", command->older_than,
-            "How long ago they were finished, by the database's clock: 500ms, 30s, 5m, 2h")
+            "Minimum time since completion, by the database's clock: 500ms, 30s, 5m, 2h")
         ->required();
-    purge->add_option("--queue", command->queue, "Only rows of this group. Default: all groups");
-    purge->add_option("--limit", command->limit, "Rows at most. Default: all")
+    purge->add_option("--queue", command->queue, "Only jobs in this queue. Default: all queues");
+    purge->add_option("--limit", command->limit, "Maximum number of jobs. Default: all")
         ->check(CLI::Range(1, 1'000'000'000));
     purge->callback([&globals, command] { run(globals, *command); });
 }

@@ -1,4 +1,4 @@
-// rowq push: rows from an argument or standard input.
+// rowq push: enqueues jobs from an argument or standard input.
 #include "commands.hpp"
 #include "db/database.hpp"
 #include "db/values.hpp"
@@ -31,7 +31,8 @@ struct PushCommand {
     bool lines = false;
 };
 
-// A file may be anything: what is no text is stored as bytes, or other readers would take it for a text that ends early.
+// Stores invalid UTF-8 or content with NUL bytes as binary. As text, other readers might truncate
+// it.
 std::vector<Value> encode_payload(std::string content) {
     std::vector<Value> row;
     if (detail::db::is_utf8(content) && content.find('\0') == std::string::npos)
@@ -128,11 +129,10 @@ void add_push(CLI::App& app, const Globals& globals) {
     push->footer(
         "Example:\n  rowq push '{\"to\": \"ada@example.org\"}' --delay 5m\n  ls *.jpg | rowq push --lines --queue images");
     push->add_option(
-        "PAYLOAD", command->payload, "What the worker gets; - or nothing: standard input");
-    auto* queue = push->add_option("--queue", command->queue, "Default: default");
+        "PAYLOAD", command->payload, "The job's payload; omit it or pass - to read standard input");
+    auto* queue = push->add_option("--queue", command->queue, "Queue name. Default: default");
     push->add_option(
-            "--route", command->route,
-            "In place of a table and group: a name with a route in --config")
+            "--route", command->route, "A route name from --config, instead of --table and --queue")
         ->excludes(queue);
     push->add_option(
             "--priority", command->priority, "An integer; smaller is claimed first. Default: 0")
@@ -140,14 +140,17 @@ void add_push(CLI::App& app, const Globals& globals) {
             std::int64_t number = 0;
             const auto read = std::from_chars(text.data(), text.data() + text.size(), number);
             return std::string(
-                read.ec == std::errc::result_out_of_range ? "a priority has 64 bits: " + text : "");
+                read.ec == std::errc::result_out_of_range
+                    ? "a priority must fit in 64 bits: " + text
+                    : "");
         });
-    push->add_option("--delay", command->delay, "How long until it is due: 500ms, 30s, 5m, 2h");
+    push->add_option("--delay", command->delay, "Time until the job is due: 500ms, 30s, 5m, 2h");
     push->add_option(
             "--header", command->headers,
             "NAME=VALUE, may be repeated; workers get them as JSON in ROWQ_HEADERS")
         ->allow_extra_args(false);
-    push->add_flag("--lines", command->lines, "One row per line of standard input, all or none");
+    push->add_flag(
+        "--lines", command->lines, "Enqueue one job per line of standard input, atomically");
     push->callback([&globals, command] { run(globals, *command); });
 }
 

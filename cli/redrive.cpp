@@ -1,4 +1,4 @@
-// rowq redrive: dead rows back to work.
+// rowq redrive: moves dead letters back to a queue.
 #include "bulk.hpp"
 #include "commands.hpp"
 
@@ -21,15 +21,15 @@ struct RedriveCommand {
 
 void check_places(const Globals& globals, const RedriveCommand& command, bool has_queues) {
     if (has_queues && command.to.empty())
-        throw UsageError(
-            "--to: which group do the rows go back to? They do not tell where they came from");
+        throw UsageError("--to is required: dead letters do not record their original queue");
     if (!has_queues && !command.to.empty())
         throw UsageError(fmt::format(
-            "--to: the table has no groups, so rows go from the table {} to {}: leave --to out",
+            "--to: the table has no queue column, so jobs move from table {} to {}: leave --to out",
             command.from, globals.table));
     if (command.from == (has_queues ? command.to : globals.table))
         throw UsageError(fmt::format(
-            "--from: {} is where the rows are to go: name their dead letter", command.from));
+            "--from: {} is also the destination; name the dead-letter queue or table",
+            command.from));
 }
 
 void run(const Globals& globals, const RedriveCommand& command) {
@@ -44,7 +44,7 @@ void run(const Globals& globals, const RedriveCommand& command) {
     const auto named = static_cast<std::int64_t>(redrive.ids.size());
     if (moved < named)
         throw std::runtime_error(fmt::format(
-            "--id: {} of {} rows were not moved, since they are not in {} or are in work there",
+            "--id: {} of {} jobs were not moved, since they are not in {} or are running",
             named - moved, named, command.from));
 }
 
@@ -53,19 +53,20 @@ void run(const Globals& globals, const RedriveCommand& command) {
 void add_redrive(CLI::App& app, const Globals& globals) {
     const auto command = std::make_shared<RedriveCommand>();
     auto* redrive = app.add_subcommand(
-        "redrive", "Move dead rows back to work, where they begin anew: attempt 1, due now");
+        "redrive", "Move dead letters back to a queue, due now and reset to attempt 1");
     redrive->footer(
         "Example:\n  rowq ls --state dead --dead-letter failed\n  rowq redrive --from failed --to default");
     redrive
         ->add_option(
-            "--from", command->from,
-            "The group (or, in a table without groups, the table) that \"rowq work\" moves them to")
+            "--from", command->from, "The dead-letter queue (a table if there is no queue column)")
         ->required();
     redrive->add_option(
-        "--to", command->to, "The group that they go back to; not in a table without groups");
-    auto* id = redrive->add_option("--id", command->ids, "Only this row; may be repeated")
-                   ->allow_extra_args(false);
-    redrive->add_option("--limit", command->limit, "Rows at most, by id. Default: all")
+        "--to", command->to, "The destination queue; omit it if the table has no queue column");
+    auto* id =
+        redrive->add_option("--id", command->ids, "Only the job with this id; may be repeated")
+            ->allow_extra_args(false);
+    redrive
+        ->add_option("--limit", command->limit, "Maximum number of jobs, in id order. Default: all")
         ->check(CLI::Range(1, 1'000'000'000))
         ->excludes(id);
     redrive->callback([&globals, command] { run(globals, *command); });

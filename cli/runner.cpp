@@ -1,4 +1,4 @@
-// What a command gets, and what its end says.
+// Builds a command's input and environment, and maps its exit status to an outcome.
 #include "runner.hpp"
 
 #include "common.hpp"
@@ -21,7 +21,8 @@ namespace {
 constexpr int drop_code = 65;
 constexpr int retry_code = 75;
 
-// Descriptors, memory, processes; a broken pipe is that to a keeper that was killed.
+// True if the system ran out of descriptors, memory, disk space or processes, or if the watchdog
+// was killed (broken pipe).
 bool is_no_fault_of_the_row(const std::error_code& code) {
     return code == std::errc::too_many_files_open ||
            code == std::errc::too_many_files_open_in_system ||
@@ -62,7 +63,7 @@ Outcome Runner::run_batch(
     for (std::size_t i = 0; i < payloads.size(); ++i) {
         const auto& delivery = deliveries[i];
         auto headers = Json::parse(delivery.headers(), nullptr, false);
-        if (headers.is_discarded()) headers = delivery.headers(); // no JSON: as text
+        if (headers.is_discarded()) headers = delivery.headers(); // pass invalid JSON as a string
         const Json id = std::visit([](const auto& value) { return Json(value); }, delivery.id());
         const Json row{
             {"id", id},
@@ -86,7 +87,7 @@ Command Runner::command(std::string input, const Delivery& first) const {
         options_.output_to_errors};
 }
 
-// Its time is over when others may run all of the rows already, or when the grace period is.
+// Terminates the command if all its jobs have lost their claims or the grace period has ended.
 Outcome Runner::run(const Command& command, std::span<const Delivery> deliveries) const try {
     std::optional<std::chrono::steady_clock::time_point> last_moment;
     const auto is_lost = [](const Delivery& delivery) { return delivery.lost(); };
@@ -109,7 +110,7 @@ Outcome Runner::run(const Command& command, std::span<const Delivery> deliveries
 Outcome Runner::outcome_of(const CommandEnd& end) const {
     if (end.timed_out)
         throw std::runtime_error(fmt::format("timed out after {} ms", options_.timeout->count()));
-    if (end.terminated) throw std::runtime_error("ended before it was done");
+    if (end.terminated) throw std::runtime_error("the command was terminated before it finished");
     if (end.signal != 0) throw std::runtime_error(fmt::format("killed by signal {}", end.signal));
     if (end.exit_code == 0) return ack();
     if (end.exit_code == drop_code) return drop();
@@ -122,7 +123,7 @@ std::string Utf8Text::decode(std::string_view payload) const {
         static_cast<void>(nlohmann::json(payload).dump());
     } catch (const nlohmann::json::type_error&) {
         throw std::runtime_error(
-            "the payload is no UTF-8 text: such rows are for a worker without --batch");
+            "the payload is not UTF-8 text; use a worker without --batch for binary payloads");
     }
     return std::string(payload);
 }

@@ -1,4 +1,4 @@
-// A shell command as a handler: of single rows, or of batches.
+// Adapts a shell command as a handler for single jobs or batches.
 #pragma once
 
 #include "exec.hpp"
@@ -20,8 +20,8 @@ class Runner {
 public:
     struct Options {
         std::string text;                // for sh -c
-        std::chrono::milliseconds grace; // from a stop until it is told to end
-        std::function<bool()> stops;     // whether the broker does
+        std::chrono::milliseconds grace; // time from the start of shutdown to SIGTERM
+        std::function<bool()> stops;     // whether the broker is shutting down
         std::optional<std::chrono::milliseconds> timeout;
         bool output_to_errors = false;
     };
@@ -29,10 +29,11 @@ public:
     Runner(const CommandKeeper& keeper, Options options)
         : keeper_(keeper), options_(std::move(options)) {}
 
-    // The payload on standard input, the rest in the environment. Throws for an end that is no outcome.
+    // Passes the payload on standard input and the metadata in the environment. Throws if the
+    // command times out, is killed, or exits with a code that maps to no outcome.
     [[nodiscard]] Outcome run(const std::string& payload, const Delivery& delivery) const;
 
-    // One line of JSON for each row on standard input.
+    // Passes one line of JSON per job on standard input.
     [[nodiscard]] Outcome run_batch(
         std::span<const std::string> payloads, std::span<const Delivery> deliveries) const;
 
@@ -45,7 +46,7 @@ private:
     Options options_;
 };
 
-// Payloads that fit a line of JSON.
+// A codec that accepts only valid UTF-8, because batch payloads are embedded in JSON.
 struct Utf8Text {
     [[nodiscard]] std::string decode(std::string_view payload) const;
 };

@@ -1,4 +1,4 @@
-// A look at every process: a session has no other list of its members.
+// Finds a session's processes by scanning /proc, since the kernel offers no direct list.
 #include "session.hpp"
 
 #include <dirent.h>
@@ -15,12 +15,12 @@ namespace rowq::cli {
 
 namespace {
 
-// The session that a process belongs to and whether it still runs, as the kernel tells; {0, false} for one that is gone.
+// Returns a process's session id and whether it is alive, or {0, false} if it no longer exists.
 std::pair<pid_t, bool> session_of(const char* process) {
     std::ifstream file(std::string("/proc/") + process + "/stat");
     std::string text;
     std::getline(file, text);
-    const auto name_end = text.rfind(')'); // a name may hold anything
+    const auto name_end = text.rfind(')'); // the process name may itself contain ')'
     if (name_end == std::string::npos) return {0, false};
     std::istringstream rest(text.substr(name_end + 1));
     char state = 0;
@@ -39,12 +39,13 @@ bool signal_session(pid_t session, int signal) {
         if (session_of(entry->d_name) != std::pair{session, true}) continue;
         found = kill(std::atoi(entry->d_name), signal) == 0 || found;
     }
-    // Without a descriptor to look with, those that made no process group of their own can still be told.
+    // The scan fails if descriptors have run out, so fall back to the leader's process
+    // group.
     if (!found) kill(-session, signal);
     return found;
 }
 
-// Processes may start others between our look and our signal.
+// Repeats the scan, because a process may fork between being found and being killed.
 void end_session(pid_t session) {
     for (int tries = 0; tries < 20 && signal_session(session, SIGKILL); ++tries) {
     }

@@ -1,14 +1,14 @@
-// The processes of a session, found in /proc: all that a command has started, whatever process groups they made.
+// Signals all processes in a command's session, whatever their process group.
 #pragma once
 
 #include <sys/types.h>
 
 namespace rowq::cli {
 
-// To each of them. True if there was one.
+// Sends `signal` to every process in the session. Returns true if any was found and signalled.
 bool signal_session(pid_t session, int signal);
 
-// SIGKILL to each, and to those that they start meanwhile.
+// Sends SIGKILL to every process in the session, including those forked meanwhile.
 void end_session(pid_t session);
 
 } // namespace rowq::cli

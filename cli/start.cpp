@@ -1,5 +1,5 @@
-// As vfork does it: the child borrows our memory until it becomes the command. Copying a process with threads and buffers costs more than
-// most commands do.
+// Spawns commands like vfork(): the child shares our memory until exec. Forking a process with many
+// threads and buffers would cost more than most commands do.
 #include "start.hpp"
 
 #include "input_file.hpp"
@@ -21,7 +21,8 @@
 extern char** environ; // NOLINT: POSIX declares it so
 
 #if defined(__SANITIZE_THREAD__)
-// clone() under the name that ThreadSanitizer leaves alone: else it takes the call for a fork, and ignores from then on what orders this thread's memory.
+// An alias of clone() that ThreadSanitizer does not intercept. It would treat clone() as a fork and
+// ignore this thread's synchronization from then on.
 extern "C" int __clone(int (*)(void*), void*, int, void*, ...); // NOLINT: the C library's
 constexpr auto begin_process = __clone;
 #else
@@ -32,9 +33,9 @@ namespace rowq::cli {
 
 namespace {
 
-constexpr std::size_t max_variable = 131'072; // MAX_ARG_STRLEN, with its name and its end
+constexpr std::size_t max_variable = 131'072; // MAX_ARG_STRLEN, including the name and NUL
 
-// All signals wait while it lives.
+// Blocks all signals on this thread for the object's lifetime.
 class SignalsHeld {
 public:
     SignalsHeld() noexcept {
@@ -50,27 +51,28 @@ private:
     sigset_t former_{};
 };
 
-// For the child; all but `error` is read only.
+// The arguments for the child process, which writes only `error`.
 struct Plan {
     char* const* arguments;
     char* const* environment;
     int input;
     bool output_to_errors;
     int keeper;
-    unsigned own_files; // from this number on
+    unsigned own_files; // the first descriptor to close on exec
     pid_t parent;
-    int error = 0; // why it did not become the command
+    int error = 0; // errno if the command could not be started
 };
 
-// Runs in our memory while this thread waits: it allocates nothing, takes no lock, and calls the kernel itself, since sanitizers note what
-// passes through the C library as this process's doing. No signal gets through until none of our handlers is left.
+// The child's entry point. It shares the parent's memory, so it must not allocate or lock. It uses
+// raw system calls because sanitizers would attribute libc calls to the parent. Signals stay
+// blocked until the parent's handlers have been reset.
 __attribute__((no_sanitize("address"), no_sanitize("thread"), no_sanitize("undefined"))) int become(
     void* given) {
     Plan& plan = *static_cast<Plan*>(given);
     const auto self = static_cast<pid_t>(syscall(SYS_getpid));
     syscall(SYS_setsid);
     syscall(SYS_prctl, PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
-    // Without a keeper it could outlive its worker.
+    // Register with the watchdog, or fail: an unregistered command could outlive its worker.
     if (syscall(SYS_write, plan.keeper, &self, sizeof self) != sizeof self) {
         plan.error = errno;
         return 127;
@@ -83,14 +85,14 @@ __attribute__((no_sanitize("address"), no_sanitize("thread"), no_sanitize("undef
     for (const int signal : {SIGPIPE, SIGXFSZ, SIGINT, SIGTERM})
         syscall(SYS_rt_sigaction, signal, nothing.data(), nullptr, mask_size);
     syscall(SYS_rt_sigprocmask, SIG_SETMASK, nothing.data(), nullptr, mask_size);
-    // Not all libraries say of their sockets that no other program is to have them.
+    // Not every client library sets close-on-exec on its sockets.
     syscall(SYS_close_range, plan.own_files, ~0U, CLOSE_RANGE_CLOEXEC);
     syscall(SYS_execve, "/bin/sh", plan.arguments, plan.environment);
     plan.error = errno;
     return 127;
 }
 
-// Variables of the same name are replaced, not doubled.
+// Returns this process's environment with the command's variables added or overriding.
 std::vector<std::string> merged_environment(const Command& command) {
     std::vector<std::string> merged;
     for (char** entry = environ; *entry != nullptr; ++entry) {
@@ -104,8 +106,8 @@ std::vector<std::string> merged_environment(const Command& command) {
     for (const auto& variable : merged) {
         if (variable.size() >= max_variable)
             throw std::runtime_error(
-                "the row's " + variable.substr(0, variable.find('=')) +
-                " is longer than the 128 KiB that a command's environment takes");
+                "the job's " + variable.substr(0, variable.find('=')) +
+                " is longer than the 128 KiB limit for an environment variable");
     }
     return merged;
 }
@@ -129,7 +131,7 @@ Started start(const CommandKeeper& keeper, const Command& command) {
               keeper.pipe(),    keeper.own_files(), getpid()};
     alignas(std::max_align_t) std::array<std::byte, 32'768> stack; // NOLINT: the child's to fill
     int ended = -1;
-    const SignalsHeld held; // until the child is itself, our handlers would run in it
+    const SignalsHeld held; // keeps our signal handlers from running in the child before exec
     const pid_t process = begin_process(
         become, stack.data() + stack.size(), CLONE_VM | CLONE_VFORK | CLONE_PIDFD | SIGCHLD, &plan,
         &ended);

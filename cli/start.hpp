@@ -1,4 +1,4 @@
-// From a command's description to its process.
+// Spawns the process for a command.
 #pragma once
 
 #include "descriptor.hpp"
@@ -7,12 +7,12 @@
 namespace rowq::cli {
 
 struct Started {
-    pid_t process = -1; // and its session
-    Descriptor ended;   // readable once it has ended
+    pid_t process = -1; // also the session id
+    Descriptor ended;   // a pidfd that becomes readable when the process exits
 };
 
-// The command ends with the thread that calls this, if not before. Throws std::system_error, or std::runtime_error for a row that no
-// command can take.
+// Starts the command, which is killed if the calling thread exits. Throws std::system_error, or
+// std::runtime_error if an environment variable is too long.
 [[nodiscard]] Started start(const CommandKeeper& keeper, const Command& command);
 
 } // namespace rowq::cli

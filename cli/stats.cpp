@@ -1,4 +1,4 @@
-// rowq stats: how much waits, and for how long.
+// rowq stats: shows the size and age of each queue's backlog.
 #include "commands.hpp"
 #include "ops/inspect.hpp"
 
@@ -22,7 +22,7 @@ std::int64_t waiting(const detail::ops::QueueStats& queue) {
     return queue.due + queue.delayed + queue.running.value_or(0);
 }
 
-// `before`: the same a second ago, for how fast the queue grows; null on the first look.
+// `before` holds the backlog sizes of a second ago, for the growth rate. It is null the first time.
 void print_queues(
     const Queues& queues, const std::map<std::string, std::int64_t>* before, bool json,
     Timestamp now) {
@@ -79,11 +79,11 @@ void run(const Globals& globals, bool watch) {
 void add_stats(CLI::App& app, const Globals& globals) {
     const auto watch = std::make_shared<bool>(false);
     auto* stats = app.add_subcommand(
-        "stats", "Count rows by group: due, delayed, in work, done; age of the oldest due row");
+        "stats",
+        "Count due, delayed, running and done jobs per queue; show the oldest due job's age");
     stats->footer("Example:\n  rowq stats --watch");
     stats->add_flag(
-        "--watch", *watch,
-        "Again every second, with how many more or fewer there are, until interrupted");
+        "--watch", *watch, "Refresh every second and show the backlog's change, until interrupted");
     stats->callback([&globals, watch] { run(globals, *watch); });
 }
 

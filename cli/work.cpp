@@ -1,4 +1,4 @@
-// rowq work: a shell command for each row.
+// rowq work: runs a shell command for each job.
 #include "commands.hpp"
 #include "config.hpp"
 #include "runner.hpp"
@@ -31,7 +31,7 @@ struct WorkCommand {
     bool fifo = false;
 };
 
-// A queue and what is to be done with its rows.
+// A queue and the options for consuming it.
 struct Service {
     Route route;
     WorkOptions options;
@@ -51,10 +51,9 @@ Service from_command_line(const Globals& globals, const WorkCommand& command) {
         throw UsageError("--exec: the command is empty");
     if (command.key && command.key->empty()) throw UsageError("--key: the key is empty");
     if (options.max_attempts.has_value() == options.dead_letter.empty())
-        throw UsageError(
-            "--max-attempts and --dead-letter come together: after how many runs, and where the row goes then");
+        throw UsageError("--max-attempts and --dead-letter must be used together");
     if (options.fifo_all && options.queue)
-        throw UsageError("--fifo-all reads every group: leave --queue out, or use --fifo");
+        throw UsageError("--fifo-all reads every queue: leave --queue out, or use --fifo");
     auto description = describe(globals, command.key.value_or(""));
     if (command.fifo || options.fifo_all) in_order(description);
     auto queue = options.fifo_all ? "" : queue_to_use(description, options.queue);
@@ -63,9 +62,9 @@ Service from_command_line(const Globals& globals, const WorkCommand& command) {
 
 std::vector<Service> from_file(const Globals& globals) {
     if (globals.config.empty())
-        throw UsageError("--exec says what to run; or serve the subscriptions of a file: --config");
+        throw UsageError("nothing to run: pass --exec, or --config with a [[subscription]]");
     if (globals.table_given)
-        throw UsageError("--table: each [[subscription]] of the file names its own; or say --exec");
+        throw UsageError("--table requires --exec: each [[subscription]] names its own table");
     std::vector<Service> services;
     for (const auto& one : configured(globals).subscriptions) {
         Globals of_table = globals;
@@ -80,7 +79,7 @@ std::vector<Service> from_file(const Globals& globals) {
     }
     if (services.empty())
         throw UsageError(fmt::format(
-            "{} has no [[subscription]] to serve: add one, or say --exec", globals.config));
+            "{} has no [[subscription]] to serve: add one, or pass --exec", globals.config));
     return services;
 }
 
@@ -134,7 +133,7 @@ void run(const Globals& globals, const WorkCommand& command) {
                         : globals.verbose ? Detail::everything
                                           : Detail::usual;
     const auto observer = std::make_shared<WorkObserver>(detail, globals.json);
-    // The runner ends commands when the grace period is over; the broker waits for that.
+    // The runner terminates commands when the grace period ends. Give it time to reach SIGKILL.
     const auto grace = command.grace + 3'500ms;
     Broker broker(
         existing(globals.db),
@@ -146,7 +145,7 @@ void run(const Globals& globals, const WorkCommand& command) {
         const KeeperWatch watch(keeper, [&] {
             keeper_died = true;
             print_error(
-                "rowq: the process that ends the commands of a killed worker was killed itself: stopping\n");
+                "rowq: the watchdog process that cleans up commands was killed: stopping\n");
             broker.request_stop();
         });
         broker.run();
@@ -155,20 +154,21 @@ void run(const Globals& globals, const WorkCommand& command) {
     if (!globals.quiet)
         print_error(fmt::format(
             "{}rowq: {}\n", isatty(STDERR_FILENO) != 0 ? "\r" : "", observer->summary()));
-    if (keeper_died) throw std::runtime_error("stopped before its time: start it again");
+    if (keeper_died)
+        throw std::runtime_error("stopped because the watchdog process died; restart rowq work");
 }
 
 } // namespace
 
 void add_work(CLI::App& app, const Globals& globals) {
     const auto command = std::make_shared<WorkCommand>();
-    auto* work = app.add_subcommand("work", "Run a command for each row, until stopped");
+    auto* work = app.add_subcommand("work", "Run a command for each job, until stopped");
     work->footer(
-        "The command gets the payload on standard input and ROWQ_ID, ROWQ_ATTEMPT, ROWQ_QUEUE and ROWQ_HEADERS in its\n"
-        "environment. Exit 0: done. 65: dropped. 75: retried at once. Anything else, or a signal: retried with back-off.\n"
-        "With --batch the command runs once for many rows: one JSON object a line on standard input, with id, attempt, group,\n"
-        "headers and payload. Its exit status holds for all of them.\n"
-        "Without --exec, the subscriptions of the file that --config names are served, all at once.\n"
+        "The command gets the payload on standard input, and ROWQ_ID, ROWQ_ATTEMPT, ROWQ_QUEUE and\nROWQ_HEADERS in its environment.\n"
+        "Exit status 0 acks the job, 65 drops it and 75 retries it immediately. Any other status, or a\nsignal, retries it with backoff.\n"
+        "With --batch, standard input has one JSON object per line, with id, attempt, queue,\n"
+        "headers and payload. The exit status applies to the whole batch.\n"
+        "Without --exec, rowq runs all subscriptions in the --config file.\n"
         "Example:\n  rowq work --exec './resize.sh' --queue images --workers 4 --max-attempts 5 --dead-letter failed");
     auto& options = command->options;
     auto* exec = work->add_option("--exec", options.exec, "The command, run by sh -c");
@@ -180,37 +180,39 @@ void add_work(CLI::App& app, const Globals& globals) {
             name, [name, &value](const std::string& given) { value = duration(name, given); },
             text);
     };
-    add("--queue", options.queue, "The group to read. Default: default");
-    add("--workers", options.workers, "Commands at once. Default: 1")->check(CLI::Range(1, 10'000));
-    add("--batch", options.batch, "Rows a command gets at once, at most")
+    add("--queue", options.queue, "The queue to consume. Default: default");
+    add("--workers", options.workers, "Number of concurrent commands. Default: 1")
+        ->check(CLI::Range(1, 10'000));
+    add("--batch", options.batch, "Maximum number of jobs per command run")
         ->check(CLI::Range(1, 1'000'000));
-    add("--max-attempts", options.max_attempts, "Runs of a row before it moves to the dead letter")
+    add("--max-attempts", options.max_attempts, "Attempts before a job is dead-lettered")
         ->check(CLI::Range(1, 1'000'000));
     add("--dead-letter", options.dead_letter,
-        "The group (or, in a table without groups, the table) it moves to");
+        "The dead-letter queue (a table if there is no queue column)");
     add_span(
         "--lease", options.lease,
-        "Lease form: how long a dead worker's rows stay taken. Default: 30s")
+        "Lease length: time until a crashed worker's jobs are redelivered. Default: 30s")
         ->needs(exec);
-    add_span("--timeout", options.timeout, "End a command that runs longer")->needs(exec);
-    add_span("--poll", options.poll, "How often to look for work when there is none. Default: 1s")
+    add_span("--timeout", options.timeout, "Terminate a command that runs longer than this")
+        ->needs(exec);
+    add_span("--poll", options.poll, "Poll interval while the queue is idle. Default: 1s")
         ->needs(exec);
     add_span(
         "--grace", command->grace,
-        "How long running commands may go on after SIGINT or SIGTERM. Default: 30s");
+        "How long running commands may continue after SIGINT or SIGTERM. Default: 30s");
     add("--key", command->key,
-        "Advisory lock form: what rows exclude each other by, e.g. \"account-{account}\"");
+        "Advisory lock key, e.g. \"account-{account}\"; jobs with equal keys run one at a time");
     work->add_flag(
             "--fifo", command->fifo,
-            "One row of the group at a time, in order, across all workers that say so")
+            "Run the queue's jobs one at a time, in order, across all workers that use --fifo")
         ->needs(exec);
     work->add_flag(
             "--fifo-all", options.fifo_all,
-            "Every group of the table, each in order, as many at a time as there are workers")
+            "Consume every queue of the table, each in order, up to --workers queues at a time")
         ->needs(exec);
     work->add_flag(
         "--drain", command->drain,
-        "Stop when no row of the group is left, delayed ones and those in work elsewhere included");
+        "Exit when the queue is empty, counting delayed jobs and jobs running elsewhere");
     work->callback([&globals, command, exec] {
         command->has_exec = exec->count() > 0;
         run(globals, *command);

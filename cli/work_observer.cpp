@@ -1,4 +1,4 @@
-// Events as text, as JSON and as counts.
+// Counts broker events and prints them as text or JSON.
 #include "work_observer.hpp"
 
 #include "common.hpp"
@@ -48,7 +48,7 @@ void WorkObserver::on(const Event& event) noexcept try {
     if (json_ && concerns_a_delivery(event.kind)) print_json(event);
     print(event);
 } catch (...) {
-    return; // what cannot be written must not stop the work
+    return; // a logging failure must not stop the worker
 }
 
 void WorkObserver::count(const Event& event) noexcept {

@@ -1,4 +1,4 @@
-// What rowq work tells while it runs, and counts for its last line.
+// Reports events while `rowq work` runs and counts outcomes for the final summary.
 #pragma once
 
 #include <rowq/observer.hpp>
@@ -18,19 +18,20 @@ class WorkObserver final : public Observer {
 public:
     enum class Detail { errors_only, usual, everything };
 
-    // json: events of deliveries as JSON lines on standard output.
+    // With `json`, job events are also printed as JSON lines on standard output.
     WorkObserver(Detail detail, bool json);
     void on(const Event& event) noexcept override;
 
-    // Called once when standard output cannot be written any more. Set before events come.
+    // Sets a callback that runs once if writing to standard output fails. Call before any event.
     void when_output_fails(std::function<void()> action) { output_failed_ = std::move(action); }
-    // Throws what print_json() threw.
+    // Rethrows the error from a failed write to standard output, if there was one.
     void check_output() const;
 
-    // The broker is. A delivery's stop token also stops when its lease has ended and may yet be renewed.
+    // Whether the broker is shutting down. A delivery's stop token cannot answer that, because it
+    // also fires when a lease has expired but may still be renewed.
     [[nodiscard]] bool stopping() const noexcept { return stopping_; }
 
-    // "12 done, 1 dropped, 3 retried, 0 dead".
+    // Returns a line such as "12 done, 1 dropped, 3 retried, 0 dead".
     [[nodiscard]] std::string summary() const;
 
 private:

@@ -1,4 +1,4 @@
-// Handlers that are coroutines of Asio: thousands in work on a few threads.
+// Runs Asio coroutines as handlers, so that a few threads can keep thousands of jobs in flight.
 #pragma once
 
 #include <rowq/delivery.hpp>
@@ -26,20 +26,23 @@ inline void fail(Delivery& delivery, const std::exception_ptr& thrown) {
     } catch (const std::exception& error) {
         delivery.fail(error);
     } catch (...) {
-        delivery.fail(std::runtime_error("the handler threw something that is no std::exception"));
+        delivery.fail(
+            std::runtime_error("the handler threw something that is not a std::exception"));
     }
 }
 
-// g++ 12 destroys temporaries of a co_await twice, so what is awaited has a name.
+// g++ 12 destroys temporaries in a co_await expression twice, so await only named objects.
 inline asio::awaitable<Outcome> acked(asio::awaitable<void> running) {
     co_await std::move(running);
     co_return ack();
 }
 
-// Begins the handler's coroutine, and owns all that it refers to but the delivery. No template, since a coroutine's frame is a type that others see.
+// Starts the handler's coroutine and owns everything it refers to except the delivery. Type-erased
+// so that the handler's type does not become part of an externally visible coroutine frame.
 using Begin = std::function<asio::awaitable<Outcome>(const Delivery&)>;
 
-// Destroyed before its end, as with its io_context, it returns the row.
+// Runs the handler and settles the job. If this coroutine is destroyed early, for example with its
+// io_context, the job is released.
 inline asio::awaitable<void> run_coroutine(Begin begin, Delivery delivery) {
     std::exception_ptr thrown;
     Outcome outcome = ack();
@@ -63,10 +66,10 @@ template <class F, class Job>
     constexpr bool reads_delivery = takes_behind_first<F, const Delivery&>;
     static_assert(
         acks || std::is_same_v<Result, asio::awaitable<Outcome>>,
-        "a coroutine that handles rows returns asio::awaitable<rowq::Outcome> or asio::awaitable<void>");
+        "a coroutine handler must return asio::awaitable<rowq::Outcome> or asio::awaitable<void>");
     static_assert(
         reads_delivery || takes_behind_first<F>,
-        "a coroutine that handles rows takes (T) or (T, const rowq::Delivery&)");
+        "a coroutine handler must take (T) or (T, const rowq::Delivery&)");
     const auto call = [&] {
         if constexpr (reads_delivery)
             return handler(job, delivery);
@@ -81,12 +84,16 @@ template <class F, class Job>
 
 } // namespace detail
 
-/// Makes a handler for Broker::subscribe() of one that returns asio::awaitable<Outcome>, or awaitable<void> (= ack), and takes (T) or
-/// (T, const Delivery&), by value or const reference; both live until the coroutine has ended. It runs on `executor`, and its row is settled when it ends;
-/// an exception follows Subscription::on_failure. Where the coroutine is destroyed first, the row returns.
+/// Adapts a coroutine for Broker::subscribe(). Requires standalone Asio.
 ///
-/// Take the lease form, in which a row in work holds no connection, and say by Subscription::max_in_flight how many may be in work at once. The executor's
-/// threads must run until the broker has stopped. Needs standalone Asio.
+/// The job is settled when the coroutine finishes, or released if it is destroyed first. Exceptions
+/// go to Subscription::on_failure(). Use the lease strategy, in which a running job holds no
+/// connection, and set the concurrency with Subscription::max_in_flight().
+///
+/// @param executor Runs the coroutines. Its threads must keep running until the broker has stopped.
+/// @param handler Takes (T) or (T, const Delivery&), with T by value or const reference. Both
+///   arguments live until the coroutine finishes. Returns asio::awaitable<Outcome>, or
+///   asio::awaitable<void> to ack.
 template <class F>
 [[nodiscard]] auto on_executor(asio::any_io_executor executor, F handler) {
     using Job = detail::TakenBy<F>;

@@ -16,42 +16,51 @@
 
 namespace rowq {
 
-/// How a broker behaves; every member has a default.
+/// Configures a Broker. Every option has a default.
 class BrokerOptions {
 public:
-    /// Default lease of its subscriptions. At least 1 s. Default: 30 s.
+    /// Sets the default for Subscription::lease().
+    /// @param length At least 1 s. Default: 30 s.
     BrokerOptions& lease(std::chrono::milliseconds length) { return lease_ = length, *this; }
-    /// How long running handlers may go on after a stop. Default: 30 s.
+    /// Sets how long running handlers may continue after shutdown begins. Default: 30 s.
     BrokerOptions& grace(std::chrono::milliseconds period) { return grace_ = period, *this; }
-    /// Connections at most, at least 2; on SQLite, sessions that read. Claims of the row lock and advisory lock forms leave the last one to
-    /// others. Default: 0, computed from the subscriptions: one for each delivery that may be in work in these two forms, two a subscription in
-    /// the lease form but no more than eight for all of these, and two more.
+    /// Sets the maximum number of connections (on SQLite, read connections).
+    ///
+    /// Row-lock and advisory claims never take the last connection.
+    ///
+    /// @param connections At least 2. Default: 0, which sizes the pool automatically: one for each
+    ///   job that may be in flight under a row or advisory lock, two for each lease subscription
+    ///   (at most eight in total), plus two.
     BrokerOptions& pool_size(std::size_t connections) { return pool_size_ = connections, *this; }
-    /// How long making a connection may take, all hosts of the address together; connect_timeout in a PostgreSQL address, in seconds for each
-    /// host, comes first. Default: 10 s.
+    /// Sets the timeout for connecting, across all hosts in the connection URL. Default: 10 s.
+    ///
+    /// A `connect_timeout` in a PostgreSQL URL (seconds per host) takes precedence.
     BrokerOptions& connect_timeout(std::chrono::milliseconds limit) {
         return connect_timeout_ = limit, *this;
     }
-    /// The longest that one exchange with the database may take: one claim, one settlement, all rows of one push. On a server the connection is
-    /// given up then. SQLite: the statement is stopped; without busy_timeout in the address, another process's lock is waited for as long,
-    /// too. A settlement that is blocked by a lock keeps waiting beyond this limit. Default: 30 s.
+    /// Sets the timeout for one database operation: a claim, a settlement or a whole push. Default:
+    /// 30 s.
+    ///
+    /// On timeout, a server connection is closed and a SQLite statement is interrupted. SQLite also
+    /// waits this long for another process's lock, unless the URL sets `busy_timeout`. A settlement
+    /// that is blocked by a lock keeps waiting beyond this limit.
     BrokerOptions& statement_timeout(std::chrono::milliseconds limit) {
         return statement_timeout_ = limit, *this;
     }
-    /// Who is told what happens. Default: log_observer().
+    /// Sets the observer that receives the broker's events. Default: log_observer().
     BrokerOptions& observer(std::shared_ptr<Observer> observer) {
         return observer_ = std::move(observer), *this;
     }
-    /// The wall clock that leases and due times are compared with. Default: the host's.
+    /// Sets the wall clock for leases and due times. Default: the host's system clock.
     BrokerOptions& clock(std::shared_ptr<const Clock> clock) {
         follows_database_ = false;
         return clock_ = std::move(clock), *this;
     }
-    /// That of the database's server instead, so that hosts whose clocks are wrong run no row early and take no lease over early: see
-    /// docs/leases.md for how closely it is followed. SQLite: the host's.
+    /// Uses the database server's clock, so that a host with a skewed clock neither runs jobs nor
+    /// takes over leases early. See docs/leases.md for the accuracy. SQLite uses the host's clock.
     BrokerOptions& clock(DatabaseClock) { return follows_database_ = true, *this; }
 
-    /// For a server that speaks PostgreSQL's protocol and is not PostgreSQL. Default: none.
+    /// Adapts rowq to a PostgreSQL-compatible server such as CockroachDB. Default: none.
     BrokerOptions& dialect(std::shared_ptr<const PostgresDialect> dialect) {
         return dialect_ = std::move(dialect), *this;
     }
@@ -80,39 +89,55 @@ namespace query {
 class Notifier;
 }
 
-// For publishers, which share the broker's connections and may outlive it.
+// Accessors for publishers, which share the broker's connections but may outlive it.
 [[nodiscard]] std::weak_ptr<db::Database> database_of(Broker& broker);
 [[nodiscard]] std::shared_ptr<const Clock> clock_of(Broker& broker);
 [[nodiscard]] std::weak_ptr<query::Notifier> notifier_of(Broker& broker);
-// Broker::wake() on every broker of the process.
+// Calls Broker::wake() on every broker in this process.
 void wake_process(std::string_view table, std::string_view queue);
 } // namespace detail
 
-/// Owns the connections to one database and runs its subscriptions. Members may be called from any thread, except that subscribe() and
-/// the options of a subscription come before start().
+/// Owns the connections to one database and runs its subscriptions.
 ///
 /// A broker and its publishers belong to the process that created them. In a forked child they
 /// throw `closed` and can be destroyed safely; create new ones there. See docs/publishing.md.
+///
+/// @par Thread safety
+/// Methods may be called from any thread. Add and configure subscriptions before start().
 class Broker {
 public:
-    /// @param url postgresql://user@host/db (all of libpq's options, several hosts), mysql:// or mariadb://user@host/db, sqlite:path or
-    /// sqlite::memory:. Connects to nothing yet.
-    /// @throws Error connect (not an address), dialect (no driver for it in this build), declaration (options that cannot work).
+    /// Creates a broker without connecting yet.
+    ///
+    /// @param url The connection URL: `postgresql://user@host/db` (with any libpq options and
+    ///   multiple hosts), `mysql://user@host/db`, `mariadb://user@host/db`, `sqlite:path` or
+    ///   `sqlite::memory:`.
+    /// @throws Error `connect` for a malformed URL, `dialect` if this build lacks the driver,
+    ///   `invalid_config` for invalid options.
     explicit Broker(std::string_view url, const BrokerOptions& options = {});
     Broker(Broker&&) noexcept;
     Broker& operator=(Broker&&) noexcept;
-    /// Stops first, as stop() does; then waits until each handler has returned.
+    /// Stops the broker like stop(), then waits until every handler has returned.
     ~Broker();
 
-    /// Reads the rows of one group. Handlers: (const T&), (const T&, const Delivery&), returning Outcome or void (= ack), and
-    /// (const T&, Delivery), which owns the delivery and settles it. T is what the payload decodes to, or the row type in row mode;
-    /// std::string_view and std::span<const std::byte> see the payload without a copy, for as long as DefaultCodec says. A handler of batches takes
-    /// (std::span<const T>) or (std::span<const T>, std::span<const Delivery>), and returns Outcome or void for all rows or std::vector<Outcome>
-    /// with one for each in their order: those that it leaves out at the end are retried. The handler is
-    /// called on as many threads at once as there are workers. What a handler throws follows Subscription::on_failure, unless it had
-    /// settled the delivery or passed it on.
-    /// @throws Error declaration: a group is missing, or given where the table has none; the table has no payload column. already_subscribed.
-    /// closed: the broker has started.
+    /// Subscribes a handler to one queue of a table.
+    ///
+    /// T is the decoded payload, or the row type in row mode. A handler takes one of:
+    /// - `(const T&)` or `(const T&, const Delivery&)`, optionally followed by `Tx&`. It returns an
+    ///   Outcome, or void to ack.
+    /// - `(const T&, Delivery)`. It owns the delivery, settles it and returns void.
+    /// - `(std::span<const T>)` or `(std::span<const T>, std::span<const Delivery>)` for batches.
+    ///   It returns one Outcome (or void) for all jobs, or a std::vector<Outcome> in job order. If
+    ///   the vector is too short, the remaining jobs are retried.
+    ///
+    /// Exceptions go to Subscription::on_failure(), unless the handler has already settled or moved
+    /// its delivery. With std::string_view or std::span<const std::byte> as T, the payload is not
+    /// copied; see DefaultCodec for its lifetime.
+    ///
+    /// @param handler Called concurrently by all workers of the subscription.
+    /// @param codec Decodes the payload. Default: DefaultCodec<T>.
+    /// @throws Error `invalid_config` if `queue` is missing, is given for a table without a queue
+    ///   column, or the payload column is missing; `already_subscribed` for a second subscription
+    ///   to the queue; `closed` if the broker has started.
     template <class Row, class... Members, class F, class C = std::nullptr_t>
     Subscription subscribe(
         const Table<Row, Members...>& table, std::string queue, F handler, C codec = {}) {
@@ -121,9 +146,12 @@ public:
             detail::make_handler(table, std::move(handler), std::move(codec)));
     }
 
-    /// Reads all groups of a fifo() table, those that are yet to come, too: each in its order, as many side by side as there are workers, in
-    /// turn, so that none waits for another. The group that dead letters go to is left out. Delivery::group() tells a row's.
-    /// @throws Error declaration: the description lacks fifo(). The others as above.
+    /// Subscribes to every FIFO group of a fifo() table, including groups created later.
+    ///
+    /// Each group runs in order. Workers serve the groups round-robin, so none starves. The
+    /// dead-letter queue is skipped. Delivery::queue() returns a job's group.
+    ///
+    /// @throws Error `invalid_config` if the table lacks fifo(); otherwise as for a single queue.
     template <class Row, class... Members, class F, class C = std::nullptr_t>
     Subscription subscribe(const Table<Row, Members...>& table, FifoAll, F handler, C codec = {}) {
         return add_all_groups(
@@ -131,7 +159,7 @@ public:
             detail::make_handler(table, std::move(handler), std::move(codec)));
     }
 
-    /// Reads a table that is one queue.
+    /// Subscribes to a table without a queue column. The whole table is one queue.
     template <class Row, class... Members, class F, class C = std::nullptr_t>
     requires(!std::convertible_to<F, std::string>) Subscription
         subscribe(const Table<Row, Members...>& table, F handler, C codec = {}) {
@@ -140,7 +168,7 @@ public:
             detail::make_handler(table, std::move(handler), std::move(codec)));
     }
 
-    /// Reads the queue that a name stands for: `broker.subscribe(routes.find("orders.created"), handler)`.
+    /// Subscribes to a route's queue: `broker.subscribe(routes.find("orders.created"), handler)`.
     template <class F, class C = std::nullptr_t>
     Subscription subscribe(const Route& route, F handler, C codec = {}) {
         return add(
@@ -148,32 +176,41 @@ public:
             detail::make_handler(route.table, std::move(handler), std::move(codec)));
     }
 
-    /// Opens every subscription (see docs/errors.md for the checks) and starts the workers; returns at once.
-    /// @throws Error of the first check that fails; then nothing runs and the broker may be started again.
+    /// Validates every subscription (see docs/errors.md) and starts the workers in the background.
+    /// @throws Error from the first failed check. Nothing runs then, and start() may be retried.
     void start();
 
-    /// start(), then waits for request_stop(), SIGINT, SIGTERM (a second signal ends the process at once), or until drained; then stop().
-    /// @throws Error as start(); declaration: more than 16 brokers run at once.
+    /// Calls start(), blocks until request_stop(), SIGINT, SIGTERM or a completed drain, then calls
+    /// stop(). A second signal terminates the process immediately.
+    /// @throws Error as start(); `invalid_config` if more than 16 brokers are in run() at once.
     void run();
 
-    /// No new claims; unstarted rows go back at once, running handlers get the grace period and their stop token, the rest is released.
-    /// Returns when nothing is in work, or after the grace period. A broker that has stopped cannot start again. A second call waits for
-    /// the first.
+    /// Shuts down gracefully. A stopped broker cannot be restarted.
+    ///
+    /// Stops claiming, releases unstarted jobs and triggers the stop tokens of running handlers.
+    /// Returns when no job is in flight, or releases the remaining jobs and returns when the grace
+    /// period ends. A second call waits for the first.
     ///
     /// Called from an observer, a settle_async() callback or a std::stop_callback, stop() starts
     /// the shutdown and returns without waiting; the `stopped` event marks its end.
-    /// @throws Error declaration: called by a handler of this broker, which it would wait for; nothing has happened. That is request_stop().
+    ///
+    /// @throws Error `invalid_config`, without stopping, if called from one of this broker's
+    ///   handlers, which would wait for itself. Use request_stop() there.
     void stop();
 
-    /// Asks run() to return and stop; returns at once, may be called from a handler.
+    /// Asks run() to stop the broker and return. Does not block; safe to call from a handler.
     void request_stop() noexcept;
 
-    /// Lets this broker's subscriptions of a table and group look for work now. An empty group: all of the table.
-    /// @param table as the subscription's description names it.
+    /// Makes this broker's matching subscriptions poll immediately.
+    /// @param table The table name as written in the subscription's table description.
+    /// @param queue Empty for all queues of the table.
     void wake(std::string_view table, std::string_view queue = {});
 
-    /// How many deadlocks and serialization failures rowq's own statements have met so far, after which they were sent again. Where the number grows as
-    /// fast as rows are settled, others lock the same rows in another order, or a lower isolation level would do. Those that a handler's statements meet return its row.
+    /// Returns how often rowq has retried its own statements after a deadlock or serialization
+    /// failure. A conflict in a handler's statement redelivers the job instead.
+    ///
+    /// If the count grows as fast as jobs are settled, check for other sessions that lock the same
+    /// rows in a different order, or lower the isolation level.
     [[nodiscard]] std::uint64_t conflicts() const noexcept;
 
     /// @internal

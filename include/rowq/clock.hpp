@@ -1,4 +1,4 @@
-// Where rowq reads the time.
+// The time source for due times and leases.
 #pragma once
 
 #include <rowq/value.hpp>
@@ -7,8 +7,8 @@
 
 namespace rowq {
 
-/// The wall clock that decides what is due and when leases end. Give a broker your own to test time without waiting. Called from several
-/// threads at once; must not throw.
+/// The wall clock that decides when jobs are due and leases expire. Override now() to control time
+/// in tests. It is called concurrently and must not throw.
 class Clock {
 public:
     virtual ~Clock() = default;
@@ -17,7 +17,7 @@ public:
     }
 };
 
-/// In place of a clock: that of the database's server, whatever the hosts' clocks say. See BrokerOptions::clock().
+/// Tag that selects the database server's clock instead of the host's. See BrokerOptions::clock().
 struct DatabaseClock {
     explicit DatabaseClock() = default;
 };

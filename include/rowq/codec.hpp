@@ -1,4 +1,4 @@
-// How a payload column's content becomes what a handler takes, and back.
+// Codecs convert between a stored payload and the type that a handler takes.
 #pragma once
 
 #include <rowq/value.hpp>
@@ -11,29 +11,34 @@
 
 namespace rowq {
 
-/// What a codec makes of a value: text or bytes, and so the column's content is stored; or a Value that holds one of them, where only the
-/// content tells.
+/// The result of a codec's encode(), which decides whether the payload is stored as text or bytes.
+/// Return a Value holding either one if the choice depends on the content.
 template <class E>
 concept Encoded =
     std::convertible_to<E, std::string> || std::same_as<E, Bytes> || std::same_as<E, Value>;
 
-/// Turns a payload into a T and back. decode() throws any std::exception for a payload it cannot read; the row then follows the
-/// subscription's decode policy. Called from several threads at once.
+/// Converts a payload to and from T. decode() rejects a payload by throwing any std::exception;
+/// Subscription::on_decode_error() then applies. Both functions are called concurrently.
 template <class C, class T>
 concept Codec = requires(const C& codec, std::string_view bytes, const T& value) {
     { codec.decode(bytes) } -> std::convertible_to<T>;
     { codec.encode(value) } -> Encoded;
 };
 
-/// The codec of a type when none is given: std::string (the text as it is), Bytes, views of both (std::string_view,
-/// std::span<const std::byte>), and with <rowq/json.hpp> every type that nlohmann-json converts. Specialise it for types of your own.
-/// What decode() gets lives until the handler returns; where that takes its Delivery by value, until the delivery is settled or destroyed.
+/// The codec used when none is passed. Specialise it for your own types.
+///
+/// Supports std::string, Bytes, std::string_view and std::span<const std::byte> without conversion.
+/// <rowq/json.hpp> adds every type that nlohmann-json can convert.
+///
+/// @par Lifetime
+/// The bytes passed to decode() stay valid until the handler returns. If the handler takes its
+/// Delivery by value, they stay valid until that is settled or destroyed.
 template <class T>
 struct DefaultCodec {
     static_assert(
         sizeof(T) == 0,
         "no codec for this type: include <rowq/json.hpp>, specialise rowq::DefaultCodec, or pass a codec");
-    // Declared, so that nothing else is said.
+    // Declared only to prevent follow-up compiler errors after the static_assert.
     [[nodiscard]] T decode(std::string_view bytes) const;
     [[nodiscard]] std::string encode(const T& value) const;
 };

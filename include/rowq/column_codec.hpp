@@ -1,4 +1,4 @@
-// How a type of one's own stands in a column.
+// Converts user-defined member types to and from column values in row mode.
 #pragma once
 
 #include <rowq/value.hpp>
@@ -10,13 +10,16 @@
 
 namespace rowq {
 
-/// How a member stands in its column whose type row mode does not know by itself. Specialise it with two static functions: encode() gives what is
-/// stored, of a type that row mode knows, or a Value; decode() takes the same and makes the member of it. decode() throws any std::exception
-/// for what it cannot read; the row then follows the subscription's decode policy. Called from several threads at once.
+/// Adds row-mode support for a member type. Specialise it with two static functions:
+/// - encode() converts T to a type that row mode supports, or to a Value.
+/// - decode() converts that type back to T. It rejects a value by throwing any std::exception;
+///   Subscription::on_decode_error() then applies.
+///
+/// Both functions are called concurrently.
 template <class T>
 struct ColumnCodec;
 
-/// An enumeration stands as its number. One that stands as text has a specialisation of its own.
+/// Stores an enum as its underlying integer. Write a specialisation to store it as text instead.
 template <class T>
 requires std::is_enum_v<T>
 struct ColumnCodec<T> {
@@ -25,8 +28,9 @@ struct ColumnCodec<T> {
     [[nodiscard]] static T decode(Number number) noexcept { return static_cast<T>(number); }
 };
 
-/// An instant in other units than Timestamp's microseconds, such as std::chrono::system_clock::time_point or std::chrono::sys_days. What is finer
-/// than a microsecond is cut off when it is written; a column's content between two units does not decode.
+/// Stores a time point with a precision other than microseconds, such as std::chrono::sys_days.
+/// Encoding rounds down to microseconds. Decoding fails if `Unit` cannot represent the value
+/// exactly.
 template <class Unit>
 struct ColumnCodec<std::chrono::sys_time<Unit>> {
     using Instant = std::chrono::sys_time<Unit>;
@@ -35,7 +39,7 @@ struct ColumnCodec<std::chrono::sys_time<Unit>> {
         if constexpr (!finer) {
             if (instant > std::chrono::floor<Unit>(Timestamp::max()) ||
                 instant < std::chrono::ceil<Unit>(Timestamp::min()))
-                throw std::out_of_range("a member's instant is too far away for a column");
+                throw std::out_of_range("the member's time point is out of range for a column");
         }
         return std::chrono::floor<Timestamp::duration>(instant);
     }
@@ -43,11 +47,11 @@ struct ColumnCodec<std::chrono::sys_time<Unit>> {
         if constexpr (finer) {
             if (stored > std::chrono::floor<Timestamp::duration>(Instant::max()) ||
                 stored < std::chrono::ceil<Timestamp::duration>(Instant::min()))
-                throw std::out_of_range("the instant is too far away for the row's member");
+                throw std::out_of_range("the timestamp is out of range for the row's member");
         }
         const auto instant = std::chrono::floor<Unit>(stored);
         if (std::chrono::floor<Timestamp::duration>(instant) != stored)
-            throw std::out_of_range("the instant is finer than the row's member");
+            throw std::out_of_range("the timestamp is more precise than the row's member");
         return instant;
     }
 

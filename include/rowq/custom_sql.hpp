@@ -1,45 +1,54 @@
-// Statements of one's own in place of rowq's.
+// User-supplied SQL that replaces rowq's generated statements.
 #pragma once
 
 #include <string>
 
 namespace rowq {
 
-/// What a subscription sends in place of its own statements: any of them, each a single statement in the words of the database, which may call
-/// functions. Parameters stand as names in braces, outside quotes and comments: `{id}`, `{queue}`, `{now}`, and those named below. Each statement is
-/// prepared when the subscription opens, so that a mistake is told at once.
+/// Overrides some of a subscription's statements. An empty field keeps rowq's default.
 ///
-/// A settlement runs in the transaction that commits it, once the row is known to be this delivery's: in the lease form rowq first clears the lease under its
-/// token. It must change or return at least one row; else it counts as refused, and the row comes back. Rows that go back
-/// unstarted, and deliveries that are dropped, are returned by rowq's own statements.
+/// Each override is a single statement in the database's own dialect and may call functions. Write
+/// parameters in braces, outside quotes and comments: `{id}`, `{queue}`, `{now}`, and those listed
+/// for each field. Statements are prepared at startup, so mistakes are reported early.
+///
+/// A settlement statement runs in the settling transaction, after rowq has verified that the
+/// delivery still owns the job (with leases, by clearing the lease if its token matches). It must
+/// change or return at least one row; otherwise it fails and the job is redelivered. Unstarted jobs
+/// and deliveries destroyed unsettled are always released by rowq's own statements.
 struct CustomSql {
-    /// A further condition for rows to be claimed and to count as unfinished, such as `status = 'new'`. No parameters; columns
-    /// without their table's name.
+    /// An extra condition that a job must meet to be claimed or counted as unfinished, such as
+    /// `status = 'new'`. Takes no parameters. Do not qualify columns with the table name.
     std::string where = {};
 
-    /// What the handler gets, for the claimed rows `{ids}`: `SELECT o.id, c.name, .. FROM orders o JOIN customers c .. WHERE o.id IN ({ids})`. Gives
-    /// the columns that the description binds to members, or its payload, and the id, under the names that they have there; these need not be columns of the
-    /// table then. A claimed row that it leaves out does not decode. Runs by itself behind the claim, and may return its rows in any order.
+    /// Loads the handler's data for the claimed `{ids}`, in a separate query after the claim:
+    /// `SELECT o.id, c.name, .. FROM orders o JOIN customers c .. WHERE o.id IN ({ids})`.
+    ///
+    /// Must return the id and the payload or bound columns, named as in the table description. The
+    /// data columns then need not exist in the table. Rows may come in any order. A claimed job
+    /// that is missing from the result is a decode error.
     std::string fetch = {};
 
-    /// Takes the row out of the claimable ones: deletes it, marks it, moves it to an archive.
+    /// Handles ack(). Must make the row unclaimable, by deleting, marking or archiving it.
     std::string ack = {};
-    /// The same for drop(). Default: what `ack` does.
+    /// Handles drop(). Default: the same as `ack`.
     std::string drop = {};
-    /// Leaves the row due at once. In the row lock form it counts the attempt, too.
+    /// Makes the job due immediately. With row locks, it must also increment the attempt.
     std::string retry = {};
-    /// Leaves the row due at `{due_at}`. In the row lock form it counts the attempt, too.
+    /// Makes the job due at `{due_at}`. With row locks, it must also increment the attempt.
     std::string retry_after = {};
-    /// Moves the row to `{destination}`, what Subscription::dead_letter() names, which need be no group or table then.
+    /// Moves the job to `{destination}`, the argument of Subscription::dead_letter(), which then
+    /// need not name a queue or table.
     std::string dead_letter = {};
 
-    /// Lease form: gives the row the new end `{expiry}`, if it still has the old one, `{token}`: sent for each row in work every half lease. What the row holds
-    /// afterwards tells whether the lease goes on.
+    /// Lease strategy: sets the lease to `{expiry}` if it still equals `{token}`. Runs every half
+    /// lease for each job in flight. rowq reads the row afterwards to see whether it was renewed.
     std::string renew = {};
 
-    /// Advisory lock form on a server: an expression, such as a call of a function, that is true if it got the lock `{lock}` without waiting, and one that
-    /// is true if it gave it back. {lock} is what rowq locks for the key: a bigint (PostgreSQL), a name of up to 64 characters (MySQL, MariaDB). The lock must
-    /// belong to the session and end with it. Only together.
+    /// Advisory strategy, except on SQLite: two boolean SQL expressions; set both or neither.
+    /// `lock` is true if it acquired `{lock}` without waiting, and `unlock` if it released it.
+    ///
+    /// `{lock}` is derived from the lock key: a bigint on PostgreSQL, a name of up to 64 characters
+    /// on MySQL and MariaDB. The lock must belong to the session and end with it.
     std::string lock = {};
     std::string unlock = {};
 };

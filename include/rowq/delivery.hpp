@@ -1,4 +1,4 @@
-// A claimed row on its way through a handler.
+// A handler's view of a claimed job.
 #pragma once
 
 #include <rowq/codec.hpp>
@@ -14,10 +14,17 @@
 
 namespace rowq {
 
-/// A claimed row. A handler that takes `const Delivery&` reads it; one that takes `Delivery` by value owns it: it may keep it, move it to
-/// any thread and settle it later. Move-only. Members may be called from one thread at a time; stop_token() from any. An owned
-/// delivery may outlive the handler: Broker::stop() waits for it as long as the grace period, then releases its row. One that outlives the
-/// broker, too, can be read and dropped, but not settled.
+/// A move-only handle to a claimed job.
+///
+/// A handler that takes `const Delivery&` can inspect the job. One that takes `Delivery` by value
+/// owns it, and may move it to any thread and settle it later.
+///
+/// @par Lifetime
+/// An owned delivery may outlive its handler. Broker::stop() waits for it until the grace period
+/// ends, then releases the job. Once the broker is destroyed, the delivery can be read and
+/// destroyed but not settled.
+/// @par Thread safety
+/// Use from one thread at a time. stop_token() may be called from any thread.
 class Delivery {
 public:
     /// @internal
@@ -33,58 +40,73 @@ public:
         return *this;
     }
 
-    /// An unsettled delivery returns its row at once: due again, in its old place.
+    /// Releases the job if it is unsettled. It is due again immediately and keeps its position.
     ~Delivery() { drop_unsettled(); }
 
     [[nodiscard]] const Id& id() const noexcept { return state_->content.id; }
 
-    /// 1 at first, and one more for each attempt spent before this one. 0 where the table has no `attempt` column.
+    /// Returns the attempt number, starting at 1, or 0 if the table has no `attempt` column.
     [[nodiscard]] int attempt() const noexcept { return state_->content.attempt; }
 
-    /// The group, or empty where the table is one queue.
+    /// Returns the queue name, or an empty string if the table has no queue column.
     [[nodiscard]] const std::string& queue() const noexcept { return state_->content.queue; }
 
-    /// The partition key as text; empty where the row has none.
+    /// Returns the partition key as text, or std::nullopt if the job has none.
     [[nodiscard]] const std::optional<std::string>& partition_key() const noexcept {
         return state_->content.partition_key;
     }
 
-    /// The headers as JSON text; "{}" where there are none.
+    /// Returns the headers as JSON text, or "{}" if there are none.
     [[nodiscard]] const std::string& headers() const noexcept { return state_->content.headers; }
 
-    /// The headers as a T, by its DefaultCodec: with <rowq/json.hpp> a nlohmann::json or a structure of your own. Headers that are no T throw; where a
-    /// handler of single rows lets that pass, the row follows the subscription's decode policy.
+    /// Decodes the headers with DefaultCodec<T>. With <rowq/json.hpp>, T may be nlohmann::json or
+    /// your own struct.
+    /// @throws std::runtime_error if decoding fails. If that escapes from a single-job handler,
+    ///   Subscription::on_decode_error() applies.
     template <class T>
     [[nodiscard]] T headers() const {
         return detail::decoded([&]() -> T { return DefaultCodec<T>{}.decode(headers()); });
     }
 
-    /// Stops when the row's lease or lock is lost, and when the broker stops. A handler that works long should look at it.
+    /// Returns a token that is triggered when the lease or lock is lost or the broker stops.
+    /// Long-running handlers should check it.
     [[nodiscard]] std::stop_token stop_token() const { return state_->stop_token(); }
 
-    /// True once the lease or lock is known to be lost: someone else may have the row, and settle() will fail.
+    /// True once the lease or lock is known to be lost. Another worker may be running the job, and
+    /// settle() will fail.
     [[nodiscard]] bool lost() const noexcept { return state_->lost(); }
 
-    /// Settles a delivery taken by value; returns when the database has committed. The delivery is spent afterwards, whether this
-    /// returns or throws; after an error the row comes back by itself.
-    /// @throws Error lease_lost, lock_lost: nothing was changed. database, connect: refused or failed; outcome_unknown() may be set.
-    /// declaration: dead_letter() without a destination; the row was retried. closed: the broker is gone, and has released the row.
+    /// Settles an owned delivery and blocks until the database has committed.
+    ///
+    /// The delivery is empty afterwards, even on error. A job whose settlement failed is
+    /// redelivered.
+    ///
+    /// @throws Error with one of these codes:
+    /// - `lease_lost`, `lock_lost`: nothing was changed.
+    /// - `database`, `connect`: the statement failed; check Error::outcome_unknown().
+    /// - `invalid_config`: dead_letter() has no destination; the job was retried instead.
+    /// - `closed`: the broker was destroyed and has released the job.
     void settle(Outcome outcome) {
         const auto state = std::move(state_);
         state->settle(outcome);
     }
 
-    /// Begins to settle a delivery taken by value; the delivery is spent. In the lease form this waits for no commit, at most for a renewal of leases that is
-    /// under way; the other forms settle before they return.
-    /// @param verdict is told once, by whichever thread: null when the database has committed, else what settle() would throw. Other settlements wait
-    /// for it: it must be quick, not throw, and settle nothing itself. Observers are told in any case.
+    /// Starts settling an owned delivery and leaves it empty.
+    ///
+    /// With leases, this does not wait for the commit, though it may wait for a renewal in
+    /// progress. The other claim strategies settle before returning. The observer is notified
+    /// either way.
+    ///
+    /// @param on_settled Called once, on any thread, with null after the commit or with the error
+    ///   that settle() would throw. It blocks other settlements, so it must be quick and must not
+    ///   throw or settle a delivery.
     void settle_async(Outcome outcome, std::function<void(const Error*)> on_settled = {}) {
         const auto state = std::move(state_);
         state->settle_async(outcome, std::move(on_settled));
     }
 
-    /// Settles a delivery taken by value as if its handler had thrown `error`: by Subscription::on_failure, and observers are told. Returns as
-    /// settle_async() does.
+    /// Settles an owned delivery as if its handler had thrown `error`: applies
+    /// Subscription::on_failure() and notifies the observer. Blocks only as settle_async() does.
     void fail(const std::exception& error) {
         const auto state = std::move(state_);
         state->fail(error);

@@ -1,25 +1,27 @@
-// Servers that speak PostgreSQL's protocol and are not PostgreSQL.
+// Support for PostgreSQL-compatible servers.
 #pragma once
 
 #include <string>
 
 namespace rowq {
 
-/// How such a server differs, as CockroachDB and YugabyteDB do: derive from this, and give it to BrokerOptions::dialect(). Called from several threads at
-/// once.
+/// Describes how a server such as CockroachDB or YugabyteDB differs from PostgreSQL. Pass a
+/// subclass to BrokerOptions::dialect(). Its methods are called concurrently.
 class PostgresDialect {
 public:
     virtual ~PostgresDialect() = default;
 
-    /// What the server is to get in place of a statement that PostgreSQL would get, those that set up a session included. Parameters keep their numbers, results
-    /// their columns. Asked when a session first uses the statement. Default: the same.
+    /// Rewrites a PostgreSQL statement for this server, keeping its parameter numbers and result
+    /// columns. Called when a session first uses a statement, including session setup statements.
+    /// Default: returns `text` unchanged.
     [[nodiscard]] virtual std::string statement(std::string text) const { return text; }
 
-    /// Whether pg_try_advisory_lock() and its like lock. Without, the advisory lock form, fifo() and ordered_by_key() are refused, which need them.
-    /// Default: true.
+    /// Whether pg_try_advisory_lock() and related functions really lock. If not, rowq rejects the
+    /// advisory strategy, fifo() and ordered_by_key(). Default: true.
     [[nodiscard]] virtual bool has_advisory_locks() const { return true; }
 
-    /// Whether LISTEN and NOTIFY work. Without, rows of other processes are found by polling. Default: true.
+    /// Whether LISTEN and NOTIFY work. If not, rowq polls for jobs from other processes. Default:
+    /// true.
     [[nodiscard]] virtual bool has_notifications() const { return true; }
 };
 

@@ -1,4 +1,4 @@
-// The headers that a row is pushed with.
+// The headers attached to a job when it is pushed.
 #pragma once
 
 #include <rowq/codec.hpp>
@@ -9,7 +9,8 @@
 
 namespace rowq {
 
-/// A JSON object, made of its text or of any type that DefaultCodec encodes so: with <rowq/json.hpp> a nlohmann::json or a structure of your own.
+/// A JSON object, built from JSON text or from any type that DefaultCodec encodes as one. With
+/// <rowq/json.hpp>, that includes nlohmann::json and your own structs.
 class Headers {
 public:
     template <class T>

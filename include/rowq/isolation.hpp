@@ -1,4 +1,4 @@
-// How far a transaction is kept apart from others that run beside it.
+// Transaction isolation levels.
 #pragma once
 
 #include <cstdint>
@@ -6,7 +6,7 @@
 
 namespace rowq {
 
-/// The isolation levels of SQL, the weakest first. See Table::isolation().
+/// The SQL isolation levels, from weakest to strongest. See Table::isolation().
 enum class Isolation : std::uint8_t {
     read_uncommitted,
     read_committed,
@@ -14,7 +14,7 @@ enum class Isolation : std::uint8_t {
     serializable,
 };
 
-/// The level as written in its enumerator.
+/// Returns the enumerator's name, such as "read_committed".
 [[nodiscard]] std::string_view to_string(Isolation level) noexcept;
 
 } // namespace rowq

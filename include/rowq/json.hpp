@@ -1,4 +1,5 @@
-// The codecs for every type that nlohmann-json converts. The one public header that includes it.
+// Codecs for every type that nlohmann-json can convert. No other public header includes that
+// library directly.
 #pragma once
 
 #include <rowq/codec.hpp>
@@ -25,36 +26,40 @@ concept JsonConvertible = std::is_same_v<T, nlohmann::json> ||
     json.get<T>();
 };
 
-// 5.0 is whole, too.
+// Returns whether `json` is a whole number that fits in T. A value such as 5.0 counts as whole.
 template <class T>
 [[nodiscard]] bool holds_number(const nlohmann::json& json) {
     if (json.is_number_unsigned()) return holds<T>(json.get<std::uint64_t>());
     if (json.is_number_integer()) return holds<T>(json.get<std::int64_t>());
     if (!json.is_number_float()) return false;
     const auto number = json.get<double>();
-    constexpr double beyond = 9223372036854775808.0; // the first that std::int64_t cannot hold
+    constexpr double beyond = 9223372036854775808.0; // 2^63, just above the std::int64_t range
     return number >= -beyond && number < beyond && std::trunc(number) == number &&
            holds<T>(static_cast<std::int64_t>(number));
 }
 } // namespace detail
 
-/// JSON text. decode() throws nlohmann::json::exception for text that is not JSON or not a T, std::range_error for a number that is too large or not
-/// whole. The numbers within structures and containers are nlohmann-json's affair: it cuts off what does not fit.
+/// Encodes payloads as JSON text.
+///
+/// decode() throws nlohmann::json::exception for invalid JSON or a type mismatch. For an integer T,
+/// it throws std::range_error if the number is fractional or out of range. Numbers inside structs
+/// and containers are not checked: nlohmann-json truncates them.
 template <detail::JsonConvertible T>
 struct DefaultCodec<T> {
     [[nodiscard]] T decode(std::string_view text) const {
         const auto json = nlohmann::json::parse(text);
         if constexpr (std::integral<T> && !std::is_same_v<T, bool>) {
-            // nlohmann-json would take 1.9 for 1, and cut off what is too large.
+            // nlohmann-json would silently truncate fractions and out-of-range values.
             if (!detail::holds_number<T>(json))
-                throw std::range_error("the payload is no integer that the handler's type holds");
+                throw std::range_error(
+                    "the payload is not an integer that fits the handler's type");
         }
         return json.template get<T>();
     }
     [[nodiscard]] std::string encode(const T& value) const { return nlohmann::json(value).dump(); }
 };
 
-/// Row mode: a member that is a structure, a container or a nlohmann::json stands as JSON text in its column.
+/// In row mode, stores a struct, container or nlohmann::json member as JSON text.
 template <detail::JsonConvertible T>
 requires(!std::is_enum_v<T>) struct ColumnCodec<T> {
     [[nodiscard]] static std::string encode(const T& value) {

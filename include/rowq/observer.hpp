@@ -1,4 +1,4 @@
-// Everything that happens in a broker, told to whoever wants to know.
+// Broker events and the interface that receives them, for logging and metrics.
 #pragma once
 
 #include <rowq/error.hpp>
@@ -18,23 +18,29 @@ namespace detail {
 struct Content;
 }
 
-/// One thing that happened. The views and pointers are valid during the call only.
+/// A broker event. Its views and pointers are valid only during Observer::on().
 struct Event {
     enum class Kind {
-        opened,      ///< a subscription passed its checks
-        warning,     ///< something that works but should be mended; text says what and how
-        claimed,     ///< count rows were claimed
-        started,     ///< a handler is about to run for row
-        settled,     ///< row was settled by outcome, committed
-        renewed,     ///< count leases got a new end
-        lost,        ///< the lease or lock of row is gone while its handler runs
-        failed,      ///< the handler threw, or the cap is passed; text says it; outcome follows
-        undecodable, ///< row (null: count rows, by id) does not decode; text why; outcome follows
-        error,       ///< a claim, renewal or settlement failed; error says how; the broker goes on
-        idle,        ///< nothing is due; the next look is after the poll interval or a wake-up
-        released,    ///< row returned unstarted, or its delivery was dropped unsettled
-        stopping, ///< no new claims from here on; rows that were under way may still be told as started or given back
-        stopped, ///< count deliveries had to be released unfinished
+        opened,  ///< a subscription passed its startup checks
+        warning, ///< a non-fatal problem; `text` describes it and the fix
+        claimed, ///< `count` jobs were claimed
+        started, ///< a handler is about to run job `row`
+        settled, ///< the `outcome` of job `row` was committed
+        renewed, ///< `count` leases were extended
+        lost,    ///< job `row` lost its lease or lock while its handler was running
+        /// The handler threw or max_attempts was exceeded. `text` gives the reason, and `outcome`
+        /// is applied next.
+        failed,
+        /// Job `row` cannot be decoded. `text` gives the reason, and `outcome` is applied next. If
+        /// `row` is null, `count` rows have unreadable ids.
+        undecodable,
+        error,    ///< a claim, renewal or settlement failed with `error`; the broker continues
+        idle,     ///< no job is due; waiting for the poll interval or a wake-up
+        released, ///< job `row` went back to its queue unstarted, unsettled or interrupted
+        /// Shutdown began and claiming has stopped. Jobs that are already claimed may still be
+        /// reported as started or released.
+        stopping,
+        stopped, ///< shutdown finished; `count` unfinished deliveries were released
     };
 
     Kind kind = Kind::opened;
@@ -43,25 +49,29 @@ struct Event {
     const Id* row = nullptr;
     int attempt = 0;
     std::size_t count = 0;
-    std::optional<Outcome> outcome = {}; ///< empty after a throw: settled or passed on before
+    /// Empty in a `failed` event if the handler settled or moved its delivery before throwing.
+    std::optional<Outcome> outcome = {};
     std::string_view text = {};
     const Error* error = nullptr;
     const detail::Content* content = nullptr; ///< @internal
 };
 
-/// The kind as written in its enumerator.
+/// Returns the enumerator's name, such as "settled".
 [[nodiscard]] std::string_view to_string(Event::Kind kind) noexcept;
 
-/// Gets every event of a broker. Called from several threads at once, on the thread where the thing happened: be quick. What it throws ends
-/// the program (noexcept). Never settle a delivery from here: that may wait for the thread that tells.
+/// Receives every event of a broker.
+///
+/// @par Thread safety
+/// on() is called concurrently, on the thread that caused the event, so keep it quick. An exception
+/// terminates the program. Never settle a delivery from on(): that can deadlock.
 class Observer {
 public:
     virtual ~Observer() = default;
     virtual void on(const Event& event) noexcept = 0;
 };
 
-/// The default: one line on standard error for opened, warning, lost, failed, undecodable and error, and for stopped where deliveries had to be
-/// released; nothing for the daily work.
+/// Returns the default observer. It logs one line to standard error for `opened`, `warning`,
+/// `lost`, `failed`, `undecodable` and `error`, and for `stopped` if deliveries were released.
 [[nodiscard]] std::shared_ptr<Observer> log_observer();
 
 } // namespace rowq

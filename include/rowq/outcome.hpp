@@ -1,4 +1,4 @@
-// What a handler decides about its row.
+// The outcomes with which a handler settles a job.
 #pragma once
 
 #include <chrono>
@@ -6,7 +6,7 @@
 
 namespace rowq {
 
-/// The decision a handler returns. A small value; copy freely.
+/// A handler's decision about its job. Cheap to copy.
 class Outcome {
 public:
     enum class Kind : std::uint8_t { ack, drop, retry, retry_after, dead_letter };
@@ -16,7 +16,7 @@ public:
 
     [[nodiscard]] constexpr Kind kind() const noexcept { return kind_; }
 
-    /// How long the row rests; zero unless the kind is retry_after.
+    /// Returns the retry delay, which is zero unless the kind is retry_after.
     [[nodiscard]] constexpr std::chrono::microseconds delay() const noexcept { return delay_; }
 
     friend constexpr bool operator==(const Outcome&, const Outcome&) = default;
@@ -26,18 +26,19 @@ private:
     std::chrono::microseconds delay_;
 };
 
-/// Done: the row is deleted, or marked where the table has `processed_at`.
+/// Completes the job. Its row is deleted, or marked if the table has a `processed_at` column.
 [[nodiscard]] constexpr Outcome ack() noexcept { return Outcome{Outcome::Kind::ack}; }
 
-/// Not wanted: the same effect on the row as ack(), reported as a drop.
+/// Discards the job. Changes the row exactly like ack(), but is reported as a drop.
 [[nodiscard]] constexpr Outcome drop() noexcept { return Outcome{Outcome::Kind::drop}; }
 
-/// Not done: the row is due again at once, in its old place. Counts towards max_attempts.
+/// Retries the job immediately, keeping its position. Counts towards max_attempts.
 /// After five immediate redeliveries of one job, each further one is delayed by 20 ms to 1 s.
 [[nodiscard]] constexpr Outcome retry() noexcept { return Outcome{Outcome::Kind::retry}; }
 
-/// Not done: the row is due again after a delay. Counts towards max_attempts. Without a `retry_after` column the row comes back at once.
-/// @param delay from now; a negative one counts as zero, one above 100 years as 100 years.
+/// Retries the job after a delay, or immediately if the table has no `retry_after` column. Counts
+/// towards max_attempts.
+/// @param delay Measured from now and clamped to between zero and 100 years.
 template <class Rep, class Period>
 [[nodiscard]] constexpr Outcome retry_after(std::chrono::duration<Rep, Period> delay) noexcept {
     using seconds = std::chrono::duration<double>;
@@ -48,8 +49,8 @@ template <class Rep, class Period>
         Outcome::Kind::retry_after, std::chrono::duration_cast<std::chrono::microseconds>(delay)};
 }
 
-/// Never going to be done: the row moves to the subscription's dead letter now. Without one declared, the settlement fails with
-/// `invalid_config` and the row is treated as after retry().
+/// Moves the job to the destination set by Subscription::dead_letter(). If none is set, the
+/// settlement fails with `invalid_config` and the job is retried.
 [[nodiscard]] constexpr Outcome dead_letter() noexcept {
     return Outcome{Outcome::Kind::dead_letter};
 }

@@ -1,4 +1,4 @@
-// Puts rows into a queue.
+// Enqueues jobs.
 #pragma once
 
 #include <rowq/broker.hpp>
@@ -24,29 +24,33 @@
 
 namespace rowq {
 
-/// What a pushed row carries beside its payload: `push(job, {.delay = 5min})`.
+/// Options for a push, as in `push(job, {.delay = 5min})`.
+///
+/// If an option is unset and its column is `generated`, the database's column default applies
+/// instead of the default given here.
 struct PushOptions {
-    /// Due this long from now, by the broker's clock; at most 100 years. Needs a `retry_after` column. Default: what the database fills in
-    /// where the column is `generated`, else now.
+    /// The time until the job is due, by the broker's clock. At most 100 years. Requires a
+    /// `retry_after` column. Default: due now.
     std::optional<std::chrono::microseconds> delay = {};
-    /// Due at this instant, in place of a delay: at most 100 years from now, and not before 1970. One that has passed lets the row start at once, ahead of
-    /// those due later. Of rows pushed in one call, each is due a microsecond after the one before. Needs a `retry_after` column.
+    /// An absolute due time, as an alternative to `delay`: from 1970 to 100 years from now. A job
+    /// with a past time is due immediately, ahead of jobs due later. Jobs pushed in one call are
+    /// due one microsecond apart. Requires a `retry_after` column.
     std::optional<Timestamp> due_at = {};
-    /// Smaller is claimed first. Needs a `priority` column. Default: what the database fills in where the column is `generated`, else 0.
+    /// Lower values are claimed first. Requires a `priority` column. Default: 0.
     std::optional<std::int64_t> priority = {};
-    /// A JSON object: its text, or what becomes one, see Headers. Needs a `headers` column. Default: what the database fills in where the column is `generated`, else {}.
+    /// A JSON object; see Headers. Requires a `headers` column. Default: `{}`.
     std::optional<Headers> headers = {};
-    /// Text or an integer. Needs a `partition_key` column; in row mode the row's member holds it. Default: what the database fills in where the
-    /// column is `generated`, else NULL.
+    /// Text or an integer. Requires a `partition_key` column. In row mode, set the row's member
+    /// instead. Default: NULL.
     std::optional<Id> partition_key = {};
 };
 
-/// The statement by which a publisher writes one row.
+/// The statement that a publisher uses to insert one job.
 struct InsertText {
-    std::string
-        sql; ///< with the database's own placeholders; returns the id where the database can
-    std::vector<std::string>
-        columns; ///< which column each of its parameters is for, in their order
+    /// Uses the database's native placeholders, and returns the id if the database supports that.
+    std::string sql;
+    /// The column for each parameter, in parameter order.
+    std::vector<std::string> columns;
 };
 
 namespace detail {
@@ -57,9 +61,11 @@ public:
     PublisherCore(PublisherCore&&) noexcept;
     PublisherCore& operator=(PublisherCore&&) noexcept;
     ~PublisherCore();
-    // What the payload or the bound columns of a row get, by its number. May be asked for a row more than once, on any thread.
+    // Returns the payload or bound column values of the job at an index. May be called more than
+    // once for an index, on any thread.
     using Row = std::function<std::vector<Value>(std::size_t)>;
-    // All rows are written, or none: committed here, with what else a handler writes, or in a session of the user's.
+    // Inserts all jobs or none. The overloads use a new transaction, a handler's transaction and
+    // the user's own session, respectively.
     [[nodiscard]] std::vector<Id> push(
         std::size_t count, const Row& row, const PushOptions& options);
     [[nodiscard]] std::vector<Id> push(
@@ -83,21 +89,28 @@ private:
 
 } // namespace detail
 
-/// Writes Ts into one group of a table and wakes the subscriptions that read it: those of all brokers of the process, and on
-/// PostgreSQL of other processes. Needs no started broker.
-/// Safe to use from any thread. Once its broker is gone, push() throws `closed`.
-/// In row mode T is the table's row type; an id that is `generated` is left to the database.
+/// Enqueues jobs of type T in one queue and wakes its subscriptions: those in this process and, on
+/// PostgreSQL, those in other processes.
+///
+/// In row mode, T is the table's row type, and the database assigns a `generated` id.
+///
+/// @par Lifetime
+/// The broker need not be started. After it is destroyed, push() throws `closed`.
+/// @par Thread safety
+/// Safe to use from any thread.
 template <class T, class C = std::nullptr_t>
 class Publisher {
 public:
-    /// @throws Error declaration: the table has no payload column or an id that nobody fills, a group is missing or given where the table
-    /// has none.
+    /// @param queue Required if the table has a queue column; otherwise it must be empty.
+    /// @param codec Encodes the payload. Default: DefaultCodec<T>.
+    /// @throws Error `invalid_config` if `queue` breaks that rule, the payload column is missing,
+    ///   or the id is neither `generated` nor bound to a member.
     template <class Row, class... Members>
     Publisher(
         Broker& broker, const Table<Row, Members...>& table, std::string queue = {}, C codec = {})
         : core_(broker, table.description(), std::move(queue), table.row_mode) {
         constexpr bool row_fits = std::is_void_v<Row> || std::is_same_v<T, Row>;
-        static_assert(row_fits, "a publisher of a row-mode table takes its row type");
+        static_assert(row_fits, "a publisher for a row-mode table must use its row type");
         if constexpr (!row_fits) {
             return;
         } else if constexpr (!std::is_void_v<Row>) {
@@ -111,20 +124,24 @@ public:
         }
     }
 
-    /// Into the queue that a name stands for: `Publisher<Order>{broker, routes.find("orders.created")}`.
+    /// Publishes to a route's queue: `Publisher<Order>{broker, routes.find("orders.created")}`.
     Publisher(Broker& broker, const Route& route, C codec = {})
         : Publisher(broker, route.table, route.queue, std::move(codec)) {}
 
-    /// Writes one row and returns its id once it is committed.
-    /// @throws Error publish (refused; nothing was written), header (not a JSON object), declaration (an option without its column), schema,
-    /// connect, closed; outcome_unknown() may be set. What the codec throws passes through; row mode: std::out_of_range for a number that no
-    /// column holds.
+    /// Enqueues one job and returns its id after the commit. Exceptions from the codec propagate.
+    ///
+    /// @throws Error `publish` (rejected; nothing was written), `header` (not a JSON object),
+    ///   `invalid_config` (an option's column is missing), `schema`, `connect` or `closed`. Check
+    ///   Error::outcome_unknown() before retrying.
+    /// @throws std::out_of_range in row mode, if a member is too large to store.
     Id push(const T& job, const PushOptions& options = {}) {
         return std::move(push_many(std::span(&job, 1), options).front());
     }
 
-    /// Writes all rows in one transaction: all or none. Returns their ids in the same order. Throws what push() throws. Rows
-    /// are encoded and sent half a MiB or 1,000 at a time, the later ones within the transaction, on any thread: a codec must not push.
+    /// Enqueues all jobs in one transaction and returns their ids in order. Throws like push().
+    ///
+    /// Jobs are encoded and sent in chunks of 512 KiB or 1,000 rows. Later chunks are encoded
+    /// inside the transaction, possibly on another thread, so a codec must not push.
     std::vector<Id> push_many(std::span<const T> jobs, const PushOptions& options = {}) {
         return core_.push(jobs.size(), encoded(jobs), options);
     }
@@ -133,8 +150,9 @@ public:
         return push_many(std::span(jobs.begin(), jobs.size()), options);
     }
 
-    /// Writes into a handler's own transaction, on its database: there once the handler's row is acked, and only then; subscriptions are woken
-    /// then, too. Returns and throws what the calls above do, and what Tx::run() throws.
+    /// Enqueues in a handler's transaction, on that transaction's database. New jobs become
+    /// visible, and subscriptions are woken, only when the handler's job is acked.
+    /// @throws Error as push(job) and Tx::run().
     Id push(Tx& tx, const T& job, const PushOptions& options = {}) {
         return std::move(push_many(tx, std::span(&job, 1), options).front());
     }
@@ -143,12 +161,17 @@ public:
         return core_.push(tx.state(), jobs.size(), encoded(jobs), options);
     }
 
-    /// Writes into the transaction that is open on a session of your own: the row is there once you commit it, and only then. Where none is open,
-    /// it is committed at once. A row that is refused leaves your transaction as it was; the session's settings stay as they are.
-    /// @param session a PGconn*, MYSQL* or sqlite3* with <rowq/native/..> included; another library's object with its header of <rowq/bridges/..>.
-    /// Used by nobody else meanwhile, and waited for as long as it waits itself.
-    /// @throws Error declaration: a session of another kind of database than the broker's, or one that is amid something else. conflict as
-    /// cause(): on MySQL and MariaDB the server has rolled your transaction back. The others as above.
+    /// Enqueues on your own connection (the outbox pattern).
+    ///
+    /// The job commits with the open transaction, or immediately if there is none. A rejected job
+    /// leaves your transaction intact. Session settings are not changed.
+    ///
+    /// @param session A PGconn*, MYSQL* or sqlite3* (include <rowq/native/..>), or another
+    ///   library's object (include <rowq/bridges/..>). No other thread may use it during the call.
+    ///   Only the session's own timeouts apply.
+    /// @throws Error `invalid_config` if the session is busy or is for a different kind of database
+    ///   than the broker; otherwise as push(job). On MySQL and MariaDB, ErrorCause::conflict means
+    ///   that the server has rolled your transaction back.
     template <detail::OwnSession Session>
     Id push(Session&& session, const T& job, const PushOptions& options = {}) {
         return std::move(push_many(session, std::span(&job, 1), options).front());
@@ -162,13 +185,20 @@ public:
             encoded(jobs), options);
     }
 
-    /// Lets the subscriptions that a push() wakes look for work now. Of use behind your own commit on MySQL and MariaDB, where they
-    /// otherwise find the rows at their next poll; PostgreSQL and SQLite tell them by the commit itself, except where the broker has warned that it polls. Returns at once.
+    /// Makes this queue's subscriptions poll immediately, as push() does. Does not block.
+    ///
+    /// Call it after your own commit on MySQL and MariaDB to avoid waiting for the next poll. On
+    /// PostgreSQL and SQLite the commit itself wakes them, unless the broker has warned that it
+    /// only polls.
     void wake() const { core_.wake(); }
 
-    /// What push() sends for one row, for a SQL layer of your own that is to write it: keep it for as long as you like. Columns that are left to the
-    /// database are not in it. On MySQL and MariaDB, call wake() behind the commit.
-    /// @param options with a value, whichever, for each further column that you give. @throws Error as push().
+    /// Returns the statement that push() uses for one job, to run through your own SQL layer.
+    ///
+    /// The result may be kept indefinitely. It omits columns that the database fills. On MySQL and
+    /// MariaDB, call wake() after the commit.
+    ///
+    /// @param options Set an option to any value to include its column.
+    /// @throws Error as push().
     [[nodiscard]] InsertText insert_text(const PushOptions& options = {}) const {
         return core_.insert_text(options);
     }
@@ -178,7 +208,7 @@ private:
         return [this, jobs](std::size_t i) { return encode_(jobs[i]); };
     }
 
-    // Not by a list of initialisers, which are copied.
+    // Avoids an initializer list, which would copy the value.
     [[nodiscard]] static std::vector<Value> one_value(Value value) {
         std::vector<Value> values;
         values.push_back(std::move(value));

@@ -1,4 +1,4 @@
-// Queues by name, for programs that learn at run time what goes where.
+// Maps names to queues, for programs that choose a destination at run time.
 #pragma once
 
 #include <rowq/table.hpp>
@@ -9,25 +9,28 @@
 
 namespace rowq {
 
-/// A queue: a table, and in a table with groups one of them. Broker::subscribe() and Publisher take it in place of the two.
+/// A table and, if it has a queue column, a queue name. Accepted by Broker::subscribe() and
+/// Publisher.
 struct Route {
     Table<void> table;
     std::string queue;
 };
 
-/// Which queue a name stands for. Add everything first; from then on safe to read from any thread.
+/// Maps names to queues. Safe to read from any thread once all routes have been added.
 class Routes {
 public:
-    /// One name. @param group where the table has groups; default: the name.
-    /// @throws Error declaration: the name has a queue already.
+    /// Adds a route for an exact name.
+    /// @param queue For tables with a queue column. Default: `name`.
+    /// @throws Error `invalid_config` if the name already has a route.
     Routes& add(std::string name, const Table<void>& table, std::string queue = {});
 
-    /// All names that begin so, an empty prefix for every name. The group is the whole name. The longest prefix that fits comes first, and a
-    /// name of its own before all of them.
-    /// @throws Error declaration: the prefix has a table already.
+    /// Routes every name that starts with `prefix` to `table`, using the full name as the queue. An
+    /// empty prefix matches every name.
+    /// @throws Error `invalid_config` if the prefix already has a route.
     Routes& add_prefix(std::string prefix, const Table<void>& table);
 
-    /// @throws Error no_route, saying what to add.
+    /// Returns the route for the exact name, or else for the longest matching prefix.
+    /// @throws Error `no_route` if nothing matches.
     [[nodiscard]] Route find(std::string_view name) const;
 
 private:

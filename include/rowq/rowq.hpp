@@ -1,4 +1,4 @@
-// All of rowq: describe a table, subscribe to it, publish into it.
+// The main header: table descriptions, brokers, publishers and JSON codecs.
 #pragma once
 
 #include <rowq/broker.hpp>

@@ -34,86 +34,125 @@ struct SubscriptionOptions {
 };
 } // namespace detail
 
-/// Sets the options of a subscription before its broker starts; returned by Broker::subscribe(). A light handle: copy freely. Not to be
-/// used after Broker::start(). Values that cannot work are refused at start with Error `invalid_config`.
+/// A copyable handle for configuring a subscription, returned by Broker::subscribe().
+///
+/// Broker::start() throws `invalid_config` if an option is invalid.
+///
+/// @par Thread safety
+/// Not thread safe. Use only before Broker::start().
 class Subscription {
 public:
     /// @internal
     explicit Subscription(std::shared_ptr<detail::SubscriptionOptions> options) noexcept
         : options_(std::move(options)) {}
 
-    /// How many handlers run at once, each on a thread of its own, which starts when there is work for it and ends after a second without. Default: 1.
-    /// At least 1.
+    /// Sets how many handlers run concurrently. Each worker has its own thread, which starts on
+    /// demand and exits after one idle second.
+    /// @param count At least 1. Default: 1.
     Subscription& workers(std::size_t count) { return options_->workers = count, *this; }
 
-    /// How many deliveries may be claimed and not yet settled or destroyed at once; those that handlers took by value and keep count. At least
-    /// as many as workers. Default: as many as workers; where handlers are short, also some that are claimed ahead: up to 1,000 in the lease form, up to 100 in the
-    /// others on SQLite. Row lock and advisory lock forms on PostgreSQL: each takes a connection.
+    /// Limits how many jobs are claimed but not yet settled or released.
+    ///
+    /// Deliveries that handlers own and keep count too. With row or advisory locks on a database
+    /// server, each job holds a connection.
+    ///
+    /// @param count At least workers(). Default: workers(), plus prefetched jobs if handlers are
+    ///   fast (up to 1,000 with leases, up to 100 with the other strategies on SQLite).
     Subscription& max_in_flight(std::size_t count) {
         return options_->max_in_flight = count, *this;
     }
 
-    /// Handlers of batches: how many rows a call gets at most; what one claim finds is a batch. Fifo queues, and row locks above read_committed: one row. Advisory
-    /// lock form on PostgreSQL, MySQL and MariaDB: each row takes a connection, so a batch has up to 10, or what BrokerOptions::pool_size leaves it. Default: 100. At least 1.
+    /// Sets the maximum number of jobs per call of a batch handler. One claim yields one batch.
+    ///
+    /// FIFO groups, and row locks above read_committed, always use batches of one. With advisory
+    /// locks on a database server each job needs a connection, so a batch holds up to 10 jobs, or
+    /// as many as BrokerOptions::pool_size() allows.
+    ///
+    /// @param rows At least 1. Default: 100.
     Subscription& batch(std::size_t rows) { return options_->batch = rows, *this; }
 
-    /// A worker begins its next row only once the outcome of the last is committed, in every form, so that a crash repeats at most one finished row a
-    /// worker. Costs a commit's time a row. Default: off; forms that claim ahead commit outcomes together while their workers go on.
+    /// Makes each worker wait for its outcome to commit before starting the next job.
+    ///
+    /// A crash then repeats at most one finished job per worker, at the cost of one commit's
+    /// latency per job. Default: off; strategies that prefetch commit outcomes in batches while the
+    /// workers continue.
     Subscription& sync_settle(bool on = true) { return options_->sync_settle = on, *this; }
 
-    /// Lease form: how long a claim lasts unless renewed. At least 1 s. Default: BrokerOptions::lease (30 s).
+    /// Sets how long a claim stays valid without renewal (the visibility timeout).
+    ///
+    /// rowq renews the lease every `length / 2` while the handler runs. After a crash the job is
+    /// redelivered when the lease expires. Applies to the lease strategy only.
+    ///
+    /// @param length At least 1 s. Default: BrokerOptions::lease (30 s).
     Subscription& lease(std::chrono::milliseconds length) {
         return options_->lease = length, *this;
     }
 
-    /// A delivery that reports attempt n and is not done moves to the dead letter. At least 1; needs an `attempt` column and
-    /// dead_letter(). Default: no cap.
+    /// Dead-letters a job instead of retrying it after attempt `n`. Requires an `attempt` column
+    /// and dead_letter().
+    /// @param n At least 1. Default: unlimited.
     Subscription& max_attempts(int n) { return options_->max_attempts = n, *this; }
 
-    /// Where dead letters go: a group where the table has groups, else a table. Needs max_attempts(). Default: nowhere.
+    /// Sets where dead letters go. Requires max_attempts().
+    /// @param destination A queue name, or a table name if there is no queue column. Default: none.
     Subscription& dead_letter(std::string destination) {
         return options_->dead_letter = std::move(destination), *this;
     }
 
-    /// How long to wait at most after a short claim, less a random part of up to a quarter. Where nothing tells of rows that other processes write, as
-    /// on MySQL and MariaDB, the waits are shorter after rows were found: from a sixteenth on, doubled each time. Default: 1 s. At least 1 ms.
+    /// Sets the maximum wait after a claim that found fewer jobs than it asked for.
+    ///
+    /// Jitter shortens each wait by up to 25%. Without notifications, as on MySQL and MariaDB, the
+    /// wait drops to `interval / 16` after jobs were found and then doubles with each poll.
+    ///
+    /// @param interval At least 1 ms. Default: 1 s.
     Subscription& poll_interval(std::chrono::milliseconds interval) {
         return options_->poll_interval = interval, *this;
     }
 
-    /// The delays of the default failure policy: `first` after attempt 1, doubled each attempt up to `longest`, each less a random part of up
-    /// to a half. Defaults: 1 s and 5 min.
+    /// Sets the exponential backoff of the default failure policy. The delay doubles with each
+    /// attempt, and jitter shortens it by up to 50%.
+    /// @param first The delay after attempt 1. Default: 1 s.
+    /// @param longest The maximum delay. Default: 5 min.
     Subscription& backoff(std::chrono::milliseconds first, std::chrono::milliseconds longest) {
         options_->first_backoff = first;
         options_->max_backoff = longest;
         return *this;
     }
 
-    /// What follows when a handler throws that does not own its delivery. Default: retry with back-off, at once where the table has no
-    /// `retry_after`. Called on the worker's thread; if it throws, the default follows. What the handler wrote through its Tx is undone in any case:
-    /// there ack() counts as drop(), which does the same to the row.
+    /// Sets the policy that chooses the outcome when a handler throws.
+    ///
+    /// The default retries with backoff(), or immediately if the table has no `retry_after` column.
+    /// Writes made through a Tx are always rolled back, so for such handlers ack() counts as
+    /// drop().
+    ///
+    /// @param policy Called on the worker's thread, or by Delivery::fail(). Not called if the
+    ///   handler has settled or moved its delivery. If it throws, the default applies.
     Subscription& on_failure(
         std::function<Outcome(const std::exception&, const Delivery&)> policy) {
         return options_->on_failure = std::move(policy), *this;
     }
 
-    /// What follows when a row does not decode. Default: dead letter where declared, else a delayed retry where the table has
-    /// `retry_after`, else the job is reported and skipped for the longest backoff(). No default
-    /// deletes it.
+    /// Sets the outcome for a job that cannot be decoded.
+    ///
+    /// By default the job is dead-lettered if dead_letter() is set, or else retried later if the
+    /// table has `retry_after`, or else reported and skipped for the longest backoff(). The default
+    /// never deletes it.
     Subscription& on_decode_error(Outcome outcome) {
         return options_->on_decode_error = outcome, *this;
     }
 
-    /// Ends Broker::run() once the queue is empty: no row of the group is unfinished, rows delayed or in work elsewhere included. With
-    /// several subscriptions that drain, once each has found its queue empty. Default: off.
+    /// Makes Broker::run() return once the queue has no unfinished jobs, including delayed jobs and
+    /// jobs running elsewhere. If several subscriptions drain, run() waits for all. Default: off.
     Subscription& drain(bool on = true) { return options_->drain = on, *this; }
 
-    /// Keeps the order of each partition key across all brokers, processes and hosts whose subscriptions say so, as fifo() does for groups: the next
-    /// row of a key is claimed once the one before is finished. Needs a `partition_key` column that is NOT NULL; not in the advisory lock
-    /// form. Default: off, the order is kept within this broker.
+    /// Runs each partition key's jobs in order across all brokers that enable this option, on any
+    /// host. A key's next job is claimed only after the previous one has finished.
+    ///
+    /// Requires a NOT NULL `partition_key` column and does not work with advisory locks. Default:
+    /// off; order is kept only within this broker.
     Subscription& ordered_by_key(bool on = true) { return options_->ordered_by_key = on, *this; }
 
-    /// Statements of your own in place of some of rowq's. Default: none.
+    /// Replaces some of rowq's statements with your own. Default: none.
     Subscription& sql(CustomSql custom) { return options_->custom = std::move(custom), *this; }
 
 private:

@@ -12,13 +12,13 @@
 
 namespace rowq {
 
-/// Marks a column that the database fills: inserts leave it out unless PushOptions give a value for it.
+/// Marks a column that the database fills. Inserts omit it unless PushOptions sets a value.
 struct Generated {
     explicit Generated() = default;
 };
 inline constexpr Generated generated{};
 
-/// In place of a group's name: all groups of a table, each in its order. See Broker::subscribe().
+/// Tag passed to Broker::subscribe() instead of a queue name to consume every FIFO group.
 struct FifoAll {
     explicit FifoAll() = default;
 };
@@ -33,8 +33,9 @@ namespace detail {
     throw Error(ErrorCode::invalid_config, text + rule).at(table, "");
 }
 
-// Never returns. A constant that breaks a rule stops the compiler at a comparison that no constant can hold: its message shows
-// both operands, so it says what was given and which rule that breaks.
+// Throws `invalid_config`. During constant evaluation, the comparison of unrelated pointers
+// deliberately fails to compile. The diagnostic prints both operands, which shows the user the
+// invalid value and the rule that it breaks.
 constexpr void refuse(
     std::string_view table, std::string_view column, std::string_view given, const char* rule) {
     if (!std::is_constant_evaluated() || given.data() < rule) throw_refusal(table, column, rule);
@@ -61,7 +62,7 @@ constexpr void set_table(Description& d, std::string_view name) {
 }
 
 inline constexpr const char* fifo_with_partition_key =
-    "a partition key and fifo exclude each other: a group in order runs one row at a time, whatever its key";
+    "a partition key and fifo exclude each other: a FIFO group already runs one job at a time";
 
 constexpr void add_column(Description& d, Role role, std::string_view name, bool by_database) {
     const std::string_view table = d.table.view();
@@ -80,7 +81,7 @@ constexpr void add_column(Description& d, Role role, std::string_view name, bool
     }
     if (role == Role::partition_key && d.fifo) refuse_column(table, name, fifo_with_partition_key);
     if (role == Role::locked_until && d.lock_key.size > 0)
-        refuse_column(table, name, "a table has one form, either locked_until or lock_key");
+        refuse_column(table, name, "choose one claim strategy: locked_until or lock_key");
     if (d.count == Description::max_columns)
         refuse_column(table, name, "a description holds at most 48 columns");
     Column& column = d.columns[d.count++];
@@ -89,13 +90,13 @@ constexpr void add_column(Description& d, Role role, std::string_view name, bool
     column.generated = by_database;
 }
 
-// A key with that column in it keeps the group's rows apart.
+// A lock key that includes the queue column also runs a queue's jobs one at a time.
 inline constexpr const char* fifo_with_key =
-    "a lock key and fifo exclude each other: put the column of the group into the key";
+    "a lock key and fifo exclude each other: put the queue column into the key";
 
-// What another level shows of a group may be older than what its last row has left there, or may never be.
+// At other isolation levels, a claim could see stale or uncommitted state of the FIFO group.
 inline constexpr const char* fifo_isolation =
-    "a claim from groups in order sees all that was committed before and nothing else: with fifo, the isolation level is read_committed";
+    "FIFO claims must see exactly the latest committed rows: fifo requires isolation level read_committed";
 
 constexpr bool keeps_order(const Description& d) {
     return !d.isolation || *d.isolation == Isolation::read_committed;
@@ -109,8 +110,7 @@ constexpr void set_fifo(Description& d) {
         if (d.columns[i].role == Role::partition_key)
             refuse(table, "", "fifo", fifo_with_partition_key);
     }
-    if (!has_queues)
-        refuse(table, "", "fifo", "fifo orders the rows of a group: name its column first");
+    if (!has_queues) refuse(table, "", "fifo", "fifo requires a queue column: declare it first");
     if (d.lock_key.size > 0) refuse(table, "", "fifo", fifo_with_key);
     if (!keeps_order(d)) refuse(table, "", "fifo", fifo_isolation);
     d.fifo = true;
@@ -125,13 +125,13 @@ constexpr void set_isolation(Description& d, Isolation level) {
 constexpr void set_lock_key(Description& d, std::string_view text) {
     const std::string_view table = d.table.view();
     if (d.fifo) refuse(table, "", text, fifo_with_key);
-    if (text.empty()) refuse(table, "", text, "a lock key needs a text");
+    if (text.empty()) refuse(table, "", text, "a lock key cannot be empty");
     if (d.lock_key.size > 0) refuse(table, "", text, "the lock key is given twice");
     if (!d.lock_key.fits(text))
         refuse(table, "", text, "the text of a lock key holds at most 512 bytes");
     for (std::size_t i = 0; i < d.count; ++i) {
         if (d.columns[i].role == Role::locked_until)
-            refuse(table, "", text, "a table has one form, either locked_until or lock_key");
+            refuse(table, "", text, "choose one claim strategy: locked_until or lock_key");
     }
     bool open = false;
     for (std::size_t i = 0; i < text.size(); ++i) {
@@ -156,16 +156,24 @@ constexpr void check_member() {
         "only row mode binds columns to members: begin with rowq::table<Row>(...)");
     static_assert(
         std::is_void_v<Row> || std::is_base_of_v<MembersClass, Row>,
-        "the member belongs to another type than the one that the table's handler takes");
+        "the member belongs to another type, not to the table's row type");
 }
 
 } // namespace detail
 
-/// A table description, in *payload mode* (Row = void: the handler takes the decoded payload) or in *row mode* (the handler takes
-/// a Row, filled from its data columns). Built by rowq::table() and the members below, each of which returns a new description.
-/// A value without pointers: copy it, keep it as a constant or build it at run time from any text. A rule that is broken stops the
-/// compiler in a constant, with a message that shows what was given and the rule, and throws Error `invalid_config` with the same text at
-/// run time. Safe to read from any thread.
+/// Describes which column of a table plays which role.
+///
+/// In *payload mode* (Row = void) the handler takes the decoded payload. In *row mode* it takes a
+/// Row filled from the bound columns. Start with rowq::table(); each method returns a new
+/// description.
+///
+/// An invalid constexpr description fails to compile, showing the value and the rule it breaks. At
+/// run time, the methods throw Error `invalid_config` with the same text.
+///
+/// @par Lifetime
+/// A description copies every name passed to it and can itself be copied freely.
+/// @par Thread safety
+/// Safe to read from any thread.
 template <class Row, class... Members>
 class Table {
 public:
@@ -176,34 +184,39 @@ public:
     constexpr Table(detail::Description description, std::tuple<Members...> members)
         : description_(description), members_(members) {}
 
-    /// A subscription reads the rows whose column holds its name. Without: the table is one queue.
+    /// Sets the column that holds each job's queue name. Without it, the table is a single queue.
     [[nodiscard]] constexpr Table queue(std::string_view column) const {
         return with(detail::Role::queue, column, false);
     }
-    /// @copydoc group
+    /// @copydoc queue
     [[nodiscard]] constexpr Table queue(std::string_view column, Generated) const {
         return with(detail::Role::queue, column, true);
     }
 
-    /// At most one row of a group in work, strictly in claim order, across all brokers and hosts whose description says so. The head is the
-    /// group's first row that is not finished: while it is in work or not yet due, nothing else of the group is claimed. Comes after group();
-    /// not with lock_key().
+    /// Makes each queue a FIFO group: its jobs run one at a time, in claim order, across all
+    /// brokers that use fifo().
+    ///
+    /// While a group's first unfinished job is in flight or not yet due, it blocks the rest. Call
+    /// after queue(). Cannot be combined with lock_key() or partition_key().
     [[nodiscard]] constexpr Table fifo() const {
         Table next = *this;
         detail::set_fifo(next.description_);
         return next;
     }
 
-    /// The isolation level of settlements and, in the row lock form, of the transaction that holds a row in work. Claims of the other forms always
-    /// run at READ COMMITTED. Once; with fifo() only read_committed. PostgreSQL has no read_uncommitted, SQLite only serializable. Default: READ
-    /// COMMITTED; for handlers with a Tx& in the row lock form on PostgreSQL, the user's default_transaction_isolation.
+    /// Sets the isolation level of settlements and of the transaction that holds a row lock. Lease
+    /// and advisory claims always use READ COMMITTED. Call at most once.
+    ///
+    /// @param level fifo() requires read_committed. PostgreSQL lacks read_uncommitted, and SQLite
+    ///   has only serializable. Default: read_committed, except that handlers with a Tx& under row
+    ///   locks on PostgreSQL use `default_transaction_isolation`.
     [[nodiscard]] constexpr Table isolation(Isolation level) const {
         Table next = *this;
         detail::set_isolation(next.description_, level);
         return next;
     }
 
-    /// An integer; rows with a smaller one are claimed first.
+    /// Sets the integer priority column. Lower values are claimed first.
     [[nodiscard]] constexpr Table priority(std::string_view column) const {
         return with(detail::Role::priority, column, false);
     }
@@ -212,7 +225,7 @@ public:
         return with(detail::Role::priority, column, true);
     }
 
-    /// An instant before which the row is not due: delayed delivery and delayed retry.
+    /// Sets the timestamp column that holds the due time. Enables delayed jobs and delayed retries.
     [[nodiscard]] constexpr Table retry_after(std::string_view column) const {
         return with(detail::Role::retry_after, column, false);
     }
@@ -221,7 +234,8 @@ public:
         return with(detail::Role::retry_after, column, true);
     }
 
-    /// An integer that starts at 1 and counts attempts; NULL counts as 1. Needed for Subscription::max_attempts.
+    /// Sets the integer column that counts attempts from 1. NULL counts as 1. Required by
+    /// Subscription::max_attempts().
     [[nodiscard]] constexpr Table attempt(std::string_view column) const {
         return with(detail::Role::attempt, column, false);
     }
@@ -230,18 +244,21 @@ public:
         return with(detail::Role::attempt, column, true);
     }
 
-    /// A nullable instant: the lease's end. Selects the lease form.
+    /// Sets the nullable timestamp column for the lease expiry, and selects the lease strategy.
     [[nodiscard]] constexpr Table locked_until(std::string_view column) const {
         return with(detail::Role::locked_until, column, true);
     }
 
-    /// A nullable instant: ack marks the row instead of deleting it.
+    /// Sets a nullable timestamp column that an ack fills in instead of deleting the row.
     [[nodiscard]] constexpr Table processed_at(std::string_view column) const {
         return with(detail::Role::processed_at, column, true);
     }
 
-    /// Rows of a subscription that hold the same run one at a time and in claim order, those of other keys beside them: within one broker. A row
-    /// with NULL waits for none. Any type whose text tells keys apart. Not with fifo(). In row mode give the member, too.
+    /// Sets the partition key column. Within one broker's subscription, jobs with equal keys run
+    /// one at a time in claim order, while different keys run in parallel.
+    ///
+    /// Keys of any type are compared as text. A job with a NULL key waits for no other job. In row
+    /// mode, also pass the member. Cannot be combined with fifo().
     [[nodiscard]] constexpr Table partition_key(std::string_view column) const {
         static_assert(
             !row_mode,
@@ -269,7 +286,7 @@ public:
         return bind(detail::Role::partition_key, column, member, true);
     }
 
-    /// A JSON object with the delivery's headers.
+    /// Sets the column that holds the job's headers as a JSON object.
     [[nodiscard]] constexpr Table headers(std::string_view column) const {
         return with(detail::Role::headers, column, false);
     }
@@ -278,7 +295,7 @@ public:
         return with(detail::Role::headers, column, true);
     }
 
-    /// What the handler takes, encoded by the subscription's codec: a text, JSON or bytes column. Payload mode only.
+    /// Sets the text, JSON or binary column that holds the encoded payload. Payload mode only.
     [[nodiscard]] constexpr Table payload(std::string_view column) const {
         static_assert(
             !row_mode,
@@ -286,8 +303,9 @@ public:
         return with(detail::Role::payload, column, false);
     }
 
-    /// Binds a data column to a member of Row. Row mode only. Member types: bool, integers, floating point numbers, std::string, Bytes,
-    /// Timestamp, Value, those with a ColumnCodec, and std::optional of these for nullable columns.
+    /// Binds a data column to a member of Row. Row mode only.
+    /// @param member A bool, integer, floating point number, std::string, Bytes, Timestamp, Value
+    ///   or type with a ColumnCodec. Wrap it in std::optional for a nullable column.
     template <class M, class R>
     [[nodiscard]] constexpr auto column(std::string_view name, M R::*member) const {
         detail::check_member<Row, R>();
@@ -300,8 +318,9 @@ public:
         return bind(detail::Role::data, name, member, true);
     }
 
-    /// Selects the advisory lock form: rows whose rendered keys are equal go into work one at a time, across tables too.
-    /// @param text the key with column placeholders, as in "accounts-{account}"; at most 512 bytes. NULL counts as empty text.
+    /// Selects the advisory strategy. Jobs with equal keys run one at a time, even across tables.
+    /// @param text A key template with column placeholders, such as "accounts-{account}". At most
+    ///   512 bytes. A NULL column expands to empty text.
     [[nodiscard]] constexpr Table lock_key(std::string_view text) const {
         Table next = *this;
         detail::set_lock_key(next.description_, text);
@@ -337,7 +356,7 @@ private:
     std::tuple<Members...> members_;
 };
 
-/// A table that still lacks its id, the one role that every table has.
+/// The first step of a table description. Call id() on it to get a Table.
 template <class Row>
 class TableWithoutId {
 public:
@@ -346,13 +365,13 @@ public:
         detail::set_table(description_, name);
     }
 
-    /// The key: an integer, text or UUID column, unique and not null.
+    /// Sets the id column: a unique, non-null integer, text or UUID.
     [[nodiscard]] constexpr auto id(std::string_view column) const { return plain(column, false); }
     /// @copydoc id
     [[nodiscard]] constexpr auto id(std::string_view column, Generated) const {
         return plain(column, true);
     }
-    /// The key, bound to a member of Row.
+    /// Sets the id column and binds it to a member of Row.
     template <class M, class R>
     [[nodiscard]] constexpr auto id(std::string_view column, M R::*member) const {
         return bound(column, member, false);
@@ -373,7 +392,7 @@ private:
     [[nodiscard]] constexpr auto plain(std::string_view column, bool by_database) const {
         static_assert(
             std::is_void_v<Row>,
-            "in row mode the id is bound to a member of the row: .id(\"id\", &Row::id)");
+            "in row mode the id must be bound to a member of the row: .id(\"id\", &Row::id)");
         return Table<Row>(with_id(column, by_database), {});
     }
     template <class M, class R>
@@ -386,7 +405,8 @@ private:
     detail::Description description_;
 };
 
-/// Starts a description in payload mode. @param name "table" or "schema.table"; quoted for you, case kept.
+/// Starts a description in payload mode.
+/// @param name "table" or "schema.table". rowq quotes the name and preserves its case.
 [[nodiscard]] constexpr TableWithoutId<void> table(std::string_view name) {
     return TableWithoutId<void>(name);
 }

@@ -1,4 +1,5 @@
-// For tests of programs that use rowq: a database of their own, a clock that can be set forward, and what the handlers were called with.
+// Helpers for testing programs that use rowq: a temporary database, and a broker with an adjustable
+// clock that records handler calls.
 #pragma once
 
 #include <rowq/broker.hpp>
@@ -17,24 +18,28 @@
 
 namespace rowq {
 
-/// A database that is there for one test, gone with this object; destroy its brokers first. Members may be called from any thread.
+/// A temporary database that the destructor deletes. Destroy its brokers first. Thread safe.
 class TestDatabase {
 public:
-    /// A SQLite file in a new folder under the system's folder for temporary files.
+    /// Creates a SQLite file in a new temporary directory.
     TestDatabase();
-    /// On a server, a new schema (PostgreSQL: the search path has no other, so name the schema of what is in `public`) or database (MySQL, MariaDB) of a name that begins with rowq_test_; what a
-    /// killed test leaves behind can be dropped by that name.
-    /// @param url as for a Broker, of a user who may create it. A `sqlite:` address gives what the constructor above does.
-    /// @throws Error connect, dialect, database.
+    /// Creates a schema (PostgreSQL) or database (MySQL, MariaDB) on a server.
+    ///
+    /// Its name starts with `rowq_test_`, which identifies leftovers from killed tests. On
+    /// PostgreSQL it is the only schema on the search path, so qualify objects in `public`.
+    ///
+    /// @param url A connection URL whose user has the privilege to create it. A `sqlite:` URL
+    ///   behaves like the default constructor.
+    /// @throws Error `connect`, `dialect` or `database`.
     explicit TestDatabase(std::string_view url);
     ~TestDatabase();
     TestDatabase(TestDatabase&&) noexcept;
     TestDatabase& operator=(TestDatabase&&) noexcept;
 
-    /// For a Broker, and for migrations with tools of your own.
+    /// Returns the connection URL, for a Broker or your own migration tool.
     [[nodiscard]] const std::string& url() const noexcept;
 
-    /// Runs one statement, committed when this returns. Parameters, results and errors: see Tx::run().
+    /// Runs and commits one statement. See Tx::run() for parameters, results and errors.
     template <class... Values>
     Rows run(std::string sql, const Values&... values) {
         return Rows(run_with(std::move(sql), detail::parameters(values...)));
@@ -47,26 +52,26 @@ private:
     std::unique_ptr<State> state_;
 };
 
-/// One call of a handler, with one row; a batch counts as a call for each.
+/// A recorded handler call for one job. A batch produces one record per job.
 struct HandlerCall {
-    std::string subscription; ///< the group, or the table where that is one queue
+    std::string subscription; ///< the queue name, or the table name if there is none
     std::string table;
     Id id;
     int attempt = 0;
     std::string headers;
-    Value payload; ///< payload mode: as the column held it
-    std::vector<Value>
-        columns; ///< row mode: those bound to members, in the order of the description
-    std::optional<Outcome> outcome; ///< how the row was settled; empty: not yet, or it went back
-    std::string error;              ///< what the handler threw
+    Value payload; ///< payload mode: the stored value, before decoding
+    /// Row mode: the values of the bound columns, in description order.
+    std::vector<Value> columns;
+    std::optional<Outcome> outcome; ///< empty if the job is still unsettled or was released
+    std::string error;              ///< the message of the handler's exception, if any
 
-    /// The payload as its DefaultCodec reads it. Views see it for as long as this call is kept.
-    /// @throws std::exception where it does not decode.
+    /// Decodes the payload with DefaultCodec<T>. A view is valid as long as this HandlerCall.
+    /// @throws std::exception if decoding fails.
     template <class T>
     [[nodiscard]] T payload_as() const {
         return DefaultCodec<T>{}.decode(detail::payload_bytes(payload));
     }
-    /// Row mode: the row, by the table's description.
+    /// Decodes the recorded columns into a Row. Row mode only.
     template <class Row, class... Members>
     [[nodiscard]] Row row(const Table<Row, Members...>& description) const {
         auto values = columns;
@@ -74,27 +79,29 @@ struct HandlerCall {
     }
 };
 
-/// A broker that a test can watch, set forward in time, and wait for. Hand it to your program's functions as a Broker.
+/// A Broker that lets a test inspect handler calls, advance time and wait for jobs to finish.
 class TestBroker : public Broker {
 public:
-    /// @param options whose clock runs ahead by what advance() says, and whose observer is told everything, as without the test.
-    /// @throws Error declaration for clock(database_clock).
+    /// @param options Its clock is offset by advance(). Its observer still receives every event.
+    /// @throws Error `invalid_config` if the options use `database_clock`.
     explicit TestBroker(const TestDatabase& database, BrokerOptions options = {});
 
-    /// Moves its clock forward, so that delayed rows and retries are due sooner. Leases that handlers hold meanwhile may end.
+    /// Moves the broker's clock forward so that delayed jobs become due. Active leases may expire.
     void advance(std::chrono::microseconds by);
 
     /// As Broker::start().
     void start();
 
-    /// Starts the broker unless it runs, and returns when no row is due or in work and all outcomes are committed; rows that anybody has written before
-    /// the call are seen. With rows that handlers push, too, once they are done.
-    /// @throws std::runtime_error after `limit`, naming the handlers that still run. Error: what start() throws.
+    /// Starts the broker if necessary, then waits until no job is due or in flight and all outcomes
+    /// are committed. Covers jobs written by anyone before the call, and jobs that handlers push.
+    /// @throws std::runtime_error after `limit`, naming the handlers that are still running.
+    /// @throws Error as start().
     void wait_until_quiet(std::chrono::milliseconds limit = std::chrono::seconds(10));
 
-    /// What handlers were called with until now, in the order of the calls.
+    /// Returns all handler calls so far, in order.
     [[nodiscard]] std::vector<HandlerCall> calls() const;
-    /// Only those of one subscription: its group, or its table where that is one queue.
+    /// Returns the calls of one subscription.
+    /// @param subscription The queue name, or the table name if there is no queue column.
     [[nodiscard]] std::vector<HandlerCall> calls(std::string_view subscription) const;
 
 private:

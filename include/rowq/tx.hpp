@@ -1,4 +1,4 @@
-// The transaction in which a row is acked, for its handler's own statements.
+// Lets a handler run its own statements in the transaction that acks its job.
 #pragma once
 
 #include <rowq/detail/columns.hpp>
@@ -17,14 +17,16 @@
 
 namespace rowq {
 
-/// What a statement gave: its rows, and how many it changed. Owns them.
+/// Owns the result of a statement: the returned rows and the affected row count.
 class Rows {
 public:
     /// One row; valid as long as its Rows.
     class Row {
     public:
-        /// A column, counted from 0, as bool, an integer, a floating point number, std::string, Bytes, Timestamp, or std::optional of these.
-        /// @throws Error database: NULL where T is not optional, or content that T cannot hold without loss. std::out_of_range.
+        /// Returns a column (zero-based) as bool, an integer, a floating point number, std::string,
+        /// Bytes, Timestamp, or std::optional of these.
+        /// @throws Error `database` if the conversion is lossy, or for NULL if T is not optional.
+        /// @throws std::out_of_range if there is no such column.
         template <class T>
         [[nodiscard]] T get(std::size_t column) const {
             Value value = (*this)[column];
@@ -77,19 +79,24 @@ public:
     [[nodiscard]] Iterator begin() const noexcept { return {answer_, 0}; }
     [[nodiscard]] Iterator end() const noexcept { return {answer_, size()}; }
 
-    /// Rows that the statement inserted, updated or deleted; where it returns rows, their number.
+    /// Returns the number of rows inserted, updated or deleted or, for a query, returned.
     [[nodiscard]] std::int64_t affected() const noexcept { return answer_.affected; }
 
 private:
     detail::Answer answer_;
 };
 
-/// The transaction of a delivery. A handler that takes `rowq::Tx&` writes through it: ack() commits these writes together with the row's
-/// settlement, or neither; every other outcome and every exception undoes them first. It begins with the first statement. A statement that
-/// fails spoils it, on every database: nothing of it takes effect, whatever the handler returns.
+/// The transaction of a delivery, passed to handlers that take `rowq::Tx&`.
 ///
-/// Ends with the handler, and is to be used by its thread. One that was moved away and kept is refused: the row's outcome with
-/// `transaction_held`, and each later call, too.
+/// It begins with the first statement. ack() commits the handler's writes atomically with the
+/// settlement; any other outcome or an exception rolls them back. On every database, a failed
+/// statement aborts the whole transaction, whatever the handler returns.
+///
+/// @par Lifetime
+/// The transaction ends when the handler returns. If the Tx was moved out of the handler, the
+/// outcome and every later call fail with `transaction_held`.
+/// @par Thread safety
+/// Use only on the handler's thread.
 class Tx {
 public:
     /// @internal
@@ -97,11 +104,16 @@ public:
     Tx(Tx&&) noexcept = default;
     Tx& operator=(Tx&&) noexcept = default;
 
-    /// Runs one statement and waits for its answer.
-    /// @param sql with the database's own placeholders: $1 (PostgreSQL), ?1 or ? (SQLite, MySQL, MariaDB).
-    /// @param values for them in their order: bool, numbers, text, Bytes, Timestamp, nullptr for NULL, std::optional of these.
-    /// @throws Error database, schema: refused; a conflict (cause()) that leaves the handler has its row run again at once, with no attempt
-    /// spent. lock_lost, lease_lost: the row is no longer this delivery's. transaction_held: the handler has returned.
+    /// Runs one statement and returns its result.
+    ///
+    /// @param sql Uses native placeholders: $1 (PostgreSQL), ?1 or ? (SQLite, MySQL, MariaDB).
+    /// @param values The parameters in order: bool, numbers, text, Bytes, Timestamp, nullptr for
+    ///   NULL, or std::optional of these.
+    /// @throws Error with one of these codes:
+    /// - `database`, `schema`: the statement failed. If an ErrorCause::conflict escapes from the
+    ///   handler, the job reruns immediately without spending an attempt.
+    /// - `lock_lost`, `lease_lost`: this delivery no longer owns the job.
+    /// - `transaction_held`: the handler has already returned.
     template <class... Values>
     Rows run(std::string sql, const Values&... values) {
         return Rows(state().run(std::move(sql), detail::parameters(values...)));
@@ -110,7 +122,7 @@ public:
     /// @internal
     [[nodiscard]] detail::TxState& state() const {
         if (!state_)
-            throw Error(ErrorCode::transaction_held, "this transaction was moved to another place");
+            throw Error(ErrorCode::transaction_held, "cannot use a Tx that has been moved from");
         return *state_;
     }
     /// @internal

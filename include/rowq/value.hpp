@@ -1,4 +1,4 @@
-// What a column holds, and what identifies a row.
+// Types for column values and job ids.
 #pragma once
 
 #include <chrono>
@@ -10,7 +10,7 @@
 
 namespace rowq {
 
-/// An instant in UTC, to the microsecond: the finest that every database keeps.
+/// A UTC time in microseconds, the highest precision that all supported databases store.
 using Timestamp = std::chrono::sys_time<std::chrono::microseconds>;
 
 /// Uninterpreted bytes, as in a `bytea` or `blob` column.
@@ -19,13 +19,13 @@ using Bytes = std::vector<std::byte>;
 /// The SQL NULL.
 using Null = std::monostate;
 
-/// One column's content. Text, JSON, UUID and numeric columns are text.
+/// A column value. Text, JSON, UUID and `numeric` columns are read as std::string.
 using Value = std::variant<Null, bool, std::int64_t, double, std::string, Bytes, Timestamp>;
 
-/// The key of a row: integer columns give an integer, text and UUID columns give text.
+/// A job's id: an integer for integer columns, a string for text and UUID columns.
 using Id = std::variant<std::int64_t, std::string>;
 
-/// The id as people write it: decimal digits, or the text itself.
+/// Formats an integer id in decimal. Returns a text id unchanged.
 [[nodiscard]] std::string to_string(const Id& id);
 
 } // namespace rowq

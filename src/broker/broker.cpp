@@ -1,4 +1,4 @@
-// rowq::Broker: the public face of BrokerCore.
+// Implements rowq::Broker by forwarding to BrokerCore.
 #include "broker/core.hpp"
 
 #include <rowq/broker.hpp>

@@ -1,4 +1,4 @@
-// Start, run and stop of all subscriptions together.
+// Starts, wakes and stops the subscriptions of a broker.
 #include "broker/core.hpp"
 
 #include "broker/signals.hpp"
@@ -18,21 +18,22 @@ namespace rowq::detail {
 
 namespace {
 
-// Two beside what the claims hold: for settlements, renewals and publishes.
+// Connections for settlements, lease renewals and publishing, in addition to those for claims.
 constexpr std::size_t spare_connections = 2;
 
-// All that lease subscriptions together can make use of: they hold none while a handler runs.
+// Limit on the total connections for subscriptions that hold none while a handler runs.
 constexpr std::size_t max_shared = 8;
 
-// First claims side by side, and how long one may hold up the next subscription's.
+// At startup: how many subscriptions make their first claim concurrently, and how long a slow claim
+// may delay the start of the next subscription.
 constexpr std::size_t started_together = 32;
 constexpr std::chrono::milliseconds wait_for_start{10};
 
-// Between two looks whether the session that listens still lives: the shortest poll interval within these.
+// The listener's heartbeat interval is the shortest poll interval, clamped to this range.
 constexpr std::chrono::milliseconds min_look{1'000};
 constexpr std::chrono::milliseconds max_look{30'000};
 
-// From the end of the grace period until nothing of the database is waited for any more: time to release what is still in work.
+// Time allowed after the grace period to release running jobs. Database calls are then aborted.
 constexpr std::chrono::milliseconds time_to_release{3'000};
 
 // Keeps the deadline within the clock's range.
@@ -57,9 +58,11 @@ BrokerOptions checked(BrokerOptions options) {
     if (options.pool_size_ == 1)
         throw Error(
             ErrorCode::invalid_config,
-            "a pool has at least 2 connections: one for claims, one for settlements");
+            "the pool needs at least 2 connections: one for claims, one for settlements");
     if (options.connect_timeout_ < 1ms || options.statement_timeout_ < 1ms)
-        throw Error(ErrorCode::invalid_config, "time-outs are at least 1 ms");
+        throw Error(
+            ErrorCode::invalid_config,
+            "connect_timeout and statement_timeout must be at least 1 ms");
     if (options.grace_ < 0ms)
         throw Error(ErrorCode::invalid_config, "a grace period cannot be negative");
     options.observer(
@@ -84,8 +87,8 @@ int new_stop_event() {
     return event;
 }
 
-// Brokers alive in this process: a publish through one wakes the others too. Wakes brokers of other databases as well, at the cost
-// of a claim.
+// All brokers in this process, so that publishing through one also wakes the others. A broker on
+// another database may be woken needlessly, which costs one claim.
 struct LiveBrokers {
     std::mutex mutex;
     std::vector<BrokerCore*> cores;
@@ -114,8 +117,10 @@ BrokerCore::~BrokerCore() {
     stop_and_wait();
     std::call_once(stopper_started_, [] {}); // a late callback must not start the thread
     if (stopper_.joinable()) stopper_.join();
-    if (monitor_) monitor_->stop();                           // before those it calls back are gone
-    for (const auto& consumer : consumers_) consumer->join(); // before the first is gone
+    // The monitor calls into the consumers, so it must stop before they are destroyed.
+    if (monitor_) monitor_->stop();
+    // Consumers wake each other, so join all of them before destroying any.
+    for (const auto& consumer : consumers_) consumer->join();
     consumers_.clear();
     settler_.reset();
     renewer_.reset();
@@ -136,13 +141,14 @@ void BrokerCore::add(consume::SubscriptionConfig config) {
     if (config.table.all_groups() && !config.table.fifo())
         refuse(
             ErrorCode::invalid_config,
-            "fifo_all reads groups in their order: add fifo() to the table's description");
+            "fifo_all requires a FIFO table: add fifo() to the table's description");
     if (config.table.has(Role::queue) && config.queue.empty() && !config.table.all_groups())
-        refuse(ErrorCode::invalid_config, "the table has groups: name the one to read");
+        refuse(
+            ErrorCode::invalid_config, "the table has a queue column: specify which queue to read");
     if (!config.table.has(Role::queue) && !config.queue.empty())
         refuse(
             ErrorCode::invalid_config,
-            "the table has no group column, so there is no group to name");
+            "the table has no queue column: subscribe without a queue name");
     if (!config.row_mode && !config.table.has(Role::payload))
         refuse(
             ErrorCode::invalid_config,
@@ -150,7 +156,7 @@ void BrokerCore::add(consume::SubscriptionConfig config) {
     if (queues_.contains({table, config.queue}))
         refuse(
             ErrorCode::already_subscribed,
-            "this broker reads the queue already: raise workers() instead");
+            "this broker already subscribes to the queue: raise workers() instead");
     if (!monitor_) monitor_ = std::make_unique<claim::DisconnectMonitor>();
     if (!settler_) settler_ = std::make_unique<claim::Settler>(*database_);
     if (!renewer_) renewer_ = std::make_unique<claim::LeaseRenewer>(*options_.clock_);
@@ -162,7 +168,7 @@ void BrokerCore::add(consume::SubscriptionConfig config) {
 std::size_t BrokerCore::connections() const noexcept {
     constexpr std::size_t for_claims = 2;
     constexpr std::size_t max_advisory_batch = 10; // each job of such a batch has a connection
-    std::size_t held = 0;                          // while handlers run
+    std::size_t held = 0;                          // connections that are held while handlers run
     std::size_t shared = 0;
     for (const auto& config : subscriptions_) {
         const ClaimStrategy strategy = config.table.strategy();
@@ -210,7 +216,7 @@ void BrokerCore::start() {
     const std::lock_guard lock(mutex_);
     if (state_ != State::fresh)
         throw Error(
-            ErrorCode::closed, state_ == State::started ? "the broker runs already"
+            ErrorCode::closed, state_ == State::started ? "the broker is already running"
                                                         : "the broker has stopped: make a new one");
     if (options_.pool_size_ == 0) database_->reserve(connections());
     broker::IdlePoller::Consumers opened;
@@ -220,7 +226,8 @@ void BrokerCore::start() {
         queues_[{consumer->config().table.name(), consumer->config().queue}] = consumer.get();
     started_ = true;
     try {
-        listen(); // before the first claim, so that no row enters unseen between the two
+        // Listen before the first claim, so that a job inserted in between is not missed.
+        listen();
         for (std::size_t i = 0; i < consumers_.size(); ++i) {
             if (i >= started_together)
                 consumers_[i - started_together]->wait_for_first_claim(wait_for_start);
@@ -282,7 +289,7 @@ void BrokerCore::adapt_polling() const {
 }
 
 void BrokerCore::wake_channel(std::string_view channel, std::string_view group) {
-    std::set<std::string_view> tables; // of several schemas
+    std::set<std::string_view> tables; // same-named tables in different schemas share a channel
     for (const auto& consumer : consumers_) {
         if (query::channel_of(consumer->config().table.name()) == channel)
             tables.insert(consumer->config().table.name());
@@ -350,7 +357,7 @@ void BrokerCore::request_stop() noexcept {
 }
 
 void BrokerCore::wake(std::string_view table, std::string_view group) {
-    if (!started_) return; // the first claim comes anyway
+    if (!started_) return; // every subscription claims at startup anyway
     const std::pair<std::string_view, std::string_view> all(table, ""), first(table, group);
     if (const auto found = queues_.find(all); found != queues_.end() && !group.empty())
         found->second->wake(group);
@@ -366,7 +373,8 @@ void BrokerCore::wake() {
     for (const auto& consumer : consumers_) consumer->wake();
 }
 
-// Each is asked at another time, so one may have pushed to another that was asked before: only a second round that finds nobody woken tells.
+// Consumers are checked one by one, so a handler may push a job to one that was already checked.
+// The second pass confirms that none was woken in the meantime.
 bool BrokerCore::is_quiet() const {
     std::vector<consume::Consumer::WakeEpoch> first;
     for (const auto& consumer : consumers_) {

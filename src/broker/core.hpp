@@ -1,4 +1,4 @@
-// The broker behind rowq::Broker: one database, its subscriptions, their start and stop.
+// The implementation of rowq::Broker. Owns the database and starts and stops the subscriptions.
 #pragma once
 
 #include "broker/idle_poller.hpp"
@@ -38,17 +38,17 @@ public:
     void stop();
     void request_stop() noexcept;
     void wake(std::string_view table, std::string_view group);
-    void wake(); // all subscriptions
+    void wake(); // wakes all subscriptions
     [[nodiscard]] bool has_started() const noexcept { return started_; }
-    // For an instant at least, no row is due or in work.
+    // Whether there was a moment during the call when no job was due or in flight.
     [[nodiscard]] bool is_quiet() const;
 
-    // The same for every broker of the process.
+    // Calls wake(table, group) on every broker in the process.
     static void wake_all(std::string_view table, std::string_view group);
 
     [[nodiscard]] const db::OwningProcess& process() const noexcept { return process_; }
 
-    // For publishers.
+    // Resources that publishers share with the broker.
     [[nodiscard]] const std::shared_ptr<db::Database>& database() noexcept { return database_; }
     [[nodiscard]] const std::shared_ptr<const Clock>& clock() const noexcept {
         return options_.clock_;
@@ -74,7 +74,7 @@ private:
 
     db::OwningProcess process_;
     BrokerOptions options_;
-    std::shared_ptr<db::Database> database_; // lent to pushes under way
+    std::shared_ptr<db::Database> database_; // shared with pushes in progress
     std::shared_ptr<query::Notifier> notifier_;
     int stop_wanted_ = -1; // an eventfd, so that a signal handler can write to it
     std::unique_ptr<claim::DisconnectMonitor> monitor_;
@@ -85,15 +85,15 @@ private:
     std::map<std::string, std::shared_ptr<claim::TableGate>> gates_;
     std::once_flag stopper_started_;
     std::thread stopper_;   // performs a stop() that a callback asked for
-    std::mutex stop_mutex_; // held while stopping: whoever asks again waits until it is done
-    std::mutex mutex_;      // of what follows
+    std::mutex stop_mutex_; // makes a concurrent stop() wait until shutdown is complete
+    std::mutex mutex_;      // guards the members below
     State state_ = State::fresh;
     std::atomic<bool> started_{false}; // consumers_ is complete
     std::deque<consume::SubscriptionConfig> subscriptions_;
     std::vector<std::unique_ptr<consume::Consumer>> consumers_; // never changed once started
-    std::map<std::pair<std::string_view, std::string_view>, consume::Consumer*>
-        queues_;                           // by table and group
-    std::unique_ptr<db::Changes> changes_; // until the poller has them
+    // The consumers by table and queue name.
+    std::map<std::pair<std::string_view, std::string_view>, consume::Consumer*> queues_;
+    std::unique_ptr<db::Changes> changes_; // moved to poller_ by start()
     std::unique_ptr<broker::IdlePoller> poller_;
     std::unique_ptr<broker::Listener> listener_;
 };

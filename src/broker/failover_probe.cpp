@@ -1,4 +1,4 @@
-// One query on an idle pooled connection.
+// Asks the server whether it is read-only, using an idle pooled connection.
 #include "broker/failover_probe.hpp"
 
 #include "sql/dialect.hpp"

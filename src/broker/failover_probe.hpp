@@ -8,7 +8,8 @@
 
 namespace rowq::detail::broker {
 
-// An idle broker only reads, so no statement would ever fail with a read-only error. Not thread safe.
+// An idle broker only reads, so no statement would ever fail with a read-only error.
+// Not thread safe.
 class FailoverProbe {
 public:
     using Time = std::chrono::steady_clock::time_point;

@@ -1,4 +1,4 @@
-// The shared poll: at most four a second, however many subscriptions there are.
+// The shared polling thread. It ticks four times a second, however many subscriptions there are.
 #include "broker/idle_poller.hpp"
 
 #include "broker/failover_probe.hpp"

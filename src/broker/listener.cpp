@@ -1,4 +1,4 @@
-// A session that listens, from its first sign of life to its end.
+// The LISTEN connection: probing, heartbeats and reconnection.
 #include "broker/listener.hpp"
 
 #include "query/notifier.hpp"
@@ -19,7 +19,7 @@ using namespace std::chrono_literals;
 constexpr auto first_pause = 100ms;
 constexpr auto max_pause = 5'000ms;
 
-// From what a session says to itself until it hears it.
+// Maximum time to wait for the probe notification that the listener sends to itself.
 constexpr auto max_way = 5s;
 
 // How often to check whether the pool has seen a demotion, and the backoff limit during one.
@@ -42,8 +42,8 @@ std::string name_of_its_own() {
 } // namespace
 
 constexpr std::string_view Listener::poll_only_warning =
-    "what other processes announce does not arrive, as behind a proxy that shares sessions (PgBouncer's "
-    "transaction pooling): rows that they write are found by polling";
+    "notifications do not arrive, possibly because of a proxy (such as PgBouncer with "
+    "transaction pooling); jobs from other processes are found by polling";
 
 Listener::Listener(
     db::Database& database, const sql::Dialect& dialect, const std::set<std::string>& channels,
@@ -61,7 +61,7 @@ Listener::Listener(
     try {
         session = listen();
     } catch (const Error&) {
-        session = nullptr; // the thread tries again, and tells
+        session = nullptr; // the thread retries and reports the error
     }
     thread_ = std::jthread([this, first = std::move(session)](const std::stop_token& stop) mutable {
         run(std::move(first), stop);
@@ -89,7 +89,8 @@ void Listener::run(std::unique_ptr<db::Connection> session, const std::stop_toke
             // One missed probe may be a stalled server. Keep trying after the report, too.
             if (++missed_probes_ == 2) reports_.poll_only(poll_only_warning);
         } catch (const Error& error) {
-            if (pause_ == first_pause) reports_.lost(error); // and could not be replaced at once
+            // Report once per outage, and only if reconnecting immediately has failed too.
+            if (pause_ == first_pause) reports_.lost(error);
             if (error.cause() == ErrorCause::read_only)
                 pause_ = std::min(pause_, failover_check_interval);
         }
@@ -99,7 +100,8 @@ void Listener::run(std::unique_ptr<db::Connection> session, const std::stop_toke
     }
 }
 
-// Until the session ends, with an Error, or this is to stop. False: it does not hear itself.
+// Sends a probe, then dispatches notifications. Returns true when asked to stop, and false if the
+// probe does not arrive. Throws if the connection is lost or the server has turned read-only.
 bool Listener::hear(db::Connection& session, const std::stop_token& stop) {
     query::Inputs to_itself;
     to_itself.channel = own_channel_;
@@ -116,7 +118,7 @@ bool Listener::hear(db::Connection& session, const std::stop_token& stop) {
         }
         if (std::chrono::steady_clock::now() >= next_look) {
             if (!hears) return false;
-            // Says nothing, and shows whether anybody answers.
+            // Heartbeat: an empty transaction checks that the server still responds.
             static_cast<void>(
                 session.run({}, {.begin = true, .commit = true, .limits = {.answer = interval_}}));
             next_look = std::chrono::steady_clock::now() + interval_;
@@ -130,7 +132,7 @@ bool Listener::hear(db::Connection& session, const std::stop_token& stop) {
     return true;
 }
 
-// Each queue once. True: this was among those that announced something.
+// Wakes each notified queue once. Returns true if the listener's own probe was received.
 bool Listener::wake(const std::vector<db::Notification>& heard) const {
     std::set<std::pair<std::string_view, std::string_view>> queues;
     for (const auto& one : heard) queues.emplace(one.channel, one.payload);

@@ -1,4 +1,4 @@
-// Hears of rows that other processes have written.
+// Receives notifications (LISTEN/NOTIFY) about jobs that other processes have published.
 #pragma once
 
 #include "broker/stop_event.hpp"
@@ -20,21 +20,22 @@
 
 namespace rowq::detail::broker {
 
-// One session and one thread for all tables of a broker. A session that ends is replaced at once, or after a back-off; since nobody knows what it has missed,
-// all look for work then.
+// Uses one connection and one thread for all tables of a broker. Reconnects immediately after a
+// disconnect, then with backoff. After reconnecting it wakes all subscriptions, because
+// notifications may have been missed.
 class Listener {
 public:
     struct Reports {
-        std::function<void(std::string_view channel, std::string_view group)>
-            wake;                                        // empty group: all
-        std::function<void(const Error&)> lost;          // once an outage
+        // Called for a notified queue. An empty `group` means all queues of the channel.
+        std::function<void(std::string_view channel, std::string_view group)> wake;
+        std::function<void(const Error&)> lost;          // called once per outage
         std::function<void(std::string_view)> poll_only; // why notifications do not arrive
     };
 
-    // Why nothing arrives behind a proxy that shares sessions.
+    // The warning for when notifications do not arrive, as behind a transaction pooler.
     static const std::string_view poll_only_warning;
 
-    // interval: between two looks whether the session still lives.
+    // `interval` is the time between heartbeats on the connection.
     Listener(
         db::Database& database, const sql::Dialect& dialect, const std::set<std::string>& channels,
         std::chrono::milliseconds interval, Reports reports);
@@ -47,16 +48,16 @@ private:
 
     db::Database& database_;
     std::set<std::string> channels_;
-    std::string own_channel_; // on which this hears itself
+    std::string own_channel_; // private channel for probe notifications
     std::vector<query::Prepared> listen_;
     query::Prepared announce_;
     query::Prepared read_only_;
     std::chrono::milliseconds interval_;
     Reports reports_;
-    std::chrono::milliseconds pause_{0}; // before the next session; grows until one hears itself
-    std::size_t missed_probes_ = 0;      // consecutive
+    std::chrono::milliseconds pause_{0}; // reconnect backoff; reset when a probe arrives
+    std::size_t missed_probes_ = 0;      // consecutive probes that did not arrive
     StopEvent stopped_;
-    std::jthread thread_; // last: it uses the rest
+    std::jthread thread_; // declared last, because it uses the other members
 };
 
 } // namespace rowq::detail::broker

@@ -1,4 +1,4 @@
-// The default observer: what an operator wants to read, one line each, on standard error.
+// The default observer. Logs events that matter to operators to standard error, one line each.
 #include "table/one_line.hpp"
 
 #include <rowq/observer.hpp>
@@ -44,7 +44,7 @@ public:
                     "rowq: {}: {}", event.subscription.empty() ? "broker" : event.subscription,
                     text)));
     } catch (...) {
-        return; // a log that cannot be written must not stop the work
+        return; // a logging failure must not stop job processing
     }
 
 private:
@@ -54,17 +54,17 @@ private:
         case Event::Kind::opened: return fmt::format("reading table {}", event.table);
         case Event::Kind::warning: return fmt::format("warning: {}", event.text);
         case Event::Kind::lost:
-            return fmt::format("{} is lost: its lease or lock is gone while its handler runs", row);
+            return fmt::format("{} lost its lease or lock while its handler was running", row);
         case Event::Kind::failed:
             return fmt::format(
-                "{} failed on attempt {}: {} ({} follows)", row, event.attempt, event.text,
+                "{} failed on attempt {}: {} (outcome: {})", row, event.attempt, event.text,
                 outcome_name(event.outcome));
         case Event::Kind::undecodable:
             if (event.row == nullptr) return std::string(event.text);
             if (!event.outcome)
-                return fmt::format("{} does not decode: {} (skipped)", row, event.text);
+                return fmt::format("{} cannot be decoded: {} (skipped)", row, event.text);
             return fmt::format(
-                "{} does not decode: {} ({} follows)", row, event.text,
+                "{} cannot be decoded: {} (outcome: {})", row, event.text,
                 outcome_name(event.outcome));
         case Event::Kind::error:
             return fmt::format(
@@ -73,7 +73,7 @@ private:
         case Event::Kind::stopped:
             return event.count == 0
                        ? std::string()
-                       : fmt::format("stopped; {} rows were released unfinished", event.count);
+                       : fmt::format("stopped; {} unfinished jobs were released", event.count);
         default: return {};
         }
     }

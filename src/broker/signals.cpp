@@ -1,4 +1,5 @@
-// The handler touches nothing but atomics and eventfds.
+// Forwards SIGINT and SIGTERM to running brokers. To be async-signal-safe, the signal handler
+// communicates only through atomics and eventfds.
 #include "broker/signals.hpp"
 
 #include "db/fork.hpp"
@@ -20,7 +21,7 @@ namespace {
 constexpr std::size_t max_brokers = 16;
 constexpr std::array signals{SIGINT, SIGTERM};
 
-// What a signal handler can reach is global by nature; empty whenever no broker runs.
+// This state is global so that the signal handler can reach it. It is unused while no broker runs.
 struct SignalGuardMutex : std::mutex {};
 std::atomic<pid_t> signal_owner{0};                    // the process that `listeners` belongs to
 std::array<std::atomic<int>, max_brokers> listeners{}; // descriptor + 1; 0: free
@@ -79,7 +80,8 @@ SignalGuard::SignalGuard(int descriptor) {
         std::find_if(listeners.begin(), listeners.end(), [](const auto& l) { return l == 0; });
     if (free == listeners.end())
         throw Error(
-            ErrorCode::invalid_config, "more than 16 brokers run at once: use start() and stop()");
+            ErrorCode::invalid_config,
+            "at most 16 brokers can be in run() at once: use start() and stop()");
     *free = descriptor + 1;
     slot_ = static_cast<int>(free - listeners.begin());
     if (!first) return;
@@ -87,7 +89,7 @@ SignalGuard::SignalGuard(int descriptor) {
     struct sigaction action {};
     action.sa_handler = on_signal;
     sigemptyset(&action.sa_mask);
-    action.sa_flags = SA_RESTART; // a stop must not fail the system calls of handlers
+    action.sa_flags = SA_RESTART; // do not fail job handlers' system calls with EINTR
     for (std::size_t i = 0; i < signals.size(); ++i) sigaction(signals[i], &action, &former[i]);
 }
 

@@ -1,4 +1,4 @@
-// SIGINT and SIGTERM for the time of a Broker::run().
+// Handles SIGINT and SIGTERM during Broker::run().
 #pragma once
 
 #include <array>
@@ -6,8 +6,9 @@
 
 namespace rowq::detail::broker {
 
-// While it lives, the first of the signals makes `descriptor` (an eventfd) readable; a second one ends the process as if nobody had caught
-// it. Several may live at once: each hears the signal. The former handlers come back with the last one.
+// While a guard exists, the first signal makes `descriptor` (an eventfd) readable, and a second one
+// terminates the process with the default action. If there are several guards, all are notified.
+// Destroying the last guard restores the previous signal handlers.
 class SignalGuard {
 public:
     explicit SignalGuard(int descriptor);

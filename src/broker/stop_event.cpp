@@ -1,4 +1,4 @@
-// An eventfd beside what is waited for.
+// Implements StopEvent with an eventfd and poll().
 #include "broker/stop_event.hpp"
 
 #include <rowq/error.hpp>

@@ -1,4 +1,4 @@
-// A wait that another thread can end.
+// A timed wait on a file descriptor that another thread can interrupt.
 #pragma once
 
 #include <chrono>
@@ -9,15 +9,16 @@ class StopEvent {
 public:
     using Time = std::chrono::steady_clock::time_point;
 
-    StopEvent(); // throws `connect` without a free file descriptor
+    StopEvent(); // throws `connect` if no file descriptor is available
     ~StopEvent();
     StopEvent(const StopEvent&) = delete;
     StopEvent& operator=(const StopEvent&) = delete;
 
-    // Ends all waits, those to come too.
+    // Makes all current and future waits return immediately.
     void set() noexcept;
 
-    // Until then at most. True: the other descriptor is readable. -1: none.
+    // Waits until set() is called, `descriptor` is readable or `until` is reached. Returns true if
+    // `descriptor` is readable. Pass -1 to wait without a descriptor.
     bool wait(int descriptor, Time until) const noexcept;
 
 private:

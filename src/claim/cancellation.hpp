@@ -1,4 +1,4 @@
-// How a delivery hears of what happens to its row.
+// Notifies a handler that it should stop or that its claim is lost.
 #pragma once
 
 #include "claim/callback_scope.hpp"
@@ -9,10 +9,11 @@
 
 namespace rowq::detail::claim {
 
-// Shared with whoever may have to raise it. Few handlers ask for a token, so there is none before. Safe to use from any thread.
+// Shared between a job and everything that can cancel it. The stop source is created lazily,
+// because few handlers ask for a token. Thread safe.
 class Cancellation {
 public:
-    // Stops when the row is or may be lost, and when the broker stops.
+    // The token is triggered when the claim is or may be lost, and when the broker stops.
     [[nodiscard]] std::stop_token stop_token() {
         const std::lock_guard lock(mutex_);
         if (!source_.stop_possible()) {
@@ -25,7 +26,7 @@ public:
         std::unique_lock lock(mutex_);
         stop_requested_ = true;
         auto source = source_;
-        lock.unlock(); // whoever is told may ask for more
+        lock.unlock(); // stop callbacks may call back into this object
         const CallbackScope callback;
         source.request_stop();
     }
@@ -37,7 +38,7 @@ public:
         return source_.stop_possible();
     }
 
-    // What held the row is gone.
+    // Marks the job's lock or lease as lost and requests a stop.
     void raise_lost() {
         lost = true;
         request_stop();

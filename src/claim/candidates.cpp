@@ -1,4 +1,4 @@
-// Pages of due rows, priority by priority where the statements read them so.
+// Pages through due rows, one priority at a time if the dialect's statements require that.
 #include "claim/candidates.hpp"
 
 #include "db/values.hpp"
@@ -28,7 +28,7 @@ db::Result Candidates::next(std::int64_t limit) {
     return {};
 }
 
-// Without priorities all rows are one range.
+// Advances to the next priority; false if there is none. Without priorities there is one range.
 bool Candidates::find_range() {
     const auto& statement = queue_.statements.next_priority;
     if (statement.empty()) return next_ == Next::first_range;

@@ -1,4 +1,4 @@
-// Due rows of a queue in claim order, read page by page by whoever takes them one by one.
+// Pages through the due rows of a queue in claim order, without claiming them.
 #pragma once
 
 #include "claim/queue.hpp"
@@ -10,17 +10,19 @@
 
 namespace rowq::detail::claim {
 
-// Rows that the reader left where they were are not read again: each page starts behind the last row of the one before.
+// Uses keyset pagination: each page starts after the previous one, so rows that the caller skips
+// are not read again.
 class Candidates {
 public:
     using Ask = std::function<db::Result(const db::Call&)>;
 
-    // behind: a row's place in the claim order; empty: from the head.
+    // Starts after the position `behind`, or at the head if that is empty.
     Candidates(const Queue& queue, Ask ask, std::optional<Position> behind);
 
     void exclude(const SkippedRows& skipped) { skipped.exclude_from(inputs_); }
 
-    // Up to `limit` rows, to be read as those of queue.statements.candidates. None: the queue has no more that are due.
+    // Returns up to `limit` rows with the columns of queue.statements.candidates, or no rows at the
+    // end of the queue.
     [[nodiscard]] db::Result next(std::int64_t limit);
 
 private:
@@ -31,7 +33,7 @@ private:
     Ask ask_;
     Inputs inputs_;
     Position place_;
-    enum class Next { first_range, next_range, first, behind, end } next_; // to be read
+    enum class Next { first_range, next_range, first, behind, end } next_; // what to read next
 };
 
 } // namespace rowq::detail::claim

@@ -1,4 +1,4 @@
-// Looks at the head, and the row behind which claims start between them.
+// Advances the claim cursor and schedules rescans from the head of the queue.
 #include "claim/claim_cursor.hpp"
 
 #include <algorithm>
@@ -15,7 +15,8 @@ ClaimCursor::Start ClaimCursor::begin(Time now) {
     return {std::nullopt, now, ++looks_, true};
 }
 
-// A claim that knows less than the last look would lead the others past what that has found.
+// Ignores claims that predate the last rescan's result, because they could move the cursor past the
+// rows that the rescan discovered.
 void ClaimCursor::found(const Start& start, Position row, Time now) {
     looked(start, now);
     if (start.look < row_look_) return;

@@ -1,4 +1,4 @@
-// Where a subscription's next claim starts reading: pure, driven by its claims, tested without waiting.
+// Decides where in the queue a subscription's next claim starts. Uses no I/O and no clock.
 #pragma once
 
 #include "claim/queue.hpp"
@@ -9,46 +9,51 @@
 
 namespace rowq::detail::claim {
 
-// Rows held at the head of a queue would cost each claim a walk past them. So a claim starts behind the row that the last one found,
-// and one of them looks at the head again: when `interval` has passed, when a row may have come free or entered there, and before a
-// subscription hears that nothing is due. A look that takes longer than the interval is not repeated for a few times as long.
-// While few rows are found in a row, the queue is short, and all look at the head: what lies behind it would cost one more look.
-// Not thread safe: the caller locks. Claims may run side by side; each that began is ended by found() or ended().
+// Scanning past the in-flight rows at the head of a queue would slow down every claim. So a claim
+// normally starts after the row that the previous one found.
+//
+// One claim rescans from the head (a "look") when `interval` has passed, when a job may have been
+// added or released, and before the queue is reported as idle. A rescan that takes longer than
+// `interval` is not repeated for four times its duration. Until `few` consecutive claims have found
+// rows, all start at the head: in a short queue the cursor would only cost an extra query.
+//
+// Not thread safe. Claims may overlap; each begin() must be followed by found() or ended().
 class ClaimCursor {
 public:
     using Time = std::chrono::steady_clock::time_point;
 
-    // For so long at most a row that enters ahead of others, unannounced, may be overtaken by them.
+    // Time between rescans. Bounds how long a job that is inserted before the cursor without a
+    // notification can be overtaken by later jobs.
     static constexpr std::chrono::milliseconds interval{100};
 
     static constexpr int few = 8;
 
-    // So long a look is not repeated by the next claim, however short the queue.
+    // A claim slower than this enables the cursor immediately, even in a short queue.
     static constexpr std::chrono::milliseconds slow{5};
 
     struct Start {
-        std::optional<Position> behind; // empty: at the head
+        std::optional<Position> behind; // start after this position; empty: at the head
         Time at{};
-        std::uint64_t look = 0; // the last that it knows the outcome of, or its own
-        bool looks = false;     // the others start behind rows meanwhile
+        std::uint64_t look = 0; // number of this rescan, or of the one that set the cursor
+        bool looks = false;     // this claim is a rescan; concurrent claims use the cursor
     };
     [[nodiscard]] Start begin(Time now);
 
-    // A row was free there, and reached at this time: the next claims start behind it.
+    // Records that the claim reached a free `row` at `now`. Later claims start after that row.
     void found(const Start& start, Position row, Time now);
 
-    // No row was free from there to the end, or the claim failed.
+    // Records that the claim reached the end of the queue or failed. Resets the cursor.
     void ended(const Start& start, Time now);
 
-    // A row may have come free, or entered, anywhere.
+    // Requests a rescan, because a job may have been added or released anywhere in the queue.
     void freed() noexcept { freed_ = true; }
 
 private:
     void looked(const Start& start, Time now) noexcept;
 
     std::optional<Position> row_;
-    int found_ = 0;              // claims since one found nothing, up to `few`
-    std::uint64_t row_look_ = 0; // after which it was found
+    int found_ = 0;              // consecutive claims that found rows, capped at `few`
+    std::uint64_t row_look_ = 0; // number of the rescan that row_ is based on
     std::uint64_t looks_ = 0;
     bool looking_ = false;
     bool freed_ = false;

@@ -1,4 +1,4 @@
-// The one place that knows which forms there are.
+// Selects the Claims implementation for a queue's claim strategy and database.
 #include "claim/claims.hpp"
 
 #include "claim/advisory/advisory_claims.hpp"
@@ -40,7 +40,7 @@ std::unique_ptr<Claims> claims_of_form(
         return queue.batch > 1 ? row_lock_batches(queue, monitor, std::move(reports))
                                : row_lock_claims(queue, monitor, std::move(reports));
     }
-    throw Error(ErrorCode::invalid_config, "no claims for this form");
+    throw Error(ErrorCode::invalid_config, "unknown claim strategy");
 }
 
 } // namespace

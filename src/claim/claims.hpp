@@ -1,4 +1,4 @@
-// The claims of one subscription: how rows come into work and leave it again, whatever the form.
+// The interface through which a subscription claims and settles jobs with any claim strategy.
 #pragma once
 
 #include "claim/cancellation.hpp"
@@ -21,7 +21,8 @@
 
 namespace rowq::detail::claim {
 
-// A row in work, and what holds it: a transaction, a lease, a lock, by form. Destroyed unsettled it lets go of connections and locks, but sends nothing.
+// A claimed job and the transaction, lease or lock that protects it. Destroying it unsettled frees
+// its connection and locks but does not update the row.
 class Held {
 public:
     explicit Held(Content&& c) : content(std::move(c)) {}
@@ -29,13 +30,15 @@ public:
     Held(const Held&) = delete;
     Held& operator=(const Held&) = delete;
 
-    // Whether others may have the row by now, though nobody has told yet: this process may have stood still.
+    // Whether the claim has expired by the given time, even if that has not been reported yet, for
+    // example because the process was suspended.
     [[nodiscard]] virtual bool ended(Timestamp) { return false; }
 
-    // Others may have what it still keeps, since its row is lost.
+    // Frees any remaining resources, such as the connection, after the claim is lost.
     virtual void let_go() noexcept {}
 
-    // For a handler that writes: what it writes is committed with the row's ack, and undone by all else.
+    // Creates `transaction` for the handler. An ack commits its writes; any other outcome rolls
+    // them back.
     virtual void open_transaction() = 0;
     std::shared_ptr<db::OpenTransaction> transaction;
     [[nodiscard]] bool wrote() const { return transaction && transaction->begun(); }
@@ -46,75 +49,79 @@ public:
 
 struct Claimed {
     db::SmallVector<std::unique_ptr<Held>, 1> rows; // in claim order
-    bool full = false;                              // as many as were asked for: there may be more
-    bool everywhere = true; // looked for; else only where `wake` told of rows
-    bool blocked = false;   // deliveries in work here may hold the keys that it lacked
+    bool full = false;                              // more jobs may be due, so claim again
+    bool everywhere = true; // false: only the FIFO groups passed to wake() were searched
+    bool blocked = false;   // jobs were skipped for locks that our in-flight jobs may hold
 };
 
-// Where a settlement leaves its row.
+// The outcome to apply to a job's row.
 struct Settlement {
     Outcome::Kind kind = Outcome::Kind::ack;
-    Timestamp due_at{};     // of retry_after
-    bool unstarted = false; // no handler has seen it: it returns with its attempt
+    Timestamp due_at{};     // for retry_after only
+    bool unstarted = false; // release the job without spending an attempt
 };
 
-// Hears how a settlement ended: once, on any thread. Empty: committed.
+// Receives the result of a settlement exactly once, on any thread. `refused` is null on success.
 class Settling {
 public:
     virtual ~Settling() = default;
     virtual void settled(const std::exception_ptr& refused) noexcept = 0;
 };
 
-// A delivery that is done with, and who hears how its settlement ended.
+// A job that is ready to be settled, and the recipient of the result.
 struct Finished {
     std::unique_ptr<Held> held;
     Settlement settlement;
     std::shared_ptr<Settling> owner;
 };
 
-// Safe to use from several threads, each held row by one at a time.
+// Thread safe, but each Held must be used by only one thread at a time.
 class Claims {
 public:
     virtual ~Claims() = default;
 
-    // Up to n due rows. Serialization failures and deadlocks are retried inside. Throws Error.
+    // Claims up to `n` due jobs. Retries serialization failures and deadlocks. Throws Error.
     [[nodiscard]] virtual Claimed claim(std::size_t n, std::stop_token stop) = 0;
 
-    // Rows, at most, that may be claimed before a worker is free for them. Where there are any, rows are settled while their workers go on.
+    // The maximum number of jobs that may be claimed before a worker is free. Strategies that
+    // prefetch also settle asynchronously.
     [[nodiscard]] virtual std::size_t max_prefetch() const noexcept { return 0; }
     [[nodiscard]] bool prefetches() const noexcept { return max_prefetch() > 0; }
 
-    // Tells `owner` when it is committed, or an Error; the row is then no longer in work here: it comes back by itself. Returns before or after.
-    // hurries: the caller had rather wait for it than have it wait for others.
+    // Settles a job and reports the result to `finished.owner`, possibly after returning. If the
+    // settlement fails, the claim is dropped and the job is redelivered. `flush_now` asks to commit
+    // on the calling thread instead of waiting for a batch.
     virtual void settle(Finished finished, bool flush_now) = 0;
 
-    // The same for what one claim has brought, in one commit where the form can; each row ends for itself.
+    // Settles the jobs of one claim, in one commit if the strategy allows. Each gets its own
+    // result.
     virtual void settle_batch(std::vector<Finished> batch, bool flush_now);
 
-    // Both, in one round trip where the form can. Empty: no claim was made, since the settlement failed or has no verdict yet. Throws what the claim throws; the settlement's
-    // verdict is told in any case.
+    // Settles a job and claims the next, in one round trip if the strategy allows. Returns nothing
+    // if no claim was made, as when the settlement failed or is still pending. Throws only errors
+    // of the claim; the settlement's result always goes to its owner.
     [[nodiscard]] virtual std::optional<Claimed> settle_and_claim(
         Finished finished, std::stop_token stop);
 
-    // The row returns at once; one that was never started gets its attempt back.
+    // Returns a job to the queue immediately. If `unstarted`, its attempt is refunded.
     virtual void release(Held& held, bool unstarted) = 0;
 
-    // A row may have entered the queue, or come back to it; its group, where somebody tells.
+    // Call when a job may have been added or returned to the queue. Pass its FIFO group if known.
     virtual void wake(std::string_view) {}
 
-    // The next claim looks for rows that nobody has told of, too.
+    // Makes the next claim search all FIFO groups, not only those passed to wake().
     virtual void poll_all_groups() {}
 
-    // No statement is repeated and no lease renewed from here on.
+    // Stops retrying statements and renewing leases.
     virtual void abandon() noexcept {}
 };
 
-// What a form tells its subscription between claims.
+// Callbacks through which a claim strategy reports events to its subscription.
 struct Reports {
     std::function<void(std::size_t)> renewed;
     std::function<void(const Id&)> lost;
-    std::function<void(const Id&)>
-        ended; // a lease that could not be renewed in time: others may take the row
+    // A lease expired before it could be renewed, so other workers may claim the job.
+    std::function<void(const Id&)> ended;
     std::function<void(const Error&)> error;
     std::function<void(const Id&, std::string_view)> warning = {};
 };

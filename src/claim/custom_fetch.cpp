@@ -1,4 +1,4 @@
-// Claims as any form makes them; then one statement reads what all of their rows are to hold.
+// After each claim, loads the contents of all claimed jobs with one custom `fetch` statement.
 #include "claim/custom_fetch.hpp"
 
 #include "claim/unclaimable_rows.hpp"
@@ -50,7 +50,8 @@ private:
         return claimed;
     }
 
-    // Those that were not fetched stay without content, and do not decode. One that the statement fails for must not keep the others waiting.
+    // If one row makes the statement fail, fetches each row separately so that the others can run.
+    // Jobs that are not fetched have no content and later fail to decode.
     void fill(Claimed& claimed) const {
         std::vector<Held*> rows;
         for (const auto& held : claimed.rows) rows.push_back(held.get());

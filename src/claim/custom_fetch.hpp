@@ -1,4 +1,4 @@
-// Claims whose rows get their content from a statement of the user's.
+// Wraps a claim strategy so that job contents are loaded by a custom `fetch` statement.
 #pragma once
 
 #include "claim/claims.hpp"

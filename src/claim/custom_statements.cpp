@@ -1,4 +1,4 @@
-// What a user has written in place of rowq's statements, and the rules that keep the contract.
+// Prepares and runs the CustomSql statements that replace rowq's built-in ones.
 #include "claim/custom_statements.hpp"
 
 #include "sql/custom_sql.hpp"
@@ -69,7 +69,8 @@ bool settle_with_custom_sql(
     if (ask(custom_settlement(queue.statements, settlement)->call(inputs)).affected == 0)
         throw Error(
             ErrorCode::database,
-            "the statement of your own has neither changed nor returned a row: it was undone");
+            "the custom statement neither changed nor returned a row and was rolled back; "
+            "check its conditions");
     return true;
 }
 

@@ -1,4 +1,4 @@
-// What a user has written in place of rowq's statements, and the rules that keep the contract.
+// Prepares and runs the CustomSql statements that replace rowq's built-in ones.
 #pragma once
 
 #include "claim/preflight/config_checks.hpp"
@@ -11,22 +11,25 @@
 
 namespace rowq::detail::claim {
 
-// The dead letter as far as rowq's own statements are to know it.
+// The dead-letter destination for generated SQL. Empty if a custom statement moves jobs to another
+// table.
 [[nodiscard]] std::string moves_to(const Request& request);
 
-// Throws `invalid_config` for a parameter that there is not.
+// Adds the custom SQL to `statements`. Throws `invalid_config` for an unknown placeholder.
 void apply_custom_sql(
     QueueStatements& statements, const Request& request, const Table& table,
     const sql::Catalog& catalog, const sql::Dialect& dialect);
 
-// The user's statement for this settlement; null: rowq's settles.
+// Returns the custom statement for this settlement, or null if the built-in one applies.
 [[nodiscard]] const Prepared* custom_settlement(
     const QueueStatements& statements, const Settlement& settlement) noexcept;
 
-// Whether a lease must be given up under its token before the user's statement runs, which knows nothing of it.
+// Whether this is a custom settlement of a leased job. Custom SQL does not check the lease token,
+// so rowq must verify it and clear the lease first.
 [[nodiscard]] bool confirms_token(const Queue& queue, const Settlement& settlement) noexcept;
 
-// That, in a transaction which its caller undoes if this throws. False: the row is not in its place, and nothing was changed.
+// Clears the lease if `token` matches, then runs the custom settlement. Returns false and changes
+// nothing if it does not match. `ask` must run in a transaction that is rolled back if this throws.
 using Ask = std::function<db::Result(const db::Call&)>;
 [[nodiscard]] bool settle_with_custom_sql(
     const Queue& queue, const Content& content, const Settlement& settlement, Timestamp token,

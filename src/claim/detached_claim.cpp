@@ -1,4 +1,4 @@
-// Acks within a handler's transaction.
+// Acks a job inside its handler's transaction.
 #include "claim/detached_claim.hpp"
 
 #include "claim/custom_statements.hpp"
@@ -13,7 +13,7 @@ namespace rowq::detail::claim {
 
 namespace {
 
-// Throws unless the row was this delivery's until now.
+// Runs the ack without committing. Throws if it changes no row, as when the claim was lost.
 void ack(
     const Queue& queue, db::Connection& session, const Content& content,
     const LeaseTable::Tokens& tokens, LockWaitWarning& warning) {

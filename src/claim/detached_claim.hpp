@@ -1,4 +1,5 @@
-// A row in work whose hold needs no session: where its handler writes through a transaction, that is on loan.
+// A claim that needs no connection: a lease or a file lock. If the handler uses a transaction, a
+// connection is borrowed for it.
 #pragma once
 
 #include "claim/claims.hpp"
@@ -15,18 +16,21 @@ public:
 
     void open_transaction() override;
 
-    std::unique_ptr<db::PooledTransaction> loan; // from the first statement on
+    std::unique_ptr<db::PooledTransaction> loan; // acquired by the handler's first statement
 
 private:
-    // On SQLite, where nothing else can be written until the loan is over.
+    // Called on SQLite just before the handler's transaction blocks all other writers.
     virtual void before_others_wait() {}
 
     const Queue& queue_;
 };
 
-// The ack of a row whose handler wrote something: both are committed together, or neither. Tells the owner. False: the settlement goes the usual way,
-// and what was written is undone.
-// tokens: none where the row has no lease. give_back: for the row of an ack that was refused.
+// If the handler wrote something and acked, commits the writes and the ack atomically, reports the
+// result to the owner and returns true. Otherwise rolls back any writes and returns false, and the
+// caller must settle the job.
+//
+// `tokens` is empty if the job has no lease. `release` returns the job to the queue if the ack
+// fails.
 [[nodiscard]] bool settle_with_writes(
     const Queue& queue, const Reports& reports, Finished& finished,
     const LeaseTable::Tokens& tokens, const std::function<void(Held&, bool unstarted)>& release);

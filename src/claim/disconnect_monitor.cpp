@@ -1,4 +1,5 @@
-// epoll on hang-ups: no wake-up of the thread when sockets come and go, which they do with every delivery.
+// Detects hang-ups with epoll, which lets each job add and remove a socket without waking the
+// monitor's thread.
 #include "claim/disconnect_monitor.hpp"
 
 #include <rowq/error.hpp>
@@ -30,7 +31,7 @@ DisconnectMonitor::DisconnectMonitor()
     : epoll_(epoll_create1(EPOLL_CLOEXEC)), wake_(eventfd(0, EFD_CLOEXEC)) {
     epoll_event event{};
     event.events = EPOLLIN;
-    event.data.u64 = 0; // no socket's
+    event.data.u64 = 0; // reserved for the stop event; watches start at 1
     try {
         if (epoll_ < 0 || wake_ < 0 || epoll_ctl(epoll_, EPOLL_CTL_ADD, wake_, &event) != 0)
             throw Error(ErrorCode::connect, "out of file descriptors: raise the limit (ulimit -n)");
@@ -75,7 +76,7 @@ void DisconnectMonitor::watch_on(Number number, std::function<void()> on_hang_up
     if (found == watched_.end()) return;
     auto& watched = found->second;
     watched.on_hang_up = std::move(on_hang_up);
-    if (std::exchange(watched.hung_up, false)) // while at rest: have it told again
+    if (std::exchange(watched.hung_up, false)) // rearm to report a hang-up missed while paused
         control(epoll_, EPOLL_CTL_MOD, watched.socket, hang_ups, number);
 }
 
@@ -99,7 +100,8 @@ void DisconnectMonitor::run() noexcept {
     }
 }
 
-// The callback runs outside the lock: it may reach code of a user, who may settle, which forgets sockets.
+// Runs the callback outside the mutex: it may call user code that settles a job, which in turn
+// calls forget().
 void DisconnectMonitor::hang_up(Number number) {
     std::unique_lock lock(mutex_);
     const auto found = watched_.find(number);

@@ -1,4 +1,4 @@
-// Finds out at once when the server ends a session that holds a row or a key.
+// Detects immediately when the server closes a session that holds a row lock or advisory lock.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,8 @@
 
 namespace rowq::detail::claim {
 
-// Watches sockets for the peer's hang-up, never reading from them: their owners may use them meanwhile. Safe to use from any thread.
+// Watches sockets for a hang-up. It never reads from them, so their owners can keep using them.
+// Thread safe.
 class DisconnectMonitor {
 public:
     DisconnectMonitor();
@@ -17,25 +18,28 @@ public:
     DisconnectMonitor(const DisconnectMonitor&) = delete;
     DisconnectMonitor& operator=(const DisconnectMonitor&) = delete;
 
-    using Number = std::uint64_t; // of a socket's watch, never reused; 0: none
+    using Number = std::uint64_t; // identifies a watch and is never reused; 0: none
 
-    // Calls back once, on the watcher's thread, when the socket hangs up. A negative socket is ignored.
+    // Calls `on_hang_up` once, on the monitor's thread, when the peer closes the socket. Ignores a
+    // negative socket.
     [[nodiscard]] Number watch(int socket, std::function<void()> on_hang_up);
 
-    // Nothing is called back until the socket is watched on. A callback that has begun may still be running when this returns: it must own what it uses.
+    // Pauses callbacks until watch_on(). A callback that has already started may outlive this call,
+    // so it must own everything it uses.
     void rest(Number number) noexcept;
     void watch_on(Number number, std::function<void()> on_hang_up);
 
-    // closed: so is the socket, and its number may be another's.
+    // Removes a watch. Pass `closed` if the socket is already closed, because its descriptor may
+    // have been reused.
     void forget(Number number, bool closed) noexcept;
 
-    // No callback runs when this returns, and none will. May be called again.
+    // Waits for any running callback and prevents further ones. Idempotent.
     void stop() noexcept;
 
 private:
     struct Watched {
         int socket = -1;
-        std::function<void()> on_hang_up; // none: at rest
+        std::function<void()> on_hang_up; // null while paused
         bool hung_up = false;
     };
 

@@ -1,4 +1,4 @@
-// The rows of one subscription that are in work here, by the number of the lock or hold that keeps them.
+// Tracks a subscription's in-flight jobs by the number of their advisory lock or file lock.
 #pragma once
 
 #include "claim/shared_claim_cursor.hpp"
@@ -15,13 +15,13 @@
 
 namespace rowq::detail::claim {
 
-// Rows of one key wait for each other: when the one in work has left, the next is looked for at the head, where it was passed over.
-// Safe to use from any thread.
+// Claims skip jobs whose key is locked, so the claim cursor moves past them. When such a key is
+// released, this class makes the cursor rescan from the head to find them. Thread safe.
 class InFlightLocks {
 public:
     explicit InFlightLocks(SharedClaimCursor& starts) : cursor_(starts) {}
 
-    // A row's place here, until it is destroyed. False: it has none.
+    // Keeps a job registered until destruction. Converts to false if it registers no job.
     class Entry {
     public:
         Entry() = default;
@@ -45,7 +45,8 @@ public:
         std::uint64_t number_ = 0;
     };
 
-    // No place where the number has one already. waits: for another row.
+    // Registers a job. If the lock is already registered, returns an empty Entry and sets `waits`
+    // to whether a different job holds it.
     [[nodiscard]] Entry enter(std::uint64_t number, const Id& row, bool& waits) {
         const std::lock_guard lock(mutex_);
         if (const auto place = rows_.find(number); place != rows_.end()) {
@@ -57,16 +58,16 @@ public:
         return {*this, number};
     }
 
-    // A claim has passed over another row of this number.
+    // Records that a claim skipped a job that needs this lock.
     void await(std::uint64_t number) {
         const std::lock_guard lock(mutex_);
         if (rows_.contains(number))
             awaited_.insert(number);
         else
-            cursor_.freed(); // it has left since
+            cursor_.freed(); // the lock has already been released
     }
 
-    // How often a number has come free that others wait for.
+    // Counts the releases of locks that skipped jobs were waiting for.
     [[nodiscard]] std::size_t freed() const noexcept { return freed_; }
 
     [[nodiscard]] std::vector<std::pair<std::uint64_t, Id>> rows() {
@@ -86,7 +87,7 @@ private:
     SharedClaimCursor& cursor_;
     std::atomic<std::size_t> freed_ = 0;
     std::mutex mutex_;
-    std::pmr::unsynchronized_pool_resource entries_; // they come and go with each message
+    std::pmr::unsynchronized_pool_resource entries_; // avoids a heap allocation per job
     std::pmr::unordered_map<std::uint64_t, Id> rows_{&entries_};
     std::unordered_set<std::uint64_t> awaited_;
 };

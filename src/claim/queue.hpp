@@ -1,4 +1,4 @@
-// What a subscription reads: one group of a table, with everything that is sent for it.
+// The queue that a subscription reads: its table, settings and prepared statements.
 #pragma once
 
 #include "claim/table_gate.hpp"
@@ -64,13 +64,14 @@ struct QueueStatements {
     Prepared unlock;
     Prepared passed_over;
 
-    // Those of the user's.
-    std::array<Prepared, 5> custom; // settlements by Outcome::Kind; empty: rowq's
+    // Statements from CustomSql.
+    std::array<Prepared, 5> custom; // settlements by Outcome::Kind; empty: use the built-in one
     Prepared custom_renew;
-    Prepared fetch; // what handlers get, where the claim's rows do not have it
+    Prepared fetch; // loads job contents separately from the claim
 };
 
-// The partition keys of rows in hand here, as a list in the dialect's words. Safe to use from any thread.
+// The partition keys that claims skip because the subscription already holds jobs for them, encoded
+// as a list for the SQL dialect. Thread safe.
 class PassedKeys {
 public:
     void set(std::string list) {
@@ -116,28 +117,30 @@ struct Queue {
     const sql::Dialect& dialect;
     const Clock& clock;
     Table table;
-    std::string group; // empty: the table is one queue
+    std::string group; // the queue's name; empty: the subscription reads the whole table
     std::string dead_letter;
     std::chrono::milliseconds lease;
-    std::size_t batch; // rows that a handler gets at once, at most
+    std::size_t batch; // maximum number of jobs per handler call
     QueueStatements statements;
-    std::shared_ptr<TableGate> gate = std::make_shared<TableGate>(); // the broker's for the table
+    // Shared by all of the broker's subscriptions to this table.
+    std::shared_ptr<TableGate> gate = std::make_shared<TableGate>();
 
-    std::shared_ptr<PassedKeys> passed_keys = std::make_shared<PassedKeys>(); // by claims
+    std::shared_ptr<PassedKeys> passed_keys = std::make_shared<PassedKeys>();
     std::shared_ptr<ClaimExclusions> exclusions = std::make_shared<ClaimExclusions>();
     // Set before each lease claim; see Parameter::suspect_threshold. 0: none.
     std::shared_ptr<std::atomic<int>> suspect_threshold = std::make_shared<std::atomic<int>>(0);
 
-    std::chrono::microseconds lease_step{1}; // of the column that holds its end
+    std::chrono::microseconds lease_step{1}; // precision of the locked_until column
 
-    // The earliest end among the leases of this subscription's unsettled jobs; written by its
-    // Keeper::LeaseSet. Claims take over only leases that ended earlier, and so never their own.
+    // The earliest expiry among the leases of this subscription's unsettled jobs; written by its
+    // LeaseSet. Claims take over only leases that expired earlier, and so never their own.
     std::shared_ptr<std::atomic<Timestamp>> oldest_lease =
         std::make_shared<std::atomic<Timestamp>>(Timestamp::max());
 
     std::shared_ptr<SchemaTracker> schema = {}; // set by open_queue()
 
-    // As the column keeps it: a settlement compares the two.
+    // Returns the expiry of a lease that starts at `begin`. It is truncated to the column's
+    // precision, because settlements compare it with the stored value.
     [[nodiscard]] Timestamp end_of_lease(Timestamp begin) const {
         const Timestamp end = begin + lease;
         return end - end.time_since_epoch() % lease_step;
@@ -145,12 +148,13 @@ struct Queue {
 
     [[nodiscard]] db::Limits limits() const { return {.isolation = table.isolation()}; }
 
-    // What messages call the subscription.
+    // The subscription's name in errors and logs.
     [[nodiscard]] const std::string& subscription() const noexcept {
         return group.empty() ? table.name() : group;
     }
 
-    // What a claim sends: its own statement last, which answers. first: what finds the groups that it claims from.
+    // The statements of one claim. The last one returns the claimed rows. `first` is an optional
+    // statement that selects the FIFO groups to claim from.
     using ClaimCalls = db::SmallVector<db::Call, 4>;
     [[nodiscard]] ClaimCalls calls(
         const Prepared& claim, const Inputs& inputs, std::optional<db::Call> first = {}) const {
@@ -162,7 +166,7 @@ struct Queue {
         return calls;
     }
 
-    // The claim that starts behind a place in the claim order, or at the head.
+    // Returns the claim statement that starts after `behind`, or at the head if that is empty.
     [[nodiscard]] const Prepared& claim_from(const std::optional<Position>& behind) const noexcept {
         return behind ? statements.claim_behind : statements.claim;
     }

@@ -1,4 +1,4 @@
-// Sessions that hold rows, watched while a handler runs.
+// Monitors and settles claims that are tied to a database session.
 #include "claim/session.hpp"
 
 #include "claim/settle/settlement.hpp"
@@ -49,24 +49,24 @@ HeldBySession::HeldBySession(
 }
 
 HeldBySession::~HeldBySession() {
-    if (lock) session_.discard(); // the server frees the key with the session
+    if (lock) session_.discard(); // closing the session releases its advisory lock
 }
 
-// Unless the handler is amid a statement, or has the session for itself.
+// Closes the connection, unless the handler is running a statement or has borrowed the session.
 void HeldBySession::let_go() noexcept {
     if (transaction) {
         transaction->close();
         if (transaction->busy() || transaction->lent())
-            return; // in this order: it may be lent just now
+            return; // checked after close(), which prevents the session from being lent later
     }
     session_.discard();
 }
 
-// In the row lock form the row is locked by the transaction around it.
+// With row locks, the claim's transaction is already open, so the handler gets a savepoint in it.
 void HeldBySession::open_transaction() {
     transaction = std::make_shared<db::OpenTransaction>([this]() -> db::Connection& {
         if (!session_)
-            throw Error(ErrorCode::lock_lost, "the connection that held the row has ended");
+            throw Error(ErrorCode::lock_lost, "the connection that held the job's lock was lost");
         if (lock)
             static_cast<void>(session_->run({}, {.begin = true, .limits = limits}));
         else
@@ -96,7 +96,7 @@ WatchedSession HeldBySession::take(const Queue& queue, Outcome::Kind settlement)
 }
 
 WatchedSession HeldBySession::take(const Queue& queue) {
-    static_cast<void>(wrote()); // a statement under way has the session until it ends
+    static_cast<void>(wrote()); // waits for any running statement of the handler
     session_.rest();
     if (!session_ || !session_->usable()) {
         signal->lost = true;
@@ -110,7 +110,8 @@ Error lock_lost(const Queue& queue, const Id& id) {
     return queue.located(
         Error(
             ErrorCode::lock_lost,
-            "the connection that held the row has ended; nothing was changed, the row runs again"),
+            "the connection that held the job's lock was lost; nothing was changed and the "
+            "job will be redelivered"),
         id);
 }
 
@@ -118,7 +119,8 @@ db::Ran ack_with_writes(
     const Queue& queue, db::Connection& session, std::span<const db::Call> ack, const Id& id,
     db::LockWaitObserver* lock_wait) {
     auto acked = session.try_run({ack, {.lock_wait = lock_wait}});
-    // The handler has changed its own row: PostgreSQL keeps that elsewhere then, which the look finds out.
+    // If the handler updated its own row, PostgreSQL has moved the row and the ack missed it.
+    // look_at() finds the new location for a second try.
     if (!acked.error && changed_nothing(acked.results) && queue.table.keeps_apart() &&
         !session.try_run({look_at(queue, id), {}}).error)
         acked = session.try_run({ack, {.lock_wait = lock_wait}});

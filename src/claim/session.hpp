@@ -1,4 +1,5 @@
-// A row in work whose hold lives in a session of the server: it follows the delivery, and its end is the row's.
+// Claims that are tied to a database session. The job keeps its connection until it is settled, and
+// loses its claim if the connection closes.
 #pragma once
 
 #include "claim/claims.hpp"
@@ -10,7 +11,8 @@
 
 namespace rowq::detail::claim {
 
-// A connection whose end is heard of at once while a row is held in it. Watched on from one row to the next.
+// A pooled connection that is monitored for disconnects while it holds a claim. It stays registered
+// with the monitor from one job to the next.
 class WatchedSession {
 public:
     WatchedSession() = default;
@@ -46,13 +48,16 @@ public:
     void open_transaction() override;
     void let_go() noexcept override;
 
-    // The session, at rest: what happens to it from here on is the caller's to see. Throws lock_lost if it has ended already.
+    // Pauses monitoring and transfers the session to the caller, who must handle any later
+    // disconnect. Throws `lock_lost` if the connection is already closed.
     [[nodiscard]] WatchedSession take(const Queue& queue);
-    // The same for a settlement: with what the handler wrote if that is an ack, else without. Throws for an ack of what is not all there.
+    // Like take(queue), but prepares for a settlement: keeps the handler's writes for an ack and
+    // rolls them back otherwise. Throws for an ack if some of the writes were lost.
     [[nodiscard]] WatchedSession take(const Queue& queue, Outcome::Kind settlement);
 
-    Value version; // of the row, where the row lock form needs it
-    // Advisory form: the key's, and what its handler's transaction begins with.
+    Value version; // the row version, if the row-lock strategy needs it
+    // Advisory strategy only: the lock on the job's key, and the limits for the handler's
+    // transaction.
     std::optional<Value> lock;
     db::Limits limits;
 
@@ -62,17 +67,18 @@ private:
 
 [[nodiscard]] Error lock_lost(const Queue& queue, const Id& id);
 
-// Throws unless the settlement changed its row. A session that broke before anything could be committed has lost the lock.
+// Throws unless the settlement changed its row. The code is `lock_lost` if the connection failed
+// before anything could be committed.
 void check_settled(
     const Queue& queue, db::Connection& session, const db::Ran& ran, Outcome::Kind kind,
     const Id& id);
 
-// The ack of a row whose handler has written in the session's open transaction: commits both, or neither.
+// Acks a job in its handler's open transaction. Commits both the ack and the writes, or neither.
 [[nodiscard]] db::Ran ack_with_writes(
     const Queue& queue, db::Connection& session, std::span<const db::Call> ack, const Id& id,
     db::LockWaitObserver* lock_wait);
 
-// What is tried, as the verdict that an owner hears.
+// Runs `work` and returns its exception, or null on success, as Settling::settled() expects.
 template <class Work>
 std::exception_ptr failure_of(const Work& work) {
     try {

@@ -1,4 +1,4 @@
-// Where claims start that run on several threads.
+// A ClaimCursor for claims that run on several threads.
 #pragma once
 
 #include "claim/claim_cursor.hpp"
@@ -10,18 +10,19 @@
 
 namespace rowq::detail::claim {
 
-// Safe to use from any thread.
+// Thread safe.
 class SharedClaimCursor {
 public:
     using Time = ClaimCursor::Time;
 
-    // The next row of a partition key may lie ahead of what was found last.
+    // With partition keys, claims always start at the head, because a key's next job may sort
+    // before the last row found.
     explicit SharedClaimCursor(const Queue& queue) noexcept
         : always_at_head_(
               queue.table.keyed() || (queue.statements.claim_behind.empty() &&
                                       queue.statements.candidates_behind.empty())) {}
 
-    // A claim under way. Destroyed without a row that it found, it has found none.
+    // A claim in progress. Destroying it without calling found() records that it found nothing.
     class Begun {
     public:
         Begun(SharedClaimCursor& starts, ClaimCursor::Start start)
@@ -30,16 +31,16 @@ public:
         Begun(const Begun&) = delete;
         Begun& operator=(const Begun&) = delete;
 
-        // Empty: it starts at the head.
+        // The position after which the claim starts. Empty: it starts at the head.
         [[nodiscard]] const std::optional<Position>& behind() const noexcept {
             return start_.behind;
         }
-        // Nothing found.
+        // Records that the claim reached the end of the queue.
         void ended() {
             if (std::exchange(told_, true)) return;
             cursor_.with([&](ClaimCursor& s) { s.ended(start_, Time::clock::now()); });
         }
-        // The last row that it found, reached at this time.
+        // Records the last row that the claim found, and when the scan reached it.
         void found(Position row, Time reached = Time::clock::now()) {
             told_ = true;
             cursor_.with([&](ClaimCursor& s) { s.found(start_, std::move(row), reached); });

@@ -25,7 +25,7 @@ public:
     [[nodiscard]] std::vector<Id> ids() const;
     [[nodiscard]] bool empty() const;
 
-    // Adds them to the rows that a statement excludes.
+    // Adds the skipped rows to those that a statement excludes.
     void exclude_from(Inputs& inputs) const;
 
 private:

@@ -1,4 +1,4 @@
-// What a broker knows of a lock on a table as a whole, as ALTER TABLE takes it.
+// A circuit breaker for tables that are blocked by a table-level lock, as during ALTER TABLE.
 #pragma once
 
 #include <rowq/error.hpp>
@@ -9,11 +9,15 @@
 
 namespace rowq::detail::claim {
 
-// Each claim or renewal that waits for such a lock keeps a connection from other tables, whose leases run out meanwhile. So once one has waited in vain,
-// only one at a time asks for all. Shared by the subscriptions of a table; safe to use from any thread.
+// Each claim or renewal that waits for a table lock occupies a connection, which can starve other
+// tables until their leases expire. After one lock timeout, the gate therefore admits only one
+// caller at a time until the lock is gone.
+//
+// Shared by a broker's subscriptions to the table. Thread safe.
 class TableGate {
 public:
-    // Runs `work`, which asks the table. Throws what it throws; `locked` at once while the table is known to be.
+    // Runs `work`, which accesses the table, and propagates its exceptions. While the gate is
+    // closed, throws `lock_not_available` without running it.
     template <class Work>
     auto pass(const Work& work) {
         if (!ask()) {
@@ -40,10 +44,10 @@ public:
         return until != Time::min() && until > Time::clock::now();
     }
 
-    // Whether a claim or renewal has found a lock that none has got past yet.
+    // Whether the most recent claim or renewal found the table locked.
     [[nodiscard]] bool locked() const noexcept { return locked_since_.load() != Time::min(); }
 
-    // True once for each lock that lasts.
+    // Returns true once for each table lock that lasts longer than `long_lock`.
     [[nodiscard]] bool should_warn() noexcept {
         const auto since = locked_since_.load();
         return since != Time::min() && Time::clock::now() - since > long_lock &&
@@ -56,7 +60,8 @@ private:
     using Time = std::chrono::steady_clock::time_point;
 
     static constexpr std::chrono::milliseconds pause{100};
-    static constexpr std::chrono::seconds max_wait{2}; // for an answer; then another asks
+    // If the admitted caller takes longer than this, another one is admitted.
+    static constexpr std::chrono::seconds max_wait{2};
 
     [[nodiscard]] bool ask() noexcept {
         auto until = closed_until_.load();

@@ -1,4 +1,4 @@
-// Claims past rows that cannot be claimed.
+// Classifies claim errors and skips the rows that cause them.
 #include "claim/unclaimable_rows.hpp"
 
 #include "claim/candidates.hpp"
@@ -16,19 +16,22 @@ namespace rowq::detail::claim {
 
 namespace {
 
-// Of a claim. With more that are new, it is hardly the rows' fault: the next claim comes later, and gets further.
+// A claim fails after this many newly rejected rows, because the cause is then unlikely to be the
+// rows. The next claim skips them and gets further.
 constexpr int max_refused = 100;
 
-// Of a claim, among those that are known.
+// Maximum number of known unclaimable rows that one claim retries.
 constexpr std::size_t max_again = 10;
 
-// Before the next try.
+// Delay before a rejected row is tried again.
 constexpr std::chrono::seconds pause{10};
-constexpr std::chrono::seconds pause_if_gone{1}; // another may have claimed it, and given it back
+// Shorter delay for a row that was unavailable: another worker may have claimed and released it.
+constexpr std::chrono::seconds pause_if_gone{1};
 
 constexpr std::int64_t a_page = 100;
 
-constexpr std::size_t max_known = 100'000; // then each is told again
+// At this size the set of known rows is cleared, and rows are reported again.
+constexpr std::size_t max_known = 100'000;
 
 // SQLSTATE classes of errors that one row can cause: cardinality, data, constraints, check options,
 // and exceptions raised by stored routines.
@@ -54,7 +57,8 @@ bool has_general_cause(const Error& error) {
            (error.cause() != ErrorCause::other && error.cause() != ErrorCause::duplicate);
 }
 
-// Of its result codes, while a statement runs: content such as malformed JSON; constraints and triggers.
+// SQLite result codes that one row can cause: SQLITE_ERROR for invalid data such as malformed JSON,
+// and SQLITE_CONSTRAINT for constraints and triggers.
 constexpr int sqlite_error = 1, sqlite_constraint = 19;
 
 } // namespace
@@ -80,7 +84,8 @@ bool is_rejected_update(const Queue& queue, const Error& error) {
 }
 
 Error unclaimable_error(const Queue& queue, const Id& id, const Error& cause) {
-    const auto text = fmt::format("the row cannot be claimed and waits: {}", cause.text());
+    const auto text =
+        fmt::format("the row cannot be claimed and is skipped for now: {}", cause.text());
     return queue.located(Error(cause.code(), text, cause.details()), id);
 }
 
@@ -151,7 +156,8 @@ std::vector<ClaimedRow> UnclaimableRows::take_next(Behind behind, const Take& ta
     }
 }
 
-// Of rows that are known, which may be thousands, a claim tries few: those whose turn came first.
+// Returns the latest `next_try` that this claim retries. Thousands of known rows may be due, so
+// only the `max_again` most overdue are retried.
 UnclaimableRows::Time UnclaimableRows::last_to_try() const {
     const auto now = Time::clock::now();
     std::vector<Time> tries;

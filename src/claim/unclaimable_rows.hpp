@@ -1,4 +1,4 @@
-// Rows that the database lets nobody claim or read: a constraint, a trigger or their own content is in the way.
+// Handles rows that cannot be claimed or read because of a constraint, a trigger or invalid data.
 #pragma once
 
 #include "claim/queue.hpp"
@@ -13,7 +13,7 @@
 
 namespace rowq::detail::claim {
 
-// Whether a statement for many rows may succeed without one of them.
+// Whether a single row may have caused `error`, so that the statement could succeed without it.
 [[nodiscard]] bool is_for_a_row(const Queue& queue, const Error& error);
 
 // Like is_for_a_row, for the update that claims rows: a trigger may raise almost any SQLSTATE.
@@ -22,23 +22,25 @@ namespace rowq::detail::claim {
 // The error to report for a row whose claim failed with `cause`.
 [[nodiscard]] Error unclaimable_error(const Queue& queue, const Id& id, const Error& cause);
 
-// Adds the rows that a claim has given a lease, but those that a trigger kept as they were.
+// Appends the rows that a lease claim returned, except those whose lease a trigger prevented.
 void add_leased(
     std::vector<ClaimedRow>& rows, const sql::Statement& claim, db::Result& found, Timestamp now);
 
-// One such row at the head would keep all others from being claimed. Not thread safe: the caller locks.
+// Lets lease claims skip unclaimable rows, which would otherwise cause head-of-line blocking. Not
+// thread safe.
 class UnclaimableRows {
 public:
-    using Behind = std::optional<Position>; // empty: from the head
+    using Behind = std::optional<Position>; // start after this position; empty: at the head
     using Report = std::function<void(const Error&)>;
     using Take = std::function<std::vector<ClaimedRow>(const Behind&, std::size_t n)>;
 
-    // limits: of a claim. report: hears of each such row once.
+    // `limits` are the limits for claim statements. `report` is called once per unclaimable row.
     UnclaimableRows(const Queue& queue, db::Limits limits, Report report)
         : queue_(queue), limits_(limits), report_(std::move(report)) {}
 
-    // Takes up to n rows behind a place, together. Where that is refused for the sake of one, or brings none time and again, only the next that can be
-    // had: n is 1 then.
+    // Claims up to `n` rows after `behind` with one call to `take`. If a row makes that call fail,
+    // or consecutive calls return nothing, sets `n` to 1 and tries rows one by one until one is
+    // claimed.
     [[nodiscard]] std::vector<ClaimedRow> pass(
         const Behind& behind, std::size_t& n, const Take& take);
 
@@ -50,7 +52,9 @@ private:
 
     struct Known {
         Time next_try;
-        bool refused = false; // and told; else it was gone, or a trigger keeps it
+        // True if the claim failed and the error was reported. False if the row was gone or a
+        // trigger ignored the update.
+        bool refused = false;
     };
 
     [[nodiscard]] std::vector<ClaimedRow> take_next(Behind behind, const Take& take);
@@ -65,7 +69,7 @@ private:
     Report report_;
     SkippedRows skipped_{queue_, report_};
     std::map<Id, Known> known_;
-    bool found_none_ = false; // the last claim, of those that were not refused
+    bool found_none_ = false; // the last successful claim returned no rows
 };
 
 } // namespace rowq::detail::claim

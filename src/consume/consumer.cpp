@@ -87,8 +87,7 @@ claim::Reports Consumer::strategy_reports() {
                 reporter_.report(
                     {.kind = Event::Kind::warning,
                      .row = &id,
-                     .text =
-                         "its lease ended before it could be renewed: others may take the row"});
+                     .text = "a job's lease expired before it could be renewed; it may run twice"});
             },
         .error = [this](const Error& error) { reporter_.report_error(error); },
         .warning =

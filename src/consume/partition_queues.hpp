@@ -1,4 +1,4 @@
-// Rows in hand by partition key, one of each ready or in work, the others in line: pure.
+// Queues claimed jobs by partition key, so that one job per key runs at a time. Performs no I/O.
 #pragma once
 
 #include <rowq/value.hpp>
@@ -14,16 +14,18 @@
 
 namespace rowq::detail::consume {
 
-// A claim leaves out the keys that are in hand, so that all rows of a line come from one claim, in its order, and none enters behind a row that is on
-// its way back. Rows without a key go past all lines.
-// Not thread safe: the caller locks.
-template <class Row> // has partition_key()
+// Claims exclude the keys that are tracked here. All jobs of a partition therefore come from one
+// claim, in claim order, and no new job can overtake one that is being released or retried. Jobs
+// without a key never wait.
+//
+// Not thread safe.
+template <class Row> // Row must provide partition_key()
 class PartitionQueues {
 public:
     using RowPtr = std::shared_ptr<Row>;
     using Rows = std::list<RowPtr>;
 
-    // A row was claimed. False: it waits in line.
+    // Adds a claimed job. Returns false if it must wait for an earlier job with the same key.
     [[nodiscard]] bool enter(const RowPtr& row) {
         const auto& key = row->partition_key();
         if (!key) return true;
@@ -37,12 +39,13 @@ public:
         return false;
     }
 
-    // It was claimed with others that it runs with, whatever their keys.
+    // Adds a job without queueing it, because it runs with its batch regardless of keys.
     void join(const Row& row) {
         if (row.partition_key()) ++partitions_[*row.partition_key()].in_flight;
     }
 
-    // It is no longer ready or in work. Returns the next of its key, if that may start now: not past a row that returns to its place.
+    // Call when a job is no longer ready or running. Returns the next job of its key, or null. If
+    // the job `returns` to its position in the queue, no later job of its key may start.
     [[nodiscard]] RowPtr leave(const Row& row, bool returns) {
         Partition* const partition = partition_of(row);
         if (partition == nullptr || partition->first != &row) return nullptr;
@@ -55,7 +58,8 @@ public:
         return next;
     }
 
-    // It is settled, or back. Returns those that waited behind a row that went back to its place, to follow it there.
+    // Call when a job has been settled or released. If it kept its position in the queue, returns
+    // the jobs that waited behind it; the caller must release them too.
     [[nodiscard]] Rows gone(const Row& row) noexcept {
         Rows following;
         Partition* const partition = partition_of(row);
@@ -68,7 +72,8 @@ public:
     }
 
     [[nodiscard]] std::size_t waiting() const noexcept { return waiting_; }
-    [[nodiscard]] Rows take_waiting() { // all
+    // Removes and returns the waiting jobs of all keys.
+    [[nodiscard]] Rows take_waiting() {
         Rows rows;
         for (auto& [key, partition] : partitions_) take(partition, rows);
         return rows;
@@ -87,9 +92,9 @@ public:
 
 private:
     struct Partition {
-        const Row* first = nullptr; // ready or in work
+        const Row* first = nullptr; // the job that is ready or running
         Rows waiting;
-        std::size_t in_flight = 0; // those on their way back included
+        std::size_t in_flight = 0; // includes jobs that are waiting, settling or being released
     };
 
     [[nodiscard]] Partition* partition_of(const Row& row) {

@@ -1,4 +1,4 @@
-// How many rows to have ready beyond those that workers hold: pure.
+// Decides how many jobs to prefetch in addition to those that are running. Performs no I/O.
 #pragma once
 
 #include <algorithm>
@@ -7,10 +7,12 @@
 
 namespace rowq::detail::consume {
 
-// As many as the workers begin within a tenth of a second, by how long handlers took lately: enough to claim hundreds at once where a claim costs
-// more than the work, too few to keep from other processes what they could begin now, or to fill the memory. From nothing it grows with each claim,
-// at most fourfold.
-// Not thread safe: the caller locks.
+// The window is the number of jobs that the workers can start within 100 ms, estimated from recent
+// handler times. That allows claims of hundreds of jobs when handlers are fast, without withholding
+// jobs from other processes or using much memory. The window starts at zero, and its upper limit
+// grows fourfold with each claim.
+//
+// Not thread safe.
 class PrefetchWindow {
 public:
     static constexpr std::chrono::nanoseconds horizon = std::chrono::milliseconds(100);
@@ -28,7 +30,8 @@ public:
         wanted_ = static_cast<std::size_t>(horizon.count() / each) * workers_;
     }
 
-    // bytes: of all rows of the claim. Large rows are expected for a while after the last.
+    // `bytes` is the total size of the claimed rows. The row size estimate rises immediately, but
+    // falls by at most half per claim.
     void record_claim(std::size_t rows, std::size_t bytes) noexcept {
         if (rows == 0) return;
         row_bytes_ = std::max({bytes / rows, row_bytes_ / 2, std::size_t{1}});
@@ -37,7 +40,8 @@ public:
             std::min({max_jobs, max_bytes / row_bytes_, std::max(workers_, allowed_) * growth});
     }
 
-    // One claim asks for no more, however many workers are free: the first for few, since nothing is known yet of how large the rows are.
+    // The maximum number of jobs per claim, however many workers are free. It starts low, because
+    // the row size is not known yet.
     [[nodiscard]] std::size_t max_claim() const noexcept {
         return std::min(max_claim_, jobs_that_fit());
     }
@@ -45,12 +49,12 @@ public:
         return std::max(max_claim_bytes / row_bytes_, std::size_t{1});
     }
 
-    // What was claimed ahead had better not been.
+    // Resets the window after prefetched jobs had to be released.
     void reset() noexcept {
         allowed_ = 0;
         was_reset_ = true;
     }
-    // And no handler has been quick since.
+    // True from reset() until a handler finishes in less than a second.
     [[nodiscard]] bool was_reset() const noexcept { return was_reset_; }
 
     [[nodiscard]] std::size_t size() const noexcept { return std::min(wanted_, allowed_); }
@@ -59,8 +63,8 @@ private:
     static constexpr std::size_t growth = 4;
 
     std::size_t workers_;
-    std::chrono::nanoseconds mean_run_time_{
-        0}; // the mean of the first times, then one that forgets
+    // The mean of the first eight samples, then an exponential moving average.
+    std::chrono::nanoseconds mean_run_time_{0};
     int samples_ = 0;
     std::size_t wanted_ = 0;
     std::size_t allowed_ = 0;

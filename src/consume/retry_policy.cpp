@@ -1,4 +1,4 @@
-// The default policies.
+// Exponential backoff, default outcomes and the attempt limit.
 #include "consume/retry_policy.hpp"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// What follows an outcome, a failure, or a row that does not decode.
+// Chooses the outcome for a job that failed, cannot be decoded or has run out of attempts.
 #pragma once
 
 #include "table/description.hpp"
@@ -11,11 +11,12 @@
 
 namespace rowq::detail::consume {
 
-// first, doubled each attempt, never above longest: finite and never falling for any attempt. Attempts below 1 count as 1.
+// Exponential backoff: `first`, doubled for each further attempt and capped at `longest`. Attempts
+// below 1 count as 1.
 [[nodiscard]] std::chrono::milliseconds backoff(
     int attempt, std::chrono::milliseconds first, std::chrono::milliseconds longest) noexcept;
 
-// The default for a handler that threw. jitter in [0, 1) takes away up to half of the delay.
+// The default outcome after a handler throws. `jitter`, in [0, 1), cuts the delay by up to half.
 [[nodiscard]] Outcome after_failure(
     const Table& table, const SubscriptionOptions& options, int attempt, double jitter) noexcept;
 
@@ -23,7 +24,7 @@ namespace rowq::detail::consume {
 [[nodiscard]] std::optional<Outcome> decode_error_outcome(
     const Table& table, const SubscriptionOptions& options, int attempt, double jitter) noexcept;
 
-// The outcome as it is settled: a row that has used up its attempts moves instead of being retried.
+// Turns a retry into a dead letter once the job has reached max_attempts.
 [[nodiscard]] Outcome capped(
     Outcome outcome, const SubscriptionOptions& options, int attempt) noexcept;
 

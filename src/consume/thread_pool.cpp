@@ -1,4 +1,4 @@
-// A queue of tasks, never longer than the number of threads that wait for one.
+// Starts a thread whenever no idle one is available, so a task never waits for another task.
 #include "consume/thread_pool.hpp"
 
 #include <chrono>
@@ -24,8 +24,8 @@ ThreadPool::~ThreadPool() {
 void ThreadPool::run(std::function<void()> task) {
     const std::lock_guard lock(mutex_);
     tasks_.push_back(std::move(task));
-    if (tasks_.size() <= free_)
-        return changed_.notify_all(); // of one, glibc before 2.41 may lose it
+    // Not notify_one(): glibc before 2.41 can lose that wake-up.
+    if (tasks_.size() <= free_) return changed_.notify_all();
     const auto place = threads_.emplace(threads_.end());
     try {
         *place = std::thread([this, place] { serve(place); });

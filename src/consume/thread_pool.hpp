@@ -1,4 +1,4 @@
-// ThreadPool that are used again.
+// A pool of reusable threads that a broker's subscriptions share.
 #pragma once
 
 #include <condition_variable>
@@ -11,15 +11,16 @@
 
 namespace rowq::detail::consume {
 
-// A thread whose task has ended takes the next one, of whichever subscription; after a second without one it ends. Safe to use from any thread.
+// The pool grows on demand. A thread exits after one second without a task. Thread safe.
 class ThreadPool {
 public:
     ThreadPool() = default;
-    ~ThreadPool(); // once the last task has ended
+    ~ThreadPool(); // waits for all tasks to finish
     ThreadPool(const ThreadPool&) = delete;
     ThreadPool& operator=(const ThreadPool&) = delete;
 
-    // task: throws nothing. Throws std::system_error, and does not run it, where the system has no more threads.
+    // Runs `task`, which must not throw, on a pool thread. Throws std::system_error and discards
+    // the task if no thread can be created.
     void run(std::function<void()> task);
 
 private:
@@ -29,10 +30,10 @@ private:
 
     std::mutex mutex_;
     std::condition_variable changed_;
-    std::deque<std::function<void()>> tasks_; // each has a thread that is free
-    std::size_t free_ = 0; // threads without a task, those included that are to take one
+    std::deque<std::function<void()>> tasks_; // never more than free_
+    std::size_t free_ = 0;                    // idle threads, including those about to take a task
     std::list<std::thread> threads_;
-    std::thread ended_; // the last one to end, which the next one joins
+    std::thread ended_; // the last thread that exited; the next one to exit joins it
     bool stopping_ = false;
 };
 

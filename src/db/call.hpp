@@ -1,4 +1,4 @@
-// A statement on its way to a database, and what comes back.
+// SQL statements, their parameters and their results.
 #pragma once
 
 #include "db/small_vector.hpp"
@@ -15,7 +15,8 @@
 
 namespace rowq::detail::db {
 
-// A statement's text and its hash: connections know by the text what they have prepared. Alive as long as calls with it are made.
+// A statement's text and its hash, which connections use as the key of their prepared statement
+// cache. Must outlive every Call that refers to it.
 class Query {
 public:
     Query() = default;
@@ -37,19 +38,21 @@ private:
 
 using Parameters = SmallVector<Value, 8>;
 
-// One execution. Parameters stand in the order of the text's placeholders. A text parameter may be sent for a column of any type:
-// the server parses it (JSON, UUID, arrays written as the database writes them, times); the driver sends it raw where the server
-// expects bytes.
+// One execution of a Query, with parameters in placeholder order. A text parameter is valid for a
+// column of any type: the server parses it (JSON, UUID, array literals, timestamps), or the driver
+// sends it raw if the server expects bytes.
 struct Call {
     const Query* query = nullptr;
     Parameters parameters;
-    // The second half of a move: check_moves() fails unless it has changed as many rows as the first.
+    // Marks the second statement of a move between tables (copy, then delete). check_moves() throws
+    // unless it affected as many rows as the preceding call.
     bool completes_move = false;
-    // Takes locks by name that end with the transaction. MySQL only, whose locks would outlive it: other servers see to it themselves.
+    // MySQL only: the statement takes named locks that the driver must release when the transaction
+    // ends. Other servers have transaction-scoped locks.
     bool locks_names = false;
 };
 
-// What one call gave: rows in row-major order, and how many rows it changed or returned.
+// The result of one Call: values in row-major order, and the number of rows changed or returned.
 struct Result {
     std::size_t columns = 0;
     std::int64_t affected = 0;
@@ -69,7 +72,7 @@ struct Result {
     }
 };
 
-// What the calls of a run gave, in their order.
+// One Result per Call, in call order.
 using Results = SmallVector<Result, 2>;
 
 } // namespace rowq::detail::db

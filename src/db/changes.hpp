@@ -1,10 +1,11 @@
-// What others commit to a database whose server does not tell of it.
+// Detects external commits on a database that has no notifications (SQLite).
 #pragma once
 
 namespace rowq::detail::db {
 
-// Of other processes, and of sessions in this one that are not the database's own. This one never hears of any: nobody else can write.
-// Used by one thread at a time, and destroyed before its database.
+// Watches for commits by other processes and by connections of this process that the Database does
+// not own. The base class never reports any, which suits an in-memory database.
+// Not thread safe. Must be destroyed before its Database.
 class Changes {
 public:
     Changes() = default;
@@ -12,10 +13,11 @@ public:
     Changes(const Changes&) = delete;
     Changes& operator=(const Changes&) = delete;
 
-    // Readable once any() is worth asking; -1: never.
+    // A file descriptor that becomes readable when any() should be called, or -1 if there is none.
     [[nodiscard]] virtual int descriptor() const noexcept { return -1; }
 
-    // Since it was last asked, with all that was committed visible. Also false while somebody has yet to end a transaction: ask again after a while.
+    // Returns true if an external commit has become visible since the last call. Also returns false
+    // while another writer's transaction is still open, so call it again later.
     [[nodiscard]] virtual bool any() noexcept { return false; }
 };
 

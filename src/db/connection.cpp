@@ -1,4 +1,4 @@
-// Runs whose errors are values.
+// Default implementations and errors shared by all Connection classes.
 #include "db/connection.hpp"
 
 namespace rowq::detail::db {
@@ -31,8 +31,8 @@ void check_moves(std::span<const Call> calls, const Results& results) {
         if (calls[i].completes_move && results[i].affected != results[i - 1].affected)
             throw Error(
                 ErrorCode::database,
-                "rows would have been copied but not removed, or removed but not copied, so none were moved: a "
-                "trigger keeps them, or their table changed its columns during the move");
+                "the numbers of copied and deleted rows differ, so none were moved; check for a"
+                " trigger that skips rows or a schema change during the move");
     }
 }
 

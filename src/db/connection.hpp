@@ -1,4 +1,4 @@
-// One session with a server.
+// The interface to one database session. A "run" is a list of calls that are sent together.
 #pragma once
 
 #include "db/call.hpp"
@@ -19,13 +19,15 @@
 namespace rowq::detail::db {
 
 struct Limits {
-    // Of the wait for the answer, where it is shorter than the statement time-out; on SQLite for the lock.
+    // Response timeout, used if shorter than the statement timeout. On SQLite it limits the wait
+    // for the write lock.
     std::chrono::milliseconds answer = std::chrono::milliseconds::max();
-    // Of the wait for rows that other sessions have locked; 0: as long as for the answer.
+    // Timeout for locks held by other sessions. 0: only the response timeout applies.
     std::chrono::milliseconds lock{0};
-    // Leaves a connection to those who cannot wait: for work that would take them all.
+    // For work that could exhaust the pool: leave one connection for other work. See
+    // Pool::acquire().
     bool spare = false;
-    // Of the transaction; empty: READ COMMITTED, and on SQLite the only one there is.
+    // The transaction's isolation level. Empty: READ COMMITTED, or SQLite's only level.
     std::optional<Isolation> isolation = {};
 };
 
@@ -36,17 +38,17 @@ public:
     virtual void blocked() = 0;
 };
 
-// What surrounds the calls of one run.
+// Transaction control and timeouts for one run.
 struct Frame {
     bool begin = false;  // open a transaction first
-    bool commit = false; // commit at the end; both: the calls are one transaction of their own
-    Limits limits = {};  // the lock's and the isolation: with begin only
+    bool commit = false; // commit after the last call
+    Limits limits = {};  // `lock` and `isolation` apply only with `begin`
     // If set, the run waits for locks without a time limit and keeps its session and transaction.
     // The statement timeout still applies to other delays, and Database::end_waits_at() to all.
     LockWaitObserver* lock_wait = nullptr;
 };
 
-// One of two runs that travel together, and what became of it.
+// The arguments of Connection::run(). `Ran` holds its results or its error.
 struct Run {
     std::span<const Call> calls;
     Frame frame;
@@ -64,76 +66,85 @@ Ran ran(const Work& work) {
     }
 }
 
-// What a NOTIFY said, in the order in which it was sent.
+// A received NOTIFY. Notifications arrive in the order in which they were sent.
 struct Notification {
     std::string channel;
     std::string payload;
 };
 
-// Where calls are run.
+// Anything that can execute calls: a Connection or a UserSession.
 class Runner {
 public:
     virtual ~Runner() = default;
     virtual Results run(std::span<const Call> calls, Frame frame = {}) = 0;
 };
 
-// The handler ended its transaction itself.
+// The error for a handler that ended its transaction itself.
 [[nodiscard]] Error transaction_ended_error();
-// The handler went on after a push had to drop one of its temporary tables.
+// The error for a handler that runs more statements after push() dropped one of its temporary
+// tables.
 [[nodiscard]] Error shadowed_table_error();
 
-// Throws where a call that completes a move has changed more or fewer rows than the one before it.
+// Throws if a call marked `completes_move` affected a different number of rows than the preceding
+// call.
 void check_moves(std::span<const Call> calls, const Results& results);
 
-// A session, used by one thread at a time. Sends all calls of a run in one round trip where the protocol can (PostgreSQL: one
-// pipeline, one sync). Statements are prepared on first use. Every wait has an end: the statement time-out of Options; when it
-// passes, the session is closed and the error says connection_lost.
+// A database session. Sends all calls of a run in one round trip if the protocol allows it (on
+// PostgreSQL, as one pipeline with one sync). Statements are prepared on first use. If a response
+// takes longer than Options::statement_timeout, the session is closed and the error has
+// connection_lost() set.
+//
+// Not thread safe.
 class Connection : public Runner {
 public:
-    // Runs the calls in order; a call after a failed one is not executed. Without a frame and outside a transaction each call commits
-    // with the others of the run, all or nothing. Inside a transaction a failure leaves the transaction aborted: rollback() ends it.
-    // With commit set, a failure has rolled the transaction back when this throws.
-    // Throws Error `database` (or `schema` for an unknown table, column or type mismatch found while preparing) with sqlstate and
-    // server text; retryable() for 40001, 40P01 and their like. If the session breaks: connection_lost(), and outcome_unknown() if a
-    // commit (explicit or implied by calls that write outside a transaction) may have reached the server.
+    // Runs the calls in order and stops at the first failure. Outside a transaction and without a
+    // frame, the calls commit atomically. Inside a transaction, a failure leaves it aborted until
+    // rollback(); with `frame.commit`, it is rolled back before this throws.
+    //
+    // Throws `database` with the SQLSTATE and server message, or `schema` if preparing finds an
+    // unknown table or column or a type mismatch. Transient errors such as 40001 and 40P01 are
+    // retryable(). A broken session sets connection_lost(), and also outcome_unknown() if an
+    // explicit or implicit commit may have reached the server.
     Results run(std::span<const Call> calls, Frame frame = {}) override = 0;
 
-    // The same, with the error as a value.
+    // Like run(), but returns the error instead of throwing it.
     [[nodiscard]] Ran try_run(const Run& one);
 
-    // Two runs in one round trip where the protocol can: the second goes out before the first is answered. Each ends as run() says; a transaction
-    // that the first fails to end fails the second, too.
+    // Executes two runs, pipelined into one round trip if the protocol allows it. Each behaves as
+    // in run(). If the first leaves its transaction aborted, the second fails too.
     [[nodiscard]] virtual std::pair<Ran, Ran> run_both(const Run& first, const Run& second);
 
-    // Ends an open transaction. Never throws: a session that cannot roll back is closed, which has the same effect.
+    // Rolls back an open transaction. If that fails, closes the session, which has the same effect.
     virtual void rollback() noexcept = 0;
 
-    // A place in the open transaction, and the way back to it, also after a failure. One at a time.
+    // Set a savepoint and roll back to it, even after a failed statement. Savepoints do not nest.
     virtual void savepoint() = 0;
     virtual void rollback_to_savepoint() = 0;
 
-    // Prepares without executing; throws `schema` where the server refuses the text.
+    // Prepares a statement without executing it. Throws `schema` if the server rejects it.
     virtual void prepare(const Query& query) = 0;
 
     [[nodiscard]] virtual bool in_transaction() const noexcept = 0;
 
-    // Whether what runs now is undone or committed with what ran before. MySQL keeps locks by name past that, which count as a transaction elsewhere.
+    // True if the next statement would commit or roll back together with the earlier ones. Differs
+    // from in_transaction() on MySQL, which also counts named locks that are still held.
     [[nodiscard]] virtual bool keeps_writes() const noexcept { return in_transaction(); }
 
     // False once the session has broken or was closed; such a session is never usable again.
     [[nodiscard]] virtual bool usable() const noexcept = 0;
 
-    // What came in since the last call on the channels that the session LISTENs to. Waits for nothing: poll socket() for input. Throws
-    // `listen` (connection_lost) once the session has ended.
+    // Returns the notifications received since the last call. Does not block; poll socket() to wait
+    // for input. Throws `listen` (connection_lost) once the session has ended.
     [[nodiscard]] virtual std::vector<Notification> notifications() { return {}; }
 
-    // The socket, to be watched for the peer's hang-up (POLLRDHUP) and never read; -1 where there is none.
+    // The socket, or -1 if there is none. Callers may poll it, for example for a disconnect
+    // (POLLRDHUP), but must not read from it.
     [[nodiscard]] virtual int socket() const noexcept = 0;
 
-    // The client library that it is a session of, as in NativeSession.
+    // The name of the client library, as in NativeSession.
     [[nodiscard]] virtual std::string_view library() const noexcept = 0;
 
-    // Runs a handler's statement, the last of `calls`, with server-side parameters. Any calls before
+    // Runs a handler's statement, the last of `calls`, with server-side parameters. Calls before
     // it come from plan_as_usual(). Session state that is changed here or through native() applies
     // only to later uses of these two: run() suspends it, and it is gone after reset_session().
     virtual Result run_user(std::span<const Call> calls) { return std::move(run(calls).back()); }
@@ -141,10 +152,12 @@ public:
     // Discards what is left of a handler's session state. Closes the connection if that fails.
     virtual void reset_session() noexcept {}
 
-    // For statements past this class, until the next that comes through it.
+    // Exposes the client library's handle for direct use, until the next statement is run through
+    // this class.
     [[nodiscard]] virtual NativeSession native() = 0;
 
-    // Within a transaction: has the server plan what follows in it as for anybody, not for a queue's statements. None where it does anyway.
+    // Statements that undo rowq's planner settings for the rest of the transaction, so that user
+    // SQL is planned normally. Empty if the driver changes no planner settings.
     [[nodiscard]] virtual std::span<const Query> plan_as_usual() const noexcept { return {}; }
 
     virtual void close() noexcept = 0;
@@ -163,10 +176,13 @@ private:
     std::chrono::steady_clock::time_point keep_until_;
 };
 
-// A transaction on its way to the database: calls whose answers the next ones need, then the last, which travel with the commit.
+// Runs a transaction in several steps without extra round trips: BEGIN is sent with the first
+// calls, and COMMIT with those passed to finish(). Use run() for calls whose results later calls
+// need.
 class Transaction {
 public:
-    // frame: what is the transaction's to begin and to commit on this session.
+    // `frame` says whether this object begins and commits the transaction, or leaves that to the
+    // caller.
     Transaction(Runner& session, Frame frame) noexcept : session_(session), frame_(frame) {}
 
     Results run(std::span<const Call> calls) { return send(calls, false); }

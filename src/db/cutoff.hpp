@@ -1,4 +1,4 @@
-// An instant from which on no wait for a server goes on.
+// A shared deadline that ends all waits for the server, used during shutdown.
 #pragma once
 
 #include <sys/timerfd.h>
@@ -9,8 +9,9 @@
 
 namespace rowq::detail::db {
 
-// May be set while others wait: they poll its descriptor beside their socket. Without one (out of descriptors) waits end by their own
-// time-outs alone. Safe to use from any thread.
+// A timer that waiting threads poll together with their socket, so it can be set while they wait.
+// If the timer could not be created (out of file descriptors), only each wait's own timeout
+// applies. Thread safe.
 class Cutoff {
 public:
     Cutoff() noexcept : timer_(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)) {}
@@ -30,7 +31,8 @@ public:
         timerfd_settime(timer_, TFD_TIMER_ABSTIME, &alarm, nullptr);
     }
 
-    // Readable from the instant on; never read. Negative: polled as nothing.
+    // Becomes readable at the deadline and stays so; do not read from it. Negative if there is no
+    // timer, which poll() ignores.
     [[nodiscard]] int descriptor() const noexcept { return timer_; }
 
 private:

@@ -1,4 +1,4 @@
-// A database as the rooms above see it: connections, one way to read, one way to write, and holds where it has no locks.
+// The driver-independent database interface: reads, transactions, connections and file locks.
 #pragma once
 
 #include "db/changes.hpp"
@@ -25,84 +25,93 @@
 namespace rowq::detail::db {
 
 struct Options {
-    std::size_t pool_size = 10; // connections at most; SQLite: readers at most
+    std::size_t pool_size = 10; // maximum connections; on SQLite, maximum read connections
     std::chrono::milliseconds connect_timeout{10'000};
     std::chrono::milliseconds statement_timeout{30'000};
     std::chrono::milliseconds acquire_timeout{30'000};
-    std::shared_ptr<const PostgresDialect> dialect = {}; // of the user's; null: PostgreSQL's own
+    std::shared_ptr<const PostgresDialect> dialect = {}; // null: standard PostgreSQL
 };
 
-// What the server says of itself, found out by the first connection.
+// The server's version and capabilities, detected when connecting.
 struct Server {
     Kind kind = Kind::postgres;
     int major = 0; // 15 in 15.13; 3 in SQLite 3.40.1
     int minor = 0;
-    std::string version;          // as the server writes it
-    bool shares_sessions = false; // a proxy hands them to others between transactions
-    bool locks_names = true;      // or has functions for it that do not
+    std::string version;          // as reported by the server
+    bool shares_sessions = false; // behind a transaction-pooling proxy
+    bool locks_names = true;      // false: advisory lock functions do not really lock
     bool notifies = true;
 };
 
-// Safe to use from any thread. Destroyed after all connections it gave out are back.
+// Thread safe. Must outlive all connections acquired from it.
 class Database {
 public:
     virtual ~Database() = default;
 
-    // The kind is known from the address; no connection is made.
+    // Derived from the connection URL; does not connect.
     [[nodiscard]] virtual Kind kind() const noexcept = 0;
 
-    // The address without its password, for messages.
+    // The connection URL without its password, for messages.
     [[nodiscard]] virtual std::string name() const = 0;
 
     // Connects if no connection was made yet. Throws `connect`.
     [[nodiscard]] virtual Server server() = 0;
 
-    // Calls that only read, on any session; all see what was committed before. A session found dead before anything was sent is
-    // replaced once. Never waits behind writers.
+    // Runs read-only calls on any connection. They see all earlier commits and are not queued
+    // behind writers. Retries once if the connection turns out to be dead before anything was sent.
     virtual Results read(std::span<const Call> calls, Limits limits = {}) = 0;
 
-    // One transaction that writes: all or nothing, durable when this returns. The work is called once it can begin, with the connection or
-    // SQLite's lock in hand, and ends with finish(); it may be called again from its start. SQLite: queued to the process's one writer, which
-    // commits what has queued up together; one caller's failure does not touch the others'. "Database is locked" is waited out.
+    // Runs `work` in a write transaction that is committed when this returns. `work` is called
+    // after the connection or SQLite's write lock has been acquired, must end with
+    // Transaction::finish(), and may be retried from the start.
+    //
+    // On SQLite, the process's single writer commits queued transactions together, and a failure in
+    // one does not affect the others. The writer waits if the database is locked.
     using Work = std::function<Results(Transaction&)>;
     virtual Results transact(const Work& work, Limits limits = {}) = 0;
 
-    // The same for calls that are known beforehand.
+    // Like transact(), for a fixed list of calls.
     Results write(std::span<const Call> calls, Limits limits = {}) {
         if (calls.empty()) return {};
         return transact(
             [&](Transaction& transaction) { return transaction.finish(calls); }, limits);
     }
 
-    // A transaction for work that takes its time. SQLite: the process's one writer, so all other writes wait until it is back; refused to a thread
-    // that has it already. Throws Error.
+    // Opens a transaction that the caller may keep for a long time. Throws Error on failure. On
+    // SQLite it occupies the process's single writer and blocks all other writes, so a thread
+    // cannot open a second one.
     [[nodiscard]] virtual std::unique_ptr<PooledTransaction> lend(Limits limits) = 0;
 
-    // Throws `database` where it was opened to be read only.
+    // Throws `database` if the database was opened read-only.
     virtual void check_writable() const {}
 
-    // Throws `invalid_config` where this thread has a loan that keeps others from writing: it must not wait for them.
+    // Throws `invalid_config` if this thread has a transaction from lend() that blocks other
+    // writers, because waiting for them would deadlock.
     virtual void check_may_wait() const {}
 
-    // True if a loan of this process blocks all other writers, or did so within the given time.
+    // True if a transaction from lend() in this process blocks all other writers, or did so within
+    // the given time.
     [[nodiscard]] virtual bool held_write_lock_within(std::chrono::milliseconds) { return false; }
 
-    // Prepares on some session, to find out what the server thinks of a text; throws `schema`.
+    // Validates statements by preparing them on any connection. Throws `schema`.
     virtual void prepare(std::span<const Query> queries) = 0;
 
-    // A session of one's own (see Pool). SQLite, where no session can hold anything: null.
+    // The pool, for callers that need a dedicated connection. Null on SQLite, whose connections
+    // cannot hold row or advisory locks.
     [[nodiscard]] virtual Pool* pool() noexcept = 0;
 
-    // A new session that counts for no pool. Throws `connect`. SQLite: null.
+    // Opens a connection outside the pool. Throws `connect`. Returns null on SQLite.
     [[nodiscard]] virtual std::unique_ptr<Connection> connect_apart() = 0;
 
-    // What others commit from now on. Null where the server has a way to tell (`listen`), or nobody has. Throws `listen` where it cannot be had.
+    // Starts watching for external commits. Returns null if the database uses LISTEN instead or
+    // cannot be watched at all. Throws `listen` if the watch cannot be set up.
     [[nodiscard]] virtual std::unique_ptr<Changes> changes() { return nullptr; }
 
-    // A session of the user's own, by its client library's handle. Throws `invalid_config` where it cannot be written through as it stands.
+    // Wraps the native handle of a connection that the application owns. Throws `invalid_config` if
+    // the connection's current state does not allow writing.
     [[nodiscard]] virtual std::unique_ptr<UserSession> borrow(void* handle) = 0;
 
-    // Holds on rows and keys for a database without locks; null where sessions lock.
+    // SQLite's substitute for row and advisory locks. Null on other databases.
     [[nodiscard]] virtual FileLocks* file_locks() noexcept = 0;
 
     // Reduces the page cache of an embedded database, for a process that only appends rows.
@@ -111,10 +120,12 @@ public:
     // Grows the pool to this many connections; called before the broker starts. Never shrinks.
     virtual void reserve(std::size_t connections) = 0;
 
-    // From this instant on nothing is waited for: what still is without an answer fails with its connection. For a stop that has an end.
+    // Sets a deadline for all waits, to bound shutdown. A statement that has no response by then
+    // fails and loses its connection.
     virtual void end_waits_at(std::chrono::steady_clock::time_point at) noexcept = 0;
 
-    // Ends waits of acquire(), read() and write() with `closed` and refuses new ones. Connections in use stay usable.
+    // Makes waiting and future calls of Pool::acquire(), read() and write() throw `closed`.
+    // Connections in use stay usable.
     virtual void close() noexcept = 0;
 
     // How long a statement with this Limits::lock may really block, with some slack. MySQL counts
@@ -126,7 +137,7 @@ public:
         return limit + std::chrono::milliseconds(250);
     }
 
-    // Deadlocks and serialization failures after which work was done again.
+    // Counts the deadlocks and serialization failures that were retried.
     void met_conflict() noexcept { ++conflicts_; }
     [[nodiscard]] std::uint64_t conflicts() const noexcept { return conflicts_; }
 
@@ -134,10 +145,12 @@ private:
     std::atomic<std::uint64_t> conflicts_{0};
 };
 
-// Parses the address and picks the driver; connects to nothing. Throws `connect` for an address that is not one, naming what is wrong
-// without any password, and `dialect` for a database this build has no driver for (naming the library to install).
-//   postgresql://user@host1,host2:5433/db?target_session_attrs=read-write&..   all of libpq's options
-//   sqlite:app.db   sqlite:/abs/app.db   sqlite://relative  sqlite:///abs   sqlite::memory:   ?synchronous=..&busy_timeout=..
+// Parses the connection URL and selects the driver, without connecting. Throws `connect` for an
+// invalid URL (the message omits passwords), and `dialect` if this build lacks the driver.
+// Examples:
+//   postgresql://user@host1,host2:5433/db?target_session_attrs=read-write  (any libpq option)
+//   mysql://user@host/db
+//   sqlite:app.db  (see parse_sqlite_url() for other forms)
 [[nodiscard]] std::unique_ptr<Database> open_database(std::string_view url, const Options& options);
 
 } // namespace rowq::detail::db

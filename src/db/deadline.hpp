@@ -1,4 +1,4 @@
-// Waiting for a server's socket with an end.
+// Waiting on a socket with a timeout.
 #pragma once
 
 #include "db/cutoff.hpp"
@@ -12,7 +12,7 @@
 
 namespace rowq::detail::db {
 
-// When a wait ends: by itself, or cut off for all.
+// Ends a wait at the time `at` or when the shared Cutoff fires, whichever comes first.
 struct Deadline {
     std::chrono::steady_clock::time_point at;
     int cutoff = -1; // see Cutoff
@@ -33,7 +33,7 @@ struct Deadline {
     return {now + std::min(limit, longest), cutoff.descriptor(), now};
 }
 
-// The events that came; 0 when the deadline came first. A socket that cannot be polled counts as hung up.
+// Returns the socket's poll events, 0 if the deadline passed first, or POLLHUP if poll() fails.
 [[nodiscard]] inline short wait_for(int socket, short events, Deadline deadline) {
     using std::chrono::milliseconds;
     std::array<pollfd, 2> ready{pollfd{socket, events, 0}, pollfd{deadline.cutoff, POLLIN, 0}};

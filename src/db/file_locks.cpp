@@ -1,4 +1,4 @@
-// Ownership of one hold.
+// RAII ownership of a file lock.
 #include "db/file_locks.hpp"
 
 #include <utility>

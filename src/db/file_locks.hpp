@@ -1,4 +1,4 @@
-// Holds on rows and keys across processes, for a database that has neither row locks nor session locks.
+// Cross-process locks on rows and keys for SQLite, which has no row locks or advisory locks.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,7 @@ namespace rowq::detail::db {
 
 class FileLocks;
 
-// One number held. Released when destroyed, and by the kernel when the process dies.
+// Owns the lock on one number. Released by the destructor, or by the kernel if the process dies.
 class FileLock {
 public:
     FileLock() = default;
@@ -24,14 +24,16 @@ private:
     std::uint64_t number_ = 0;
 };
 
-// Exclusive holds on 63-bit numbers: within the process by a set, across processes by open-file-description locks (F_OFD_SETLK) on one
-// byte of a file beside the database. All brokers of a process that open the same database (whatever the spelling of its path) share
-// one Holds. Safe to use from any thread.
+// Exclusive locks identified by 63-bit numbers. A set excludes other threads; a one-byte open file
+// description lock (F_OFD_SETLK) on a file next to the database excludes other processes. All
+// brokers in a process that open the same database share the locks, however its path is spelled.
+// Thread safe.
 class FileLocks {
 public:
     virtual ~FileLocks() = default;
 
-    // Without waiting; empty if someone holds the number. The top bit is ignored. Throws `database` if the file cannot be locked.
+    // Returns empty, without waiting, if the number is already locked. The top bit is ignored.
+    // Throws `database` if the lock file is unusable.
     [[nodiscard]] virtual std::optional<FileLock> try_lock(std::uint64_t number) = 0;
 
 private:

@@ -59,7 +59,8 @@ CloseOnFork::~CloseOnFork() {
     if (*link != nullptr) *link = next_;
 }
 
-// The numbers stay in use, so an inherited native handle cannot reach a file that is opened later.
+// Replaces the descriptors with /dev/null. That keeps their numbers in use, so an inherited native
+// handle cannot reach a file that is opened later.
 void CloseOnFork::close_all() noexcept {
     const int placeholder = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
     for (auto* entry = std::exchange(close_on_fork_list, nullptr); entry != nullptr;

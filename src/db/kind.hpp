@@ -1,4 +1,4 @@
-// The databases that rowq serves.
+// The supported database systems.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,7 @@ namespace rowq::detail::db {
 
 enum class Kind : std::uint8_t { postgres, sqlite, mysql, mariadb };
 
-// The client library whose sessions a kind has, as in NativeSession.
+// The name of the client library used for `kind`, as in NativeSession.
 [[nodiscard]] constexpr std::string_view library_of(Kind kind) noexcept {
     switch (kind) {
     case Kind::postgres: return "libpq";

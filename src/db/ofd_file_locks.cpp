@@ -1,4 +1,4 @@
-// Holds by open-file-description locks on files beside the database.
+// FileLocks implemented with open file description (OFD) locks.
 #include "db/ofd_file_locks.hpp"
 
 #include <rowq/error.hpp>
@@ -17,8 +17,8 @@ namespace rowq::detail::db {
 
 namespace {
 
-// Below the largest offset, so that offset + length stays one too. The two largest numbers share a byte: a hold too few, never one too
-// many.
+// Maps a lock number to a file offset below the maximum, so that offset + length cannot overflow.
+// The two largest numbers share a byte, which can cause a false conflict but never a missed one.
 std::uint64_t byte_of(std::uint64_t number) noexcept {
     constexpr auto largest = static_cast<std::uint64_t>(std::numeric_limits<off_t>::max());
     return std::min(number & largest, largest - 1);
@@ -43,13 +43,15 @@ std::string reason(int error) { return std::generic_category().message(error); }
 
 [[noreturn]] void fail_replaced(const std::string& path) {
     fail(fmt::format(
-        "{} was removed or replaced while in use, so rows held by other processes cannot be seen; "
-        "stop every process that uses this database, then start them again",
+        "{} was removed or replaced while in use, so other processes' job locks are no "
+        "longer visible; stop every process that uses this database, then start them "
+        "again",
         path));
 }
 
-// Gives a new file the permissions and owner of the database, as SQLite does with its own files beside it: whoever may write the one may
-// hold. If that fails it keeps what the umask left.
+// Copies the database's permissions and owner to a new lock file or directory, as SQLite does for
+// its auxiliary files, so that any user who can write the database can take locks. Failures are
+// ignored and leave the umask's permissions.
 void share_with_users_of(const std::string& database, int file, bool folder) {
     struct stat status {};
     if (::stat(database.c_str(), &status) != 0) return;
@@ -101,8 +103,7 @@ void OfdFileLocks::open_folder() {
     const bool created = ::mkdir(path_.c_str(), 0777) == 0;
     if (created || errno == EEXIST)
         folder_ = ::open(path_.c_str(), O_DIRECTORY | O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    if (folder_ < 0)
-        fail(fmt::format("the folder that keeps row holds, {}, cannot be opened", path_), errno);
+    if (folder_ < 0) fail(fmt::format("the lock directory {} cannot be opened", path_), errno);
     if (created) share_with_users_of(database_, folder_, true);
 }
 
@@ -119,7 +120,7 @@ const OfdFileLocks::File& OfdFileLocks::file_of(std::uint64_t byte) {
     if (!created && errno == EEXIST) file.descriptor = ::openat(folder_, name.c_str(), flags, 0666);
     if (file.descriptor < 0 && errno == ENOENT) fail_replaced(path_);
     if (file.descriptor < 0)
-        fail(fmt::format("a file that keeps row holds, {}, cannot be opened", file.path), errno);
+        fail(fmt::format("the lock file {} cannot be opened", file.path), errno);
     if (created) share_with_users_of(database_, file.descriptor, false);
     file.close_on_fork.emplace(file.descriptor);
     return file;
@@ -135,13 +136,13 @@ bool OfdFileLocks::lock_byte(std::uint64_t byte) {
         if (error == EINVAL || error == EOPNOTSUPP || error == ENOSYS || error == ENOLCK)
             fail(
                 fmt::format(
-                    "the file system of {} gives no open-file-description locks, which rowq needs "
-                    "to hold rows; put the database on a local file system",
+                    "the file system of {} does not support open-file-description locks, which rowq"
+                    " needs to claim jobs; put the database on a local file system",
                     path_),
                 error);
         fail(fmt::format("a lock on {} failed", file.path), error);
     }
-    // Checked with the lock in hand: a file replaced before this moment is noticed, whenever it happened.
+    // Check for a replaced file after locking, so that no earlier replacement can be missed.
     if (in_place(file.descriptor, file.path)) return true;
     unlock_byte(byte);
     fail_replaced(path_);
@@ -151,9 +152,9 @@ void OfdFileLocks::unlock_byte(std::uint64_t byte) noexcept {
     const int file = files_.at(byte % files_.size()).descriptor;
     if (file < 0) return;
     struct flock lock = range(F_UNLCK, byte);
-    ::fcntl(
-        file, F_OFD_SETLK,
-        &lock); // cannot fail: bytes of one file are never neighbours, so no range is split
+    // Unlocking cannot fail: locked bytes of one file are never adjacent, so the kernel never has
+    // to split a range.
+    ::fcntl(file, F_OFD_SETLK, &lock);
 }
 
 } // namespace rowq::detail::db

@@ -1,4 +1,4 @@
-// Holds by open-file-description locks on a file beside the database.
+// FileLocks implemented with open file description (OFD) locks.
 #pragma once
 
 #include "db/file_locks.hpp"
@@ -14,17 +14,20 @@
 
 namespace rowq::detail::db {
 
-// The files are 64 in the folder `<database>-rowq`: the kernel walks all locks of a file for each lock taken or given back, 10,000 in
-// 100 us and more, so they are spread. The files are empty and stay so, only the locks on them count. The folder may stay when nobody
-// runs and may be deleted then. It must not be deleted while in use: processes that make a new one would not see the holds in the old
-// one. A process notices at its next try_hold, gives the hold back and throws `database`, until it is started again: holds it has already
-// given out go on, but it takes no new one that another process could have too.
+// Locks are spread over 64 empty files in the directory `<database>-rowq`, because the kernel scans
+// all locks of a file on every lock and unlock (100 us or more for 10,000 locks).
 //
-// One open file description per file and process: locks belong to the description, so forked
+// The directory may be deleted only while no process uses it: a process that recreated it would not
+// see the locks on the old files. If it is deleted anyway, try_lock() detects that and throws
+// `database` until the process restarts. Existing locks are kept, but no new lock is granted that
+// another process might also hold.
+//
+// Each process has one open file description per file. Locks belong to the description, so forked
 // children must not keep a copy.
 class OfdFileLocks final : public FileLocks {
 public:
-    // Touches no file before the first try_hold. An empty path is a database in memory: the set alone.
+    // Files are opened lazily by try_lock(). An empty path means an in-memory database, which needs
+    // only in-process locks.
     explicit OfdFileLocks(const std::string& database_path);
     ~OfdFileLocks() override;
     OfdFileLocks(const OfdFileLocks&) = delete;
@@ -35,7 +38,7 @@ public:
 private:
     void release(std::uint64_t number) noexcept override;
     struct File {
-        int descriptor = -1; // until first needed
+        int descriptor = -1; // opened on first use
         std::string path = {};
         std::optional<CloseOnFork> close_on_fork;
     };
@@ -46,11 +49,11 @@ private:
     void unlock_byte(std::uint64_t byte) noexcept;
 
     const std::string database_;
-    const std::string path_; // of the folder; empty: in memory
+    const std::string path_; // the lock directory; empty for an in-memory database
     std::mutex mutex_;
     int folder_ = -1;
     std::array<File, 64> files_;
-    std::pmr::unsynchronized_pool_resource entries_; // they come and go with each message
+    std::pmr::unsynchronized_pool_resource entries_; // avoids a heap allocation per job
     std::pmr::unordered_set<std::uint64_t> held_{&entries_};
 };
 

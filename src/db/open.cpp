@@ -1,4 +1,4 @@
-// From an address to a driver.
+// Selects the driver for a connection URL.
 #include "db/database.hpp"
 #include "db/url.hpp"
 
@@ -62,20 +62,20 @@ std::unique_ptr<Database> open_database(std::string_view url, const Options& opt
     if (options.dialect && scheme_of(url) != Scheme::postgres)
         throw Error(
             ErrorCode::invalid_config,
-            "a PostgresDialect is for postgresql:// addresses: leave it out for this one");
+            "a PostgresDialect requires a postgresql:// URL; remove it for this database");
     switch (scheme_of(url)) {
     case Scheme::postgres: return postgres(url, options);
     case Scheme::sqlite: return sqlite(url, options);
     case Scheme::mysql: return mysql(url, options);
     case Scheme::other: break;
     }
-    // Not quoted: it may be anything, a password too.
+    // The message omits the URL, because it may contain a password.
     throw Error(
         ErrorCode::connect,
         fmt::format(
-            "{}; write postgresql://user@host/database, mysql://user@host/database or sqlite:file",
-            url.empty() ? "the address of the database is empty"
-                        : "not the address of a database"));
+            "{}; use postgresql://user@host/database, mysql://user@host/database or "
+            "sqlite:file",
+            url.empty() ? "the connection URL is empty" : "unrecognized connection URL"));
 }
 
 } // namespace rowq::detail::db

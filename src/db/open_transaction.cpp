@@ -1,4 +1,4 @@
-// Statements of an open transaction.
+// Runs a handler's statements in its transaction.
 #include "db/open_transaction.hpp"
 
 #include "db/user_session.hpp"
@@ -16,10 +16,12 @@ auto OpenTransaction::within(const Act& act) {
     if (closed_)
         throw Error(
             ErrorCode::transaction_held,
-            "the transaction has ended, with its handler or with the hold on its row");
+            "the transaction has ended because its handler returned or the job's claim was "
+            "lost");
     if (failure_)
         throw Error(
-            failure_->code(), "not run, since the transaction had failed: " + failure_->text(),
+            failure_->code(),
+            "statement not run because the transaction had failed: " + failure_->text(),
             failure_->details());
     try {
         if (session_ == nullptr) session_ = &begin_();
@@ -66,7 +68,8 @@ NativeSession OpenTransaction::native() {
     });
 }
 
-// Before the first statement of the user's.
+// Returns the calls that restore normal query planning before the user's first statement. Returns
+// none after that.
 std::vector<Call> OpenTransaction::plan_as_usual(const Connection& session) {
     std::vector<Call> calls;
     if (std::exchange(plans_as_usual_, true)) return calls;
@@ -92,7 +95,8 @@ void OpenTransaction::check_whole() {
     const std::lock_guard lock(mutex_);
     if (failure_)
         throw Error(
-            failure_->code(), "a statement of its transaction had failed: " + failure_->text(),
+            failure_->code(),
+            "cannot commit because a statement in the transaction had failed: " + failure_->text(),
             failure_->details());
     if (session_ != nullptr && !session_->keeps_writes()) throw transaction_ended_error();
 }

@@ -1,4 +1,4 @@
-// A transaction that somebody works in, statement by statement, until its owner ends it.
+// The transaction behind a Tx. A handler runs statements in it, and its owner ends it.
 #pragma once
 
 #include "db/connection.hpp"
@@ -16,11 +16,13 @@
 
 namespace rowq::detail::db {
 
-// Begins with the first statement. One that fails spoils it: PostgreSQL refuses the others anyway, and what holds there holds everywhere. Its
-// owner may close it from any thread while another works in it, and settles then what was written.
+// Begins lazily with the first statement. After a statement fails, all later ones are rejected, so
+// that every database behaves like PostgreSQL. The owner may call close() from any thread, even
+// during a statement, and is then responsible for the commit or rollback.
 class OpenTransaction final : public TxState {
 public:
-    // Asked once, with the first statement: a session within a transaction. It stays until the owner has closed this.
+    // Called once, for the first statement. Returns a connection with an open transaction, which
+    // must stay valid until the owner has closed this object.
     using Begin = std::function<Connection&()>;
 
     explicit OpenTransaction(Begin begin) : begin_(std::move(begin)) {}
@@ -28,30 +30,32 @@ public:
     [[nodiscard]] Answer run(std::string sql, std::vector<Value> parameters) override;
     [[nodiscard]] NativeSession native() override;
 
-    // library: whose sessions the work is meant for. Throws `invalid_config` where this is another's.
+    // Runs rowq's own statements. Throws `invalid_config` unless the connection uses the client
+    // library `library`.
     using Work = std::function<Results(Transaction&)>;
     Results run(std::string_view library, const Work& work);
 
-    // What is to happen once it is committed; called by whoever has committed it.
+    // after_commit() registers a callback. The owner runs the callbacks by calling committed().
     void after_commit(std::function<void()> act);
     void committed();
 
-    // No statement begins from here on.
+    // Rejects all further statements.
     void close() noexcept { closed_ = true; }
 
-    // Its session was asked for.
+    // True if native() has handed out the connection's handle.
     [[nodiscard]] bool lent() const noexcept { return lent_; }
 
-    // A statement is under way, or waits for the session.
+    // True while a statement is running or waiting for the connection.
     [[nodiscard]] bool busy() {
         const std::unique_lock lock(mutex_, std::try_to_lock);
         return !lock.owns_lock();
     }
 
-    // Whether there was any statement. Waits for one under way.
+    // True if the transaction has begun. Blocks while a statement is running.
     [[nodiscard]] bool begun();
 
-    // Throws unless all that was written is there to be committed.
+    // Throws if the writes cannot be committed because a statement failed or the transaction ended
+    // early.
     void check_whole();
 
 private:

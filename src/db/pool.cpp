@@ -1,4 +1,4 @@
-// Connections shared by all who need one of their own for a while.
+// The connection pool.
 #include "db/pool.hpp"
 
 #include <rowq/error.hpp>
@@ -20,7 +20,7 @@ namespace {
 using namespace std::chrono_literals;
 using Time = std::chrono::steady_clock::time_point;
 
-constexpr auto first_pause = 200ms; // each is shortened by up to half, at random
+constexpr auto first_pause = 200ms; // reconnect backoff; jitter shortens it by up to half
 constexpr auto max_pause = 5'000ms;
 constexpr std::chrono::milliseconds max_wait =
     std::chrono::hours(24 * 365); // keeps deadlines within the clock's range
@@ -32,10 +32,11 @@ Error closed_error() { return {ErrorCode::closed, "the connections to the databa
 
 } // namespace
 
-// Places are counted apart from connections: a place is taken before its connection is found or made, so connecting happens outside the
-// lock and never exceeds the size.
+// A caller first reserves a slot ("place") and then finds or opens a connection for it. This allows
+// connecting outside the lock without exceeding the pool size.
 struct Pool::Shared {
-    // Someone who waits for a place. On the waiter's stack; in the list until it is served or gives up.
+    // A thread waiting for a slot. Lives on that thread's stack, and stays in `waiters` until it
+    // gets a slot or gives up.
     struct Waiter {
         bool spare;
         std::condition_variable_any ready = {};
@@ -48,12 +49,12 @@ struct Pool::Shared {
     mutable std::mutex mutex;
     std::size_t size = 0;
     std::size_t taken = 0;
-    std::size_t spares = 0; // of those taken
+    std::size_t spares = 0; // slots in `taken` that were acquired with `spare`
     bool closed = false;
-    std::vector<std::unique_ptr<Connection>> idle; // the one used last is taken first
+    std::vector<std::unique_ptr<Connection>> idle; // most recently used is reused first
     std::list<Waiter*> waiters;
 
-    std::chrono::milliseconds pause{0}; // after the last failure to connect; 0: none
+    std::chrono::milliseconds pause{0}; // current reconnect backoff; 0 after a success
     Time next_attempt;
     std::optional<Error> last_error;
     std::minstd_rand random{std::random_device{}()};
@@ -72,7 +73,8 @@ struct Pool::Shared {
         return true;
     }
 
-    // Called after each change, so whoever is still in the list cannot be served.
+    // Hands free slots to waiters. Called whenever a slot becomes available, so no waiter that
+    // could be served stays in the list.
     void serve_waiters() noexcept {
         waiters.remove_if([this](Waiter* waiter) {
             waiter->served = try_take(waiter->spare);
@@ -111,8 +113,8 @@ void Pool::Shared::take_place(
     throw Error(
         ErrorCode::database,
         fmt::format(
-            "no connection came free within {} ms: all {} of the pool are in use; a larger pool_size or "
-            "shorter handlers help",
+            "no connection became available within {} ms: all {} pooled connections are in "
+            "use; increase pool_size or shorten the handlers",
             acquire_timeout.count(), size),
         std::move(details));
 }
@@ -136,7 +138,8 @@ void Pool::Shared::failed(const Error& error) {
     const std::lock_guard lock(mutex);
     last_error = error;
     const auto now = std::chrono::steady_clock::now();
-    if (pause > 0ms && now < next_attempt) return; // one outage, seen by several at once
+    // Concurrent failures during one outage increase the backoff only once.
+    if (pause > 0ms && now < next_attempt) return;
     pause = pause == 0ms ? first_pause : std::min<std::chrono::milliseconds>(pause * 2, max_pause);
     if (error.cause() == ErrorCause::read_only) {
         last_read_only = now;
@@ -169,7 +172,7 @@ std::unique_ptr<Connection> Pool::Shared::make() {
     }
 }
 
-// The caller has a place; it is freed if this throws.
+// The caller must have reserved a slot. The slot is freed if this throws.
 std::unique_ptr<Connection> Pool::Shared::find_or_make(bool spare) {
     try {
         while (auto connection = pop_idle())
@@ -227,7 +230,7 @@ Time Pool::last_read_only() const noexcept { return shared_->last_read_only; }
 void Pool::reserve(std::size_t size) {
     const std::lock_guard lock(shared_->mutex);
     if (size <= shared_->size) return;
-    shared_->idle.reserve(size); // giving back allocates nothing
+    shared_->idle.reserve(size); // so that take_back() never allocates
     shared_->size = size;
     shared_->serve_waiters();
 }

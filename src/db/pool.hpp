@@ -1,4 +1,4 @@
-// Connections shared by all who need one of their own for a while.
+// The connection pool.
 #pragma once
 
 #include "db/connection.hpp"
@@ -14,8 +14,9 @@ namespace rowq::detail::db {
 
 class Pool;
 
-// A connection on loan. Gives it back when destroyed: rolled back if a transaction is open, discarded if it broke or `discard` was called
-// (as for a session that holds locks nobody can account for).
+// A connection checked out from the pool. The destructor rolls back any open transaction and
+// returns the connection, or closes it if it is broken. Call discard() to close it regardless, for
+// example if it may still hold locks.
 class PooledConnection {
 public:
     PooledConnection() = default;
@@ -37,9 +38,9 @@ private:
     bool spare_ = false;
 };
 
-// Fair: who waits longest is served first, whatever for. Connections are made when first needed and kept; one that broke is replaced on the next
-// acquire, with exponential, jittered back-off (100 ms to 5 s) after failures to connect: within it acquire() fails at once with the
-// last error instead of hammering the server.
+// Serves waiters in FIFO order. Connections are opened on demand and reused; a broken one is
+// replaced by the next acquire(). A failed connection attempt starts an exponential backoff with
+// jitter (100 ms to 5 s), during which further attempts fail immediately with the last error.
 class Pool {
 public:
     using Connect = std::function<std::unique_ptr<Connection>()>;
@@ -47,19 +48,22 @@ public:
     Pool(Connect connect, std::size_t size, std::chrono::milliseconds acquire_timeout);
     ~Pool();
 
-    // Waits for a free connection. Throws `database` (retryable) when acquire_timeout passes, naming the pool's size; `connect`; `closed`
-    // when the pool is closed or a stop is requested. spare: not the last one that others could have.
+    // Waits for a free connection. Callers that pass `spare` can together hold all but one of the
+    // connections. Throws `database` (retryable) after acquire_timeout, `connect` if connecting
+    // fails, and `closed` if the pool is closed or a stop is requested.
     [[nodiscard]] PooledConnection acquire(std::stop_token stop = {}, bool spare = false);
 
-    // For long holders (claims), who never have all connections among them, so that whoever else waits is served soon. Waits until a stop is
-    // requested: they may hold theirs for hours. Those who share a `line` wait in the pool one at a time: subscriptions take turns,
-    // however many workers each has. Throws `connect` and `closed` as acquire().
+    // Like acquire() with `spare`, for claims, which may keep their connection for hours. It
+    // therefore ignores acquire_timeout. Callers that share the mutex `line` enter the wait queue
+    // one at a time, so subscriptions take turns regardless of their number of workers.
     [[nodiscard]] PooledConnection acquire_spare(std::mutex& line, std::stop_token stop);
 
-    // The same without waiting: none where none is free, or somebody waits for one.
+    // Like acquire_spare(), but returns empty if no connection is free or another thread is
+    // waiting.
     [[nodiscard]] PooledConnection try_acquire_spare();
 
-    // How many wait for a connection: while somebody does, whoever has one gives it back before taking more work with it.
+    // The number of threads waiting for a connection. While it is nonzero, holders should return
+    // their connection instead of reusing it for more work.
     [[nodiscard]] std::size_t waiting() const;
 
     // An open connection that is not in use, if there is one. Never waits or connects.

@@ -1,11 +1,11 @@
-// A session for one transaction that takes as long as its borrower likes.
+// A connection reserved for one long-running transaction. See Database::lend().
 #pragma once
 
 #include "db/connection.hpp"
 
 namespace rowq::detail::db {
 
-// Destroyed without a commit, it undoes what was written. Used by one thread at a time.
+// Rolls back if destroyed without commit(). Not thread safe.
 class PooledTransaction {
 public:
     virtual ~PooledTransaction() = default;
@@ -13,10 +13,11 @@ public:
     PooledTransaction(const PooledTransaction&) = delete;
     PooledTransaction& operator=(const PooledTransaction&) = delete;
 
-    // Within the transaction or not yet: in_transaction() tells. Neither to be committed nor rolled back.
+    // The connection. Its in_transaction() shows whether the transaction has begun. Do not commit
+    // or roll back through it.
     [[nodiscard]] virtual Connection& session() = 0;
 
-    // Returns when it is committed, or throws Error. Ends the loan.
+    // Commits and releases the connection. Throws Error if the commit fails.
     virtual void commit() = 0;
 };
 

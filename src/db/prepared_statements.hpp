@@ -1,4 +1,4 @@
-// What a session has prepared: equal texts once, and not without end.
+// A connection's LRU cache of prepared statements, keyed by SQL text.
 #pragma once
 
 #include "db/call.hpp"
@@ -12,17 +12,17 @@
 
 namespace rowq::detail::db {
 
-// `Statement`: what the driver keeps of one. Not thread safe.
-// The default capacity exceeds what a broker with many subscriptions needs.
+// `Statement` is the driver's handle for a prepared statement. The default capacity exceeds what a
+// broker with many subscriptions needs. Not thread safe.
 template <class Statement, std::size_t Capacity = 500>
 class PreparedStatements {
 public:
     static constexpr std::size_t most = Capacity;
 
-    // What is found or added from here on stays until the next run begins.
+    // Statements found or added after this call are not evicted until the next begin_run().
     void begin_run() noexcept { ++run_; }
 
-    // Null for a text that is not prepared.
+    // Returns null if the query is not cached.
     [[nodiscard]] Statement* find(const Query& query) {
         const auto place = kept_.find(query);
         if (place == kept_.end()) return nullptr;
@@ -35,7 +35,7 @@ public:
             .first->second.statement;
     }
 
-    // Those that have to go before `count` are added: the least recently used.
+    // Evicts and returns the least recently used statements, to make room for `count` new ones.
     [[nodiscard]] std::vector<Statement> make_room(std::size_t count) {
         std::vector<Statement> gone;
         while (!kept_.empty() && kept_.size() + count > most) {

@@ -1,4 +1,4 @@
-// The rest between tries.
+// Backoff between retries of a conflicting transaction.
 #include "db/retrying.hpp"
 
 #include <chrono>

@@ -1,4 +1,4 @@
-// Conflicts that the server solved at our expense are its affair: the work is done again, and nobody hears of it.
+// Transparent retries after deadlocks and serialization failures.
 #pragma once
 
 #include "db/database.hpp"
@@ -9,10 +9,11 @@
 
 namespace rowq::detail::db {
 
-// A random time that doubles with each try; 10 ms at most before the second.
+// Sleeps for a random time. The upper bound is 10 ms after attempt 1 and doubles with each attempt.
 void rest_before_try(int attempt);
 
-// Runs `work` again while it meets conflicts, five times in all; calls `met` before each.
+// Retries `work` on ErrorCause::conflict, up to five attempts in total. Calls `met` before each
+// retry.
 template <class Work, class Met>
 auto retrying_told(Work work, Met met) {
     constexpr int tries = 5;
@@ -27,7 +28,7 @@ auto retrying_told(Work work, Met met) {
     }
 }
 
-// The same, and the database counts them.
+// Like retrying_told(), and counts the retries in Database::conflicts().
 template <class Work>
 auto retrying(Database& database, Work work) {
     return retrying_told(std::move(work), [&] { database.met_conflict(); });

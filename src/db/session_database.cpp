@@ -1,4 +1,4 @@
-// A database with a server, as the rooms above see it.
+// The Database implementation for PostgreSQL, MySQL and MariaDB.
 #include "db/session_database.hpp"
 
 #include <rowq/error.hpp>
@@ -61,7 +61,8 @@ Results SessionDatabase::transact(const Work& work, Limits limits) {
         } catch (const Error& error) {
             // The pool replaces the connection, and the URL may lead to a new primary.
             if (!again && error.cause() == ErrorCause::read_only) continue;
-            // Ended between our look at the socket and the first message: nothing has happened yet.
+            // The connection may have died after the pool checked it. Retry once if nothing can
+            // have been committed.
             if (again || !error.connection_lost() || error.outcome_unknown()) throw;
         }
     }

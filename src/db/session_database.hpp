@@ -1,4 +1,4 @@
-// A database with a server, as the rooms above see it: sessions in a pool, whatever the protocol.
+// The Database implementation for PostgreSQL, MySQL and MariaDB: a driver and a connection pool.
 #pragma once
 
 #include "db/database.hpp"
@@ -16,14 +16,14 @@ struct ConnectedSession {
     Server server;
 };
 
-// What a protocol has of its own. Safe to use from any thread; outlives the sessions it makes.
+// The protocol-specific part of a SessionDatabase. Thread safe. Must outlive its connections.
 class SessionDriver {
 public:
     virtual ~SessionDriver() = default;
 
-    [[nodiscard]] virtual Kind kind() const noexcept = 0; // as the address names it
-    [[nodiscard]] virtual const std::string& name()
-        const noexcept = 0; // the address without its password
+    [[nodiscard]] virtual Kind kind() const noexcept = 0; // according to the connection URL
+    // The connection URL without its password.
+    [[nodiscard]] virtual const std::string& name() const noexcept = 0;
 
     // Throws `connect`.
     [[nodiscard]] virtual ConnectedSession connect() = 0;

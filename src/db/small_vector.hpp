@@ -1,4 +1,4 @@
-// A list that is short for most messages.
+// A vector that avoids heap allocation for short lists.
 #pragma once
 
 #include <array>
@@ -11,7 +11,8 @@
 
 namespace rowq::detail::db {
 
-// A vector whose first N elements stand in place, so that a short one takes nothing from the heap. T has a default, which fills what is free.
+// Stores up to N elements inline. T must be default-constructible, because unused slots hold
+// default values.
 template <class T, std::size_t N>
 class SmallVector {
 public:
@@ -73,13 +74,13 @@ public:
 
 private:
     [[nodiscard]] std::size_t checked(std::size_t i) const {
-        if (i >= size()) throw std::out_of_range("a list ends before the element asked for");
+        if (i >= size()) throw std::out_of_range("SmallVector index out of range");
         return i;
     }
 
     std::array<T, N> few_{};
     std::size_t in_place_ = 0;
-    std::vector<T> many_; // all, where they are more
+    std::vector<T> many_; // if not empty, holds all elements instead of `few_`
 };
 
 } // namespace rowq::detail::db

@@ -1,4 +1,4 @@
-// Addresses of databases: which driver they ask for, and how to show them without their passwords.
+// Parsing of connection URLs and redaction of their passwords.
 #include "db/url.hpp"
 
 #include <algorithm>
@@ -19,7 +19,7 @@ struct Parts {
     std::string_view path;      // with its slash
     std::string_view query;     // without its question mark
     bool has_user = false;
-    bool ambiguous = false; // a password may reach into the other parts
+    bool ambiguous = false; // part of a password may have been parsed as another component
 };
 
 bool is_port(std::string_view text) {
@@ -53,10 +53,10 @@ Parts split(std::string_view url) {
     const auto at = rest.rfind('@');
     parts.has_user = at != none;
     const auto hosts = rest.substr(0, slash);
-    // "user:4711?x@host": digits are a port as well.
+    // In "user:4711?x@host", 4711 could be a port or the start of a password.
     const bool port_may_be_password =
         slash == rest.size() && hosts.find(':') != none && parts.query.find('@') != none;
-    // "user:a@b?x@host": the last one may end the password, unless it stands in an option's value.
+    // In "user:a@b?x@host", the last @ could end the password, unless it is in an option's value.
     const auto later = parts.query.find('@');
     const bool query_may_be_password =
         later != none && (slash == rest.size() || parts.query.find('=') > later);
@@ -95,7 +95,8 @@ bool is_secret(std::string_view key) {
     return name == "password" || name == "sslpassword" || name == "oauth_client_secret";
 }
 
-// Other values are not shown: a misspelt option may hold a password.
+// True for options whose values may be shown. This is an allowlist, because a misspelled option may
+// hold a password.
 bool is_harmless(std::string_view key) {
     constexpr std::array<std::string_view, 12> names{
         "application_name",
@@ -129,7 +130,8 @@ std::string redacted_query(std::string_view query) {
     std::string result;
     each_option(query, [&](std::string_view key, std::string_view value, bool complete) {
         result += result.empty() ? '?' : '&';
-        // A key without a value is no option, but may be the end of a password with a question mark.
+        // Hide a key without a value: it may be the rest of a password that contains a question
+        // mark.
         if (!complete) {
             result += hidden;
             return;
@@ -213,8 +215,8 @@ std::string redact(std::string_view url) {
 
 std::string ambiguity_in(std::string_view url) {
     if (!split(url).ambiguous) return {};
-    return "a user, password, port or database name holds a character that has a meaning in "
-           "addresses; write @ as %40, : as %3A, / as %2F, ? as %3F";
+    return "a user, password, port or database name contains a character that is reserved "
+           "in URLs; write @ as %40, : as %3A, / as %2F, ? as %3F";
 }
 
 std::vector<std::string> passwords_in(std::string_view url) {
@@ -230,7 +232,7 @@ std::vector<std::string> passwords_in(std::string_view url) {
     each_option(parts.query, [&](std::string_view key, std::string_view value, bool) {
         if (is_secret(key)) add(value);
     });
-    // The longest first: one that holds another is hidden as a whole.
+    // Sort longest first, so that a password that contains another is redacted completely.
     std::ranges::sort(found, std::ranges::greater{}, &std::string::size);
     return found;
 }

@@ -1,4 +1,4 @@
-// Addresses of databases: which driver they ask for, and how to show them without their passwords.
+// Parsing of connection URLs and redaction of their passwords.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,8 @@ enum class Scheme : std::uint8_t { postgres, mysql, sqlite, other };
 
 [[nodiscard]] Scheme scheme_of(std::string_view url) noexcept;
 
-// scheme://user:password@host:port/path?key=value&.., each part percent-decoded; missing ones are empty.
+// The percent-decoded parts of scheme://user:password@host:port/path?key=value&... Missing parts
+// are empty.
 struct UrlParts {
     std::string user;
     std::string password;
@@ -24,23 +25,24 @@ struct UrlParts {
 };
 [[nodiscard]] UrlParts parts_of(std::string_view url);
 
-// The address with another path; with more in one of its options, behind a space. Both are written as they are to stand in it.
+// with_path() replaces the URL's path. with_option() appends a space and `more` to an option's
+// value, or adds the option if it is missing. The arguments must already be percent-encoded.
 [[nodiscard]] std::string with_path(std::string_view url, std::string_view path);
 [[nodiscard]] std::string with_option(
     std::string_view url, std::string_view key, std::string_view more);
 
-// The address with *** for every password: in front of the host, or as an option. What cannot be told apart from a password is hidden
-// too, so any text may be passed.
+// Replaces every password in the URL, before the host or in an option, with ***. Anything that
+// might be a password is hidden too, so malformed input is safe.
 [[nodiscard]] std::string redact(std::string_view url);
 
-// Empty, or why the parts of an address with a host cannot be told apart: a reserved character that is not percent-encoded. The text
-// quotes nothing of the address.
+// Returns an error message if a reserved character that is not percent-encoded makes the URL
+// ambiguous, otherwise an empty string. The message quotes no part of the URL.
 [[nodiscard]] std::string ambiguity_in(std::string_view url);
 
-// Each password of the address, as written and percent-decoded.
+// Returns every password in the URL, both as written and percent-decoded.
 [[nodiscard]] std::vector<std::string> passwords_in(std::string_view url);
 
-// A client library's text, with *** for each of the passwords.
+// Replaces the passwords in a client library's message with ***.
 [[nodiscard]] std::string scrub(std::string text, const std::vector<std::string>& passwords);
 
 } // namespace rowq::detail::db

@@ -1,4 +1,4 @@
-// A session of the user's own, in which rows are written for the time of one call.
+// Publishing through a connection that the application owns.
 #include "db/user_session.hpp"
 
 #include "db/retrying.hpp"
@@ -13,7 +13,7 @@ namespace rowq::detail::db {
 
 namespace {
 
-// All databases read these alike.
+// These statements are the same on all supported databases.
 constexpr std::string_view begin_own = "BEGIN";
 constexpr std::string_view commit_own = "COMMIT";
 constexpr std::string_view undo_own = "ROLLBACK";
@@ -28,8 +28,8 @@ void check_library(std::string_view given, std::string_view needed) {
         throw Error(
             ErrorCode::invalid_config,
             fmt::format(
-                "the session is one of {}, but the publisher's broker has "
-                "a database of {}",
+                "the connection uses {}, but the publisher's broker uses {}; pass a connection "
+                "to the broker's database",
                 given, needed));
 }
 

@@ -1,4 +1,4 @@
-// A session of the user's own, in which rows are written for the time of one call.
+// Publishing through a connection that the application owns.
 #pragma once
 
 #include "db/connection.hpp"
@@ -9,35 +9,40 @@
 
 namespace rowq::detail::db {
 
-// Throws `invalid_config` unless a session of the client library `given` can be used where one of `needed` is meant.
+// Throws `invalid_config` unless the client libraries `given` and `needed` are the same.
 void check_library(std::string_view given, std::string_view needed);
 
-// Everything but the rows is left as it was found: settings, modes, names. The session is not ours to close, so its waits end as its user has set them.
+// Wraps the application's connection for one push and leaves its session state unchanged. rowq must
+// not close the connection, so only the application's own timeouts apply.
 class UserSession : public Runner {
 public:
-    // begin: a savepoint of the transaction that the user has open, or a transaction where there is none; commit ends what was begun. So a failure
-    // leaves the user's transaction as it was before, once undo() was called, unless the server has ended it.
+    // `frame.begin` sets a savepoint if the application has a transaction open, and otherwise
+    // begins one. `frame.commit` releases the savepoint or commits. After a failure, undo()
+    // restores the application's transaction, unless the server has ended it.
     Results run(std::span<const Call> calls, Frame frame) final;
 
-    // What was begun and not ended. Never throws: a session that cannot go back is broken, which its user will notice.
+    // Rolls back the unfinished savepoint or transaction that run() began. Ignores errors: they
+    // mean that the connection is broken, which the application will notice.
     void undo() noexcept;
 
-    // Asked between runs.
+    // Called only between runs.
     [[nodiscard]] virtual bool in_transaction() const noexcept = 0;
 
 protected:
-    // All in their order, up to the first failure, which it throws as Connection::run() does. before, after: what begins and what ends, or nothing;
-    // settings that rows need hold in between.
+    // Executes `before`, the calls and `after` in order, and throws at the first failure like
+    // Connection::run(). `before` and `after` are transaction control statements and may be empty.
+    // Any session settings that the calls need apply only between the two.
     virtual Results execute(
         std::string_view before, std::span<const Call> calls, std::string_view after) = 0;
     virtual void command(std::string_view text) = 0;
 
 private:
     bool begun_ = false;
-    bool within_ = false; // a transaction of the user's
+    bool within_ = false; // the application already had a transaction open
 };
 
-// All of the work or nothing. True if it is committed; false if that is left to the user.
+// Runs `work` atomically. Returns true if it was committed, or false if it joined the application's
+// transaction, which the application must commit.
 using UserWork = std::function<Results(Transaction&)>;
 bool write_through(UserSession& session, const UserWork& work);
 

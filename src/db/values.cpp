@@ -1,4 +1,4 @@
-// Readings of a column's content: exact, or not at all.
+// Lossless conversions of column values.
 #include "db/values.hpp"
 
 #include <algorithm>
@@ -20,7 +20,8 @@ using std::chrono::minutes;
 using std::chrono::seconds;
 using std::chrono::sys_days;
 
-// What four digits of a year can say. Instants outside are written as the nearest one inside: the order stays, and so does the width.
+// The range of four-digit years. Timestamps are clamped to it when formatted, which keeps the text
+// fixed-width and sortable.
 constexpr Timestamp earliest = sys_days{std::chrono::year{0} / 1 / 1};
 constexpr Timestamp latest = sys_days{std::chrono::year{10'000} / 1 / 1} - microseconds{1};
 
@@ -31,7 +32,7 @@ void put_digits(char* to, std::size_t width, std::int64_t number) {
     }
 }
 
-// Reads a text from left to right; every step says whether it found what it was asked for.
+// A left-to-right text scanner. Each method returns whether it matched.
 class Reader {
 public:
     explicit Reader(std::string_view text) : rest_(text) {}
@@ -55,7 +56,7 @@ public:
         return true;
     }
 
-    // One to six digits behind the point, as microseconds.
+    // Reads one to six fractional digits as microseconds.
     [[nodiscard]] bool fraction(int& micros) noexcept {
         micros = 0;
         std::size_t count = 0;
@@ -112,8 +113,8 @@ bool read_offset(Reader& reader, minutes& offset) {
     return reader.done();
 }
 
-// A decimal number without sign as its digits, none of them a leading or trailing zero, and the power of ten of the first one. Two
-// texts mean the same number exactly if these are equal.
+// A normalized unsigned decimal: its digits without leading or trailing zeros, and the power of ten
+// of the first digit. Different spellings of the same number compare equal.
 struct Decimal {
     std::string digits;
     std::int64_t exponent = 0;
@@ -164,7 +165,8 @@ std::optional<Number> whole(std::string_view text) {
     return number;
 }
 
-// A double keeps 15 digits of any number and 17 of some: a text with more than its double can give back is refused.
+// Parses a double, but rejects text with more precision than the double preserves (15 to 17
+// digits).
 std::optional<double> exact_double(std::string_view text) {
     const std::optional<double> number = whole<double>(text);
     if (!number || !std::isfinite(*number)) return number;
@@ -172,7 +174,7 @@ std::optional<double> exact_double(std::string_view text) {
     return number;
 }
 
-// 2^63 as a double is exact; the largest int64 is not.
+// The range check uses 2^63, because a double cannot represent the largest int64 exactly.
 std::optional<std::int64_t> exact_integer(double number) {
     constexpr double limit = 9'223'372'036'854'775'808.0;
     if (!(number >= -limit && number < limit) || std::trunc(number) != number) return std::nullopt;

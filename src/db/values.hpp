@@ -1,4 +1,4 @@
-// Readings of a column's content that do not depend on which driver fetched it.
+// Driver-independent conversions of column values.
 #pragma once
 
 #include <rowq/value.hpp>
@@ -11,30 +11,33 @@
 
 namespace rowq::detail::db {
 
-// "2026-11-30 15:04:05.123456", always 26 characters, UTC: sorts as text in the order of time.
+// A UTC timestamp such as "2026-11-30 15:04:05.123456". The fixed width makes text order match time
+// order.
 using TimestampText = std::array<char, 26>;
 [[nodiscard]] TimestampText timestamp_text(Timestamp instant);
 [[nodiscard]] std::string format_timestamp(Timestamp instant);
 
-// The same and its shorter forms: 'T' for the blank, no or fewer fraction digits, a trailing Z or offset (+00, +02:00). Nothing else.
+// Parses the TimestampText format. The only variations accepted are 'T' for the space, fewer or no
+// fractional digits, and a trailing Z or offset (+00, +02:00).
 [[nodiscard]] std::optional<Timestamp> parse_timestamp(std::string_view text);
 
-// The memory that a content takes.
+// The approximate memory use of a value, in bytes.
 [[nodiscard]] std::size_t size_of(const Value& value) noexcept;
 
-// Each: empty if the content is NULL or cannot be read as asked without loss.
+// The as_*() functions return empty if the value is NULL or cannot be converted without loss.
 [[nodiscard]] std::optional<Timestamp> as_timestamp(const Value& value);
 [[nodiscard]] std::optional<std::int64_t> as_integer(const Value& value);
 [[nodiscard]] std::optional<bool> as_bool(const Value& value); // booleans, and the integers 0 and 1
 [[nodiscard]] std::optional<double> as_double(const Value& value);
-[[nodiscard]] std::optional<std::string> as_text(
-    const Value& value); // text and bytes as they are; numbers in decimal
+// Returns text and bytes unchanged, and numbers in decimal.
+[[nodiscard]] std::optional<std::string> as_text(const Value& value);
 
-// What can name a row to everyone: an integer, or UTF-8 text without zero bytes, which environments and JSON readers cut.
+// A valid job id is an integer or UTF-8 text without NUL bytes. Environment variables and some JSON
+// parsers would truncate an id at a NUL.
 [[nodiscard]] std::optional<Id> as_id(const Value& value);
 [[nodiscard]] bool is_text_id(std::string_view text);
 
-// As RFC 3629 defines it: no overlong forms, no surrogates, nothing beyond U+10FFFF.
+// Validates per RFC 3629: no overlong encodings, surrogates or code points above U+10FFFF.
 [[nodiscard]] bool is_utf8(std::string_view text);
 
 } // namespace rowq::detail::db

@@ -1,4 +1,5 @@
-// One walk over the rows in question: their ids are read without a lock, then locked and changed few at a time.
+// Purge and redrive in one pass: reads matching ids without locks, then locks and changes the rows
+// in batches.
 #include "ops/bulk.hpp"
 
 #include "db/retrying.hpp"
@@ -56,10 +57,10 @@ public:
         for (auto& statement : statements.change) change_.emplace_back(std::move(statement));
         std::vector<db::Query> all{find_.query(), lock_.query()};
         for (const auto& statement : change_) all.push_back(statement.query());
-        database_.prepare(all); // what is not as described is told even where there are no rows
+        database_.prepare(all); // reports schema mismatches even if no rows match
     }
 
-    // All rows that there are, up to `limit`. Tells how many were changed.
+    // Changes up to `limit` matching rows and returns their count.
     std::int64_t over_all(std::int64_t limit) {
         for (bool more = true; more && changed_ < limit;) {
             inputs_.limit = std::min(found_at_once, limit - changed_);
@@ -94,14 +95,14 @@ private:
         }
     }
 
-    // In one transaction those that can be had.
+    // Changes the listed rows that can be locked, in one transaction, and returns their count.
     std::int64_t change(std::span<const Id> ids) {
         std::int64_t changed = 0;
         database_.transact([&](db::Transaction& transaction) {
             std::vector<Id> free;
             for (const auto& locked : transaction.run(calls_for(ids, std::span(&lock_, 1)))) {
                 for (auto& id : read_ids(locked)) {
-                    // MySQL takes '7b' for 7.
+                    // Accept only the requested ids: MySQL coerces '7b' to the integer 7.
                     if (named_.empty() || named_.contains(sql::lower(rowq::to_string(id))))
                         free.push_back(std::move(id));
                 }
@@ -118,7 +119,7 @@ private:
         return changed;
     }
 
-    // One call of each statement for all rows; or for every row, where a statement names one.
+    // Builds one call per statement, or one per statement and id if the dialect avoids id lists.
     std::vector<db::Call> calls_for(
         std::span<const Id> ids, std::span<const query::Prepared> statements) {
         std::vector<db::Call> calls;
@@ -146,11 +147,11 @@ private:
     query::Inputs inputs_;
     query::Position last_;
     const Progress& progress_;
-    std::set<std::string> named_; // if not all
+    std::set<std::string> named_; // the requested ids in lower case; empty: all rows
     std::int64_t changed_ = 0;
 };
 
-// Errors name the table.
+// Runs `work` and adds the table name to any Error that it throws.
 template <class Work>
 std::int64_t located(const Table& table, const Work& work) {
     try {
@@ -188,7 +189,7 @@ std::int64_t redrive(
             statements = dialect.redrive(table);
         } else {
             const auto from = table.named(redrive.from);
-            static_cast<void>(read_columns(database, from)); // whether it is there
+            static_cast<void>(read_columns(database, from)); // throws if the table is missing
             statements = dialect.redrive(from, table, read_columns(database, table));
         }
         Walk walk(database, std::move(statements), std::move(inputs), progress);
@@ -199,7 +200,7 @@ std::int64_t redrive(
             throw Error(
                 error.code(),
                 fmt::format(
-                    "a row of {} has a key that the table has already: change or delete one of the two",
+                    "a job in {} has the same unique key as an existing row: change or delete one",
                     redrive.from),
                 error.details());
         }

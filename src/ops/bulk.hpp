@@ -1,4 +1,5 @@
-// Many rows changed on a person's word, a thousand a transaction, so that workers never wait for long.
+// Bulk administration: purge and redrive. Each transaction changes at most 1,000 rows, so that
+// workers are never blocked for long.
 #pragma once
 
 #include "db/database.hpp"
@@ -22,22 +23,25 @@ using Progress = std::function<void(std::int64_t)>;
 
 struct Purge {
     Timestamp finished_until;
-    std::optional<std::string> queue; // empty: all
+    std::optional<std::string> queue; // empty: all queues
     std::int64_t limit = no_limit;
 };
 
-// Deletes finished rows, by id, and tells how many. Rows that somebody has locked stay. The table must have processed_at.
+// Deletes finished jobs in id order and returns their count. Skips locked rows. The table must have
+// processed_at.
 std::int64_t purge(
     db::Database& database, const Table& table, const Purge& purge, const Progress& progress);
 
 struct Redrive {
-    std::string from;          // the dead letter: a group where the table has groups, else a table
-    std::string to;            // a group; none where the table has none
-    std::set<std::string> ids; // none: all
+    // The dead letter: a queue if the table has a queue column, otherwise a table.
+    std::string from;
+    std::string to;            // the target queue; empty if the table has no queue column
+    std::set<std::string> ids; // empty: all dead jobs
     std::int64_t limit = no_limit;
 };
 
-// Moves dead rows back to work, by id, and tells how many. They begin anew: attempt 1, due now. Rows in work stay.
+// Requeues dead jobs with attempt 1, due at `now`, and returns their count. Skips jobs that are
+// leased or row-locked.
 std::int64_t redrive(
     db::Database& database, const Table& table, const Redrive& redrive, Timestamp now,
     const Progress& progress);

@@ -1,4 +1,4 @@
-// Statistics, lists and the recommended table.
+// Queue statistics, job listings and creation of the recommended table.
 #include "ops/inspect.hpp"
 
 #include "db/values.hpp"
@@ -73,7 +73,8 @@ std::vector<std::string> columns(db::Database& database, const Table& table) {
     return names;
 }
 
-// Two that create the same table at once may collide in the server's catalog; the one who lost finds it there on the next try.
+// Concurrent attempts to create a table can collide in the server's catalog. The loser retries and
+// finds that the table exists.
 void init(db::Database& database, const sql::InitOptions& options) {
     using namespace std::chrono_literals;
     const auto statements = dialect_for(database).init_ddl(options);

@@ -1,4 +1,4 @@
-// What people want to know of a queue, read in one statement each.
+// Queue statistics, job listings and creation of the recommended table.
 #pragma once
 
 #include "db/database.hpp"
@@ -20,13 +20,13 @@ struct QueueStats {
     std::string queue; // empty: the table is one queue
     std::int64_t due = 0;
     std::int64_t delayed = 0;
-    std::optional<std::int64_t> running; // empty: the form leaves no trace in the rows
+    std::optional<std::int64_t> running; // empty unless the table uses leases
     std::int64_t done = 0;
     std::optional<Timestamp> oldest_due;
 };
 
 struct ListedRow {
-    std::optional<Id> id; // empty: not one that can be read
+    std::optional<Id> id; // empty if the id is undecodable
     std::string queue;
     std::string state; // due, delayed, running, done, dead
     std::optional<std::int64_t> attempt;
@@ -34,7 +34,7 @@ struct ListedRow {
     std::optional<std::string> payload;
 };
 
-// Counts a table's rows, as often as wanted; database and table outlive it.
+// Counts a table's jobs by queue and state. The database and the table must outlive the reader.
 class StatsReader {
 public:
     StatsReader(db::Database& database, const Table& table);
@@ -47,19 +47,19 @@ private:
 };
 
 struct Selection {
-    std::string state;      // one of ListedRow's, or empty for all
-    std::string queue;      // with "dead": the one they are in, where the table has groups
-    std::int64_t limit = 0; // rows at most
+    std::string state;      // a ListedRow::state value, or empty for all states
+    std::string queue;      // for "dead": the dead-letter queue, if there is a queue column
+    std::int64_t limit = 0; // maximum number of rows
 };
 
-// In claim order.
+// Returns the selected jobs in claim order.
 [[nodiscard]] std::vector<ListedRow> list(
     db::Database& database, const Table& table, const Selection& selection, Timestamp now);
 
-// Names of the table's columns; empty: there is no such table.
+// Returns the table's column names, or an empty list if the table does not exist.
 [[nodiscard]] std::vector<std::string> columns(db::Database& database, const Table& table);
 
-// Creates the recommended table; safe to repeat, and to run twice at once.
+// Creates the recommended table. Idempotent and safe to run concurrently.
 void init(db::Database& database, const sql::InitOptions& options);
 
 } // namespace rowq::detail::ops

@@ -1,4 +1,4 @@
-// Many rows of one call in few statements.
+// Combines the jobs of one push into multi-row inserts.
 #include "publish/inserts.hpp"
 
 #include <algorithm>
@@ -9,7 +9,7 @@ namespace rowq::detail {
 
 namespace {
 
-constexpr std::size_t max_parameters = 30'000; // of a statement; SQLite takes 32,766
+constexpr std::size_t max_parameters = 30'000; // per statement; SQLite allows 32,766
 
 } // namespace
 

@@ -1,4 +1,4 @@
-// Many rows of one call in few statements.
+// Combines the jobs of one push into multi-row inserts.
 #pragma once
 
 #include "query/prepared.hpp"
@@ -13,7 +13,8 @@
 
 namespace rowq::detail {
 
-// The inserts of one table by what they write and how many rows, each made when it is first needed. Safe to use from any thread.
+// Caches a table's insert statements by shape and row count, building each on first use. Thread
+// safe.
 class Inserts {
 public:
     explicit Inserts(const Table& table) : table_(table) {}
@@ -27,22 +28,24 @@ private:
     std::map<std::tuple<bool, bool, bool, bool, std::size_t>, query::Prepared> inserts_;
 };
 
-// Those of one call.
+// Merges the single-row inserts of one push into multi-row inserts.
 class JoinedInserts {
 public:
-    // The rows of one message, which is one insert where it is full: MySQL and MariaDB copy what is left of a message for each of its statements.
+    // Maximum rows per round trip. A full batch is a single insert, because MySQL and MariaDB copy
+    // the rest of a multi-statement packet for each statement in it.
     static constexpr std::size_t max_rows = 1'000;
 
     JoinedInserts(Inserts& inserts, const sql::Dialect& dialect, const sql::InsertShape& shape);
 
     [[nodiscard]] const query::Prepared& one() const noexcept { return one_; }
-    // How many of so many rows the next insert takes: a thousand, a hundred, ten or one, so that few texts serve all.
+    // Returns how many of the remaining `rows` the next insert takes: 1000, 100, 10 or 1. Fixed
+    // sizes keep the number of distinct statements small.
     [[nodiscard]] std::size_t next(std::size_t rows) const noexcept;
-    // rows: calls of one().
+    // Merges `rows`, which must be calls of one(), into multi-row calls.
     [[nodiscard]] std::vector<db::Call> join(std::vector<db::Call> rows) const;
 
     [[nodiscard]] std::size_t rows_of(const db::Call& insert) const noexcept;
-    // The id that the row was written with; null where the database makes them.
+    // Returns the id that the caller supplied for the row, or null if the database generates ids.
     [[nodiscard]] const Value* given_id(const db::Call& insert, std::size_t row) const;
 
 private:
@@ -50,7 +53,7 @@ private:
     const sql::Dialect& dialect_;
     sql::InsertShape shape_;
     const query::Prepared& one_;
-    std::vector<std::size_t> own_; // which of one()'s parameters each row has for itself
+    std::vector<std::size_t> own_; // indexes of one()'s parameters that differ per row
 };
 
 } // namespace rowq::detail

@@ -1,4 +1,4 @@
-// Rows into queues, all of a call in one transaction.
+// The publisher: inserts all jobs of one push in a single transaction.
 #include "db/database.hpp"
 #include "db/fork.hpp"
 #include "db/open_transaction.hpp"
@@ -33,7 +33,8 @@ namespace {
 // Keeps due times within what databases and clocks can hold.
 constexpr std::chrono::hours longest_delay(24 * 36'525);
 
-// Of the rows that are sent at a time, so that even text full of quotes stays within 1 MiB, the smallest max_allowed_packet in use.
+// Maximum bytes of row data per round trip. Even if escaping doubles the size, it stays within 1
+// MiB, the smallest max_allowed_packet in common use.
 constexpr std::size_t most_bytes = 1U << 19U;
 
 sql::InsertShape shape_of(const PushOptions& options) {
@@ -44,12 +45,12 @@ sql::InsertShape shape_of(const PushOptions& options) {
 
 } // namespace
 
-// What one call writes.
+// The jobs and options of one push.
 struct PublisherCore::Rows {
     std::size_t count;
     const Row& row;
     const PushOptions& options;
-    std::optional<db::Call> last = {}; // behind the rows, in their transaction
+    std::optional<db::Call> last = {}; // runs after the inserts, in the same transaction
     const IdSink* sink = nullptr;      // null: the ids are collected and returned
 };
 
@@ -71,30 +72,32 @@ struct PublisherCore::State {
     void check_headers(const std::string& text) const;
     [[nodiscard]] std::vector<Value> written_columns(std::vector<Value> row) const;
     void check(const PushOptions& options) const;
-    // run: a transaction for all of it.
+    // A callback that runs the given work in one transaction.
     using Run = std::function<void(db::Database&, const db::Database::Work&)>;
     [[nodiscard]] std::vector<Id> write(const Rows& rows, const Run& run);
     [[nodiscard]] std::function<void()> waker() const;
 
     db::OwningProcess process;
-    std::weak_ptr<db::Database> lent; // the broker's
+    std::weak_ptr<db::Database> lent; // owned by the broker
     std::shared_ptr<const Clock> clock;
     std::weak_ptr<query::Notifier> notifier;
     Table table;
     std::string group;
     bool row_mode;
-    std::atomic<bool> tells_ids{false}; // the server; found out before the first commit
+    // Set once a push has shown that the server reports ids. Until then, ids are checked before the
+    // commit.
+    std::atomic<bool> tells_ids{false};
     Inserts inserts{table};
 };
 
 void PublisherCore::State::check_config() const {
     if (table.has(Role::queue) && group.empty())
         throw located(
-            ErrorCode::invalid_config, "the table has groups: name the one to publish into");
+            ErrorCode::invalid_config,
+            "the table has a queue column: specify the queue to publish to");
     if (!table.has(Role::queue) && !group.empty())
         throw located(
-            ErrorCode::invalid_config,
-            "the table has no group column, so there is no group to name");
+            ErrorCode::invalid_config, "the table has no queue column: omit the queue name");
     if (!row_mode && !table.has(Role::payload))
         throw located(
             ErrorCode::invalid_config,
@@ -102,15 +105,15 @@ void PublisherCore::State::check_config() const {
     if (!row_mode && !table.find(Role::id)->generated)
         throw located(
             ErrorCode::invalid_config,
-            "a publisher has no id to give: mark the id column as generated, or use row mode");
+            "the publisher cannot supply an id: mark the id column as generated, or use row mode");
 }
 
 std::shared_ptr<db::Database> PublisherCore::State::open() const {
     if (auto database = lent.lock()) return database;
-    throw located(ErrorCode::closed, "the publisher's broker is gone; nothing was written");
+    throw located(ErrorCode::closed, "the publisher's broker was destroyed; nothing was written");
 }
 
-// Stored as the user wrote them, so only the kind is checked.
+// Headers are stored verbatim, so this only checks that they are a JSON object.
 void PublisherCore::State::check_headers(const std::string& text) const {
     const auto json = nlohmann::json::parse(text, nullptr, false);
     if (!json.is_object()) throw located(ErrorCode::header, "headers must be a JSON object");
@@ -123,7 +126,7 @@ void PublisherCore::State::check(const PushOptions& options) const {
             throw located(
                 ErrorCode::invalid_config,
                 fmt::format(
-                    "a row is pushed with {}, but the table's description has no such column",
+                    "the push options set {}, but the table's description has no such column",
                     to_string(role)));
     };
     need(options.delay || options.due_at, Role::retry_after);
@@ -133,21 +136,20 @@ void PublisherCore::State::check(const PushOptions& options) const {
     if (options.partition_key && row_mode)
         throw located(
             ErrorCode::invalid_config,
-            "a row is pushed with a partition key, but in row mode its member holds that");
+            "in row mode, set the partition key in the row's member, not in the push options");
     if (options.headers) check_headers(options.headers->text());
     if (options.delay && options.due_at)
         throw located(
-            ErrorCode::invalid_config,
-            "a row is pushed with a delay and with an instant: one of them says when it is due");
+            ErrorCode::invalid_config, "the push options set both delay and due_at: use only one");
     const auto due = options.due_at.value_or(Timestamp{});
     if (options.delay.value_or(std::chrono::microseconds{0}) > longest_delay || due < Timestamp{} ||
         due - longest_delay > clock->now())
         throw located(
             ErrorCode::invalid_config,
-            "a row is due in 100 years at the latest, and not before 1970");
+            "a job's due time must be between 1970 and 100 years from now");
 }
 
-// The members that are written, in the order of the description; generated columns are left to the database.
+// Returns the member values to insert, in description order, omitting generated columns.
 std::vector<Value> PublisherCore::State::written_columns(std::vector<Value> row) const {
     std::vector<Value> written;
     std::size_t member = 0;
@@ -157,13 +159,13 @@ std::vector<Value> PublisherCore::State::written_columns(std::vector<Value> row)
         if (column.generated) continue;
         const auto* text = std::get_if<std::string>(&value);
         if (column.role == Role::id && text != nullptr && !db::is_text_id(*text))
-            throw Error(ErrorCode::publish, "an id is UTF-8 text without zero bytes");
+            throw Error(ErrorCode::publish, "a text id must be UTF-8 text without zero bytes");
         written.push_back(std::move(value));
     }
     return written;
 }
 
-// The rows of one call on their way.
+// Executes one push: sends its rows in batches and collects their ids.
 class PublisherCore::Push {
 public:
     Push(State& state, const sql::Dialect& dialect, const Rows& rows)
@@ -178,7 +180,8 @@ private:
     void read_ids(db::Results results, std::span<const db::Call> calls);
     [[nodiscard]] std::optional<Id> id_of(
         std::size_t row, const db::Call& call, const db::Result& result) const;
-    // As they stand in the row. Else the server tells what it has counted, in whatever column.
+    // True if the insert returns the id column. Otherwise the server reports its auto-increment
+    // value, which may belong to another column.
     [[nodiscard]] bool returns_ids() const noexcept {
         return !inserts_.one().statement().outputs.empty();
     }
@@ -195,7 +198,8 @@ private:
 std::vector<Id> PublisherCore::Push::into(
     const std::function<void(const db::Database::Work&)>& run) {
     std::size_t next = 0;
-    auto now = calls(next); // before the transaction begins: mostly these are all
+    // Encode the first batch before the transaction begins. Usually it is the only one.
+    auto now = calls(next);
     const bool single_message = next == rows_.count;
     bool retry = false;
     const auto work = [&](db::Transaction& transaction) {
@@ -211,8 +215,8 @@ std::vector<Id> PublisherCore::Push::into(
             now.clear();
             now = calls(next);
         }
-        // A trigger may keep some of many rows out, which is to be known before the commit.
-        // A sink may fail, so it also runs before the commit.
+        // Read the ids before the commit if that step can fail: a trigger may suppress some of the
+        // rows, and a sink may throw.
         if (rows_.sink == nullptr && (returns_ids() ? rows_.count == 1 : state_.tells_ids.load())) {
             read_ids(transaction.finish(now), now);
         } else {
@@ -226,7 +230,8 @@ std::vector<Id> PublisherCore::Push::into(
     return std::move(ids_);
 }
 
-// From row `next` on, as many as are sent at a time. Each row has an instant of its own, so that rows of one call stay in their order.
+// Builds the calls of one round trip, starting at row `next` and advancing it. Each row gets its
+// own timestamp, so that the jobs of one push stay in order.
 std::vector<db::Call> PublisherCore::Push::calls(std::size_t& next) const {
     query::NewRow written;
     written.priority = rows_.options.priority.value_or(0);
@@ -253,7 +258,8 @@ std::vector<db::Call> PublisherCore::Push::calls(std::size_t& next) const {
         rows.push_back(inserts_.one().call(inputs));
         for (const auto& value : rows.back().parameters) bytes += db::size_of(value);
     }
-    std::vector<db::Call> large; // the last row, as one too many in a statement that it would share
+    // If the last row took the batch over the size limit, it gets its own statement.
+    std::vector<db::Call> large;
     if (bytes > most_bytes && rows.size() > 1) {
         large.push_back(std::move(rows.back()));
         rows.pop_back();
@@ -277,8 +283,8 @@ void PublisherCore::Push::read_ids(db::Results results, std::span<const db::Call
             if (!id)
                 throw state_.located(
                     ErrorCode::publish,
-                    "the server tells no id for the row: let it count the column (AUTO_INCREMENT), or "
-                    "give the id in row mode");
+                    "the server returned no id for the job: make the id column AUTO_INCREMENT, or "
+                    "supply the id in row mode");
             if (rows_.sink != nullptr)
                 (*rows_.sink)(streamed_++, *id);
             else
@@ -345,7 +351,7 @@ std::vector<Id> PublisherCore::push(std::size_t count, const Row& row, const Pus
 
 std::vector<Id> PublisherCore::push(
     TxState& tx, std::size_t count, const Row& row, const PushOptions& options) {
-    auto& transaction = static_cast<db::OpenTransaction&>(tx); // there is no other kind
+    auto& transaction = static_cast<db::OpenTransaction&>(tx); // the only TxState implementation
     auto ids = state_->write({count, row, options}, [&](auto& database, const auto& work) {
         transaction.run(db::library_of(database.kind()), work);
     });

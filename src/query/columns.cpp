@@ -1,4 +1,4 @@
-// Reading columns into what handlers take; see <rowq/detail/columns.hpp>.
+// Converts column values to the C++ types that handlers take; see <rowq/detail/columns.hpp>.
 #include "db/values.hpp"
 
 #include <rowq/detail/columns.hpp>
@@ -15,7 +15,7 @@ T required(std::optional<T> read, const Value& value, const char* what) {
     if (read) return std::move(*read);
     if (std::holds_alternative<Null>(value))
         throw Undecodable(
-            std::string("NULL where the row's member needs ") + what +
+            std::string("the column is NULL, but the row's member needs ") + what +
             ": make the member a std::optional");
     throw Undecodable(std::string("the column's content cannot be read as ") + what);
 }
@@ -37,12 +37,12 @@ std::uint64_t read_unsigned(const Value& value) {
     if (const auto number = db::as_integer(value); number && *number >= 0)
         return static_cast<std::uint64_t>(*number);
     std::uint64_t number = 0;
-    const auto* text = std::get_if<std::string>(&value); // what no other number holds
+    const auto* text = std::get_if<std::string>(&value); // values from 2^63 arrive as text
     const char* const end = text == nullptr ? nullptr : text->data() + text->size();
     const bool whole =
         text != nullptr && !text->empty() &&
         std::from_chars(text->data(), end, number) == std::from_chars_result{end, std::errc{}};
-    return required(whole ? std::optional(number) : std::nullopt, value, "an integer from 0 on");
+    return required(whole ? std::optional(number) : std::nullopt, value, "a non-negative integer");
 }
 double read_double(const Value& value) { return required(db::as_double(value), value, "a number"); }
 bool read_bool(const Value& value) { return required(db::as_bool(value), value, "a bool"); }
@@ -50,13 +50,13 @@ std::string read_text(Value& value) {
     if (auto* text = std::get_if<std::string>(&value)) return std::move(*text);
     return required(db::as_text(value), value, "text");
 }
-// A date alone is its first instant.
+// A date without a time is read as midnight UTC.
 Timestamp read_timestamp(const Value& value) {
     constexpr std::size_t date = 10;
     const auto* text = std::get_if<std::string>(&value);
     if (text != nullptr && text->size() == date)
-        return required(db::parse_timestamp(*text + " 00:00:00"), value, "an instant");
-    return required(db::as_timestamp(value), value, "an instant");
+        return required(db::parse_timestamp(*text + " 00:00:00"), value, "a timestamp");
+    return required(db::as_timestamp(value), value, "a timestamp");
 }
 
 Bytes read_bytes(Value& value) {

@@ -1,4 +1,4 @@
-// One thread, and what it sends.
+// The Notifier's background thread, which coalesces and sends notifications.
 #include "query/notifier.hpp"
 
 #include "sql/dialect.hpp"
@@ -13,10 +13,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Who publishes all the time announces so often, whatever comes between.
+// Minimum interval between sends. Limits the notification rate of a busy publisher.
 constexpr auto pause = 5ms;
 
-// Beyond that, all groups of the table are told to look.
+// Limits on the number of pending queues and on the length of a queue name. Beyond either, the
+// notification wakes all queues of the table.
 constexpr std::size_t max_queues = 100;
 constexpr std::size_t max_group = 100;
 

@@ -1,4 +1,4 @@
-// Tells other processes of rows that have entered.
+// Notifies other processes of new jobs.
 #pragma once
 
 #include "db/database.hpp"
@@ -15,31 +15,34 @@
 
 namespace rowq::detail::query {
 
-// What processes tell each other about a table, in whatever schema.
+// Returns the table's notification channel: its name without the schema.
 [[nodiscard]] std::string channel_of(std::string_view table);
 
-// Off the way of whoever writes them: a server lets one transaction at a time commit an announcement. What comes while one is on its way goes with the
-// next, each queue once. One that fails is forgotten: others look at their next poll.
-// Safe to use from any thread. Does nothing where the server passes nothing on.
+// Sends notifications from a background thread, because the server serializes the commits of
+// notifying transactions and that would slow publishers down. Requests that arrive during a send
+// are coalesced into the next one, once per queue. Failed notifications are dropped; consumers find
+// the jobs at their next poll.
+//
+// Thread safe. Does nothing if the database has no notifications.
 class Notifier {
 public:
-    // heard: where the server can tell others, it does.
+    // Pass false for `heard` to disable notifications.
     Notifier(db::Database& database, bool heard);
     ~Notifier() { finish(); }
 
-    // Returns when all is sent; what comes later is not.
+    // Blocks until pending notifications are sent. Later calls to announce() are ignored.
     void finish();
 
-    // An empty group: all of the table.
+    // Schedules a notification for the queue `group`, or for the whole table if it is empty.
     void announce(std::string_view table, std::string_view group);
 
-    // The same for a transaction of somebody else's: it is sent by the commit, and by no rollback. Valid as long as this; empty where the server passes
-    // nothing on.
+    // Returns a call that notifies from the caller's own transaction, and so only if that commits.
+    // The call must not outlive the Notifier. Returns nullopt if notifications are unavailable.
     [[nodiscard]] std::optional<db::Call> announcement(
         std::string_view table, std::string_view group) const;
 
 private:
-    using Queues = std::set<std::pair<std::string, std::string>>; // by channel and group
+    using Queues = std::set<std::pair<std::string, std::string>>; // (channel, queue) pairs
 
     void run(const std::stop_token& stop);
     void send(const Queues& queues) noexcept;
@@ -50,7 +53,7 @@ private:
     std::condition_variable_any arrived_;
     Queues waiting_;
     bool finished_ = false;
-    std::jthread thread_; // runs from the first announcement on
+    std::jthread thread_; // started by the first announce()
 };
 
 } // namespace rowq::detail::query

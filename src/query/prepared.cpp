@@ -1,4 +1,4 @@
-// Filling in parameters and reading claimed rows.
+// Binds statement parameters and decodes claimed rows.
 #include "query/prepared.hpp"
 
 #include "db/values.hpp"
@@ -19,7 +19,7 @@ Value to_value(const Id& id) {
     return std::visit([](const auto& key) { return Value{key}; }, id);
 }
 
-// `written`: how many of a new row's values are in the call already.
+// `written` counts the elements of `row->values` that are already bound.
 Value argument_of_insert(sql::Parameter parameter, const NewRow* row, std::size_t& written) {
     if (row != nullptr) {
         if (parameter == sql::Parameter::priority) return row->priority;
@@ -28,13 +28,12 @@ Value argument_of_insert(sql::Parameter parameter, const NewRow* row, std::size_
         if (parameter == sql::Parameter::partition_key) return row->partition_key;
         if (written < row->values.size()) return std::move(row->values[written++]);
     }
-    throw Error(ErrorCode::dialect, "a statement asks for a value of a new row that nobody gave");
+    throw Error(ErrorCode::dialect, "internal error: an insert is missing a column value");
 }
 
 const Position& behind(const Inputs& inputs) {
     if (inputs.behind != nullptr) return *inputs.behind;
-    throw Error(
-        ErrorCode::dialect, "a statement asks for a place in the claim order that nobody gave");
+    throw Error(ErrorCode::dialect, "internal error: a statement is missing its claim cursor");
 }
 
 Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& written) {
@@ -77,10 +76,10 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
     case sql::Parameter::payload:
     case sql::Parameter::data: return argument_of_insert(parameter, inputs.row, written);
     }
-    throw Error(ErrorCode::dialect, "a statement asks for a value that is not known");
+    throw Error(ErrorCode::dialect, "internal error: unknown statement parameter");
 }
 
-// A counter that is no number starts again at 1: the row is still somebody's work.
+// Reads an invalid attempt counter as 1, so that the job can still run.
 int read_attempt(const Value& value) {
     const auto attempt = db::as_integer(value).value_or(1);
     if (attempt < 1) return 1;

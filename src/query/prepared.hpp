@@ -1,4 +1,4 @@
-// A statement ready to be sent: parameters filled in by meaning, result columns read by meaning.
+// Binds values to a statement's sql::Parameter list and decodes results by its sql::Output list.
 #pragma once
 
 #include "db/database.hpp"
@@ -17,16 +17,16 @@
 
 namespace rowq::detail::query {
 
-// What an insert writes beside the instants and the group.
+// The values of an inserted row, except for its timestamps and queue.
 struct NewRow {
     std::int64_t priority = 0;
     std::string headers = "{}";
     Value partition_key = {};
-    // The payload, or in row mode what its members give, in order. Moved into the call.
+    // The payload or, in row mode, the members' values in order. Prepared::call() moves from them.
     std::span<Value> values = {};
 };
 
-// A row's place in the claim order: its columns as they were read.
+// A cursor in the claim order: the values of a row's sort columns.
 struct Position {
     Value priority = {};
     Value retry_after = {};
@@ -40,7 +40,7 @@ struct ExcludedIds {
     std::vector<Id> ids; // the elements of `all`
 };
 
-// What a statement may ask for; a call sets what its statement uses.
+// Values for all statement parameters. Callers set only those that their statement uses.
 struct Inputs {
     Value group = {};
     std::string queue = {};
@@ -65,7 +65,7 @@ struct Inputs {
     std::optional<Timestamp> released_lease = {};
     bool refunds_attempt = true;
     const NewRow* row = nullptr;      // inserts only
-    const Position* behind = nullptr; // claims that start there
+    const Position* behind = nullptr; // the cursor, for statements that resume after a row
 };
 
 class Prepared {
@@ -76,7 +76,7 @@ public:
     [[nodiscard]] bool empty() const noexcept { return statement_.empty(); }
     [[nodiscard]] const sql::Statement& statement() const noexcept { return statement_; }
     [[nodiscard]] const db::Query& query() const noexcept;
-    // Throws `dialect` if the statement asks for more than an insert or a claim has.
+    // Binds `inputs`. Throws `dialect` if a required row value or cursor is missing.
     [[nodiscard]] db::Call call(const Inputs& inputs) const;
 
     // Makes later calls use the text of `other`, unless its parameters or outputs differ.
@@ -91,16 +91,16 @@ private:
     std::shared_ptr<Versions> versions_; // null for an empty statement
 };
 
-// One statement that only reads.
+// Runs one read-only statement and returns its result.
 [[nodiscard]] db::Result ask(
     db::Database& database, const Prepared& prepared, const Inputs& inputs);
 
-// A result row, of a claim or of anything else that returns rows by their meaning.
+// A decoded result row of a claim, or of any other statement that declares its outputs.
 struct ClaimedRow {
     Content content;
-    bool has_id = false; // false: NULL, or a kind of value that is no id
+    bool has_id = false; // false if the id is NULL or undecodable
     std::optional<Timestamp> token;
-    std::optional<Value> lock; // empty: none was taken
+    std::optional<Value> lock; // empty if no advisory lock was taken
     std::int64_t seen = 0;
     std::string awaited;
     std::string key;
@@ -114,7 +114,7 @@ struct ClaimedRow {
 
 [[nodiscard]] Position place_of(const ClaimedRow& row);
 
-// The place of a row whose columns are left as they are.
+// Returns a result row's cursor. Unlike read_claimed(), does not move values out of `result`.
 [[nodiscard]] Position position_of(
     const sql::Statement& statement, const db::Result& result, std::size_t row);
 

@@ -1,4 +1,4 @@
-// The server's time less the time since this host was started: measured, and added to the latter.
+// Tracks the server's time as a measured offset from this host's time since boot.
 #include "query/server_clock.hpp"
 
 #include "db/values.hpp"
@@ -28,10 +28,10 @@ using std::chrono::microseconds;
 constexpr std::chrono::seconds interval{10};
 constexpr std::chrono::seconds max_answer{5};
 
-// Of which the quickest counts: a thread may have to wait before it sees its answer.
+// Samples per measurement. The least delayed one is used, since a thread may see its response late.
 constexpr int questions = 3;
 
-// Goes on while the machine sleeps, and cannot be set.
+// A monotonic clock that keeps running while the machine is suspended.
 microseconds since_boot() noexcept {
     timespec now{};
     clock_gettime(CLOCK_BOOTTIME, &now);
@@ -57,8 +57,8 @@ private:
     Prepared question_;
     mutable std::mutex beginning_;
     mutable std::atomic<bool> begun_{false};
-    mutable std::atomic<microseconds> boot_{}; // of this host, by the server's clock
-    mutable std::jthread thread_;              // last: it uses the rest
+    mutable std::atomic<microseconds> boot_{}; // this host's boot time on the server's clock
+    mutable std::jthread thread_;              // declared last because it uses the other members
 };
 
 void ServerClock::begin() const {
@@ -69,10 +69,12 @@ void ServerClock::begin() const {
     begun_ = true;
 }
 
-// The server has read its clock before the answer is here, so none of the measurements is too late.
+// The server reads its clock before the response arrives, so each sample underestimates the offset
+// and the largest is the most accurate.
 void ServerClock::measure() const {
     const auto database = database_.lock();
-    if (!database) throw Error(ErrorCode::closed, "the broker of this clock is gone");
+    if (!database)
+        throw Error(ErrorCode::closed, "cannot read the server clock: its broker was destroyed");
     const std::array calls{question_.call({})};
     std::optional<microseconds> boot;
     for (int i = 0; i < questions; ++i) {
@@ -92,7 +94,7 @@ void ServerClock::follow(const std::stop_token& stop) const {
         try {
             measure();
         } catch (const std::exception&) {
-            continue; // the server is away: what was measured last still holds
+            continue; // the server is unavailable; keep the last offset
         }
     }
 }

@@ -1,4 +1,4 @@
-// The clock of the database's server, as this host follows it.
+// A local clock that tracks the database server's time.
 #pragma once
 
 #include "db/database.hpp"
@@ -9,9 +9,12 @@
 
 namespace rowq::detail::query {
 
-// Asked for the first time, it asks the server, and throws what that throws; from then on a thread of its own asks every few seconds, and the time between is
-// counted by a clock that nobody sets. So it is never ahead of the server's by more than the two drift apart in that time, and behind it by the way of an
-// answer at most. Where the database is on this host, it is the host's. Safe to use from any thread, past the database's end, too.
+// Returns a clock that tracks the server, or the host's clock for an embedded database.
+//
+// The first now() queries the server and throws if that fails. A background thread then
+// resynchronizes every few seconds, and a monotonic clock measures the time in between. Apart from
+// drift in that interval, the clock is never ahead of the server and lags by at most the latency of
+// one response. It is thread safe and may outlive `database`.
 [[nodiscard]] std::shared_ptr<const Clock> server_clock(
     const std::shared_ptr<db::Database>& database);
 

@@ -1,4 +1,4 @@
-// Reading catalogs, and the question whether an index serves the claim order.
+// Parses catalog query results and chooses the indexes that claims use.
 #include "sql/catalog.hpp"
 
 #include "sql/custom_sql.hpp"
@@ -24,7 +24,7 @@ bool flag_of(const Value& value) {
     return number != nullptr && *number != 0;
 }
 
-// What is left of a condition when it is written without marks that do not change its meaning.
+// Normalizes a condition for comparison: lower case, without casts, quotes, brackets or spaces.
 std::string bare(std::string_view condition) {
     std::string text = lower(condition);
     for (auto cast = text.find("::"); cast != std::string::npos; cast = text.find("::", cast)) {
@@ -38,7 +38,7 @@ std::string bare(std::string_view condition) {
     return text;
 }
 
-// A partial index serves if it leaves out nothing but finished rows.
+// True if the index covers all unfinished rows. A partial index may exclude only finished ones.
 bool holds_unfinished_rows(const Table& table, const CatalogIndex& index) {
     if (index.predicate.empty()) return true;
     const std::string condition = bare(index.predicate);
@@ -77,8 +77,8 @@ std::vector<std::string> fixed_columns(const Dialect& dialect, const Table& tabl
     return fixed;
 }
 
-// Among the `eligible` indexes on the group columns followed by `order`, chooses the one that
-// excludes the most rows. Fixed columns may stand anywhere before `order`.
+// Among the `eligible` indexes on the queue columns followed by `order`, chooses the one that
+// excludes the most rows. Fixed columns may appear anywhere before `order`.
 IndexChoice choose_index(
     const Dialect& dialect, const Table& table, const Catalog& catalog,
     const std::vector<Role>& order, const std::function<bool(const CatalogIndex&)>& eligible) {
@@ -147,7 +147,7 @@ Catalog read_catalog(
 }
 
 IndexChoice choose_claim_index(const Dialect& dialect, const Table& table, const Catalog& catalog) {
-    // Instants hardly repeat: rows that share one are few to sort.
+    // The index need not include the id after retry_after: ties are rare and cheap to sort.
     const Role last = table.has(Role::retry_after) ? Role::retry_after : Role::id;
     return choose_index(
         dialect, table, catalog, {Role::priority, last},

@@ -1,4 +1,4 @@
-// What a database knows of a table.
+// A table's columns and indexes as the database catalog reports them, and index selection.
 #pragma once
 
 #include "table/description.hpp"
@@ -16,7 +16,7 @@ class Dialect;
 
 struct CatalogColumn {
     std::string name;
-    std::string type; // as the database writes it: "bigint", "timestamp with time zone", "TEXT"
+    std::string type; // as reported: "bigint", "timestamp with time zone", "TEXT"
     bool nullable = true;
     bool computed = false; // cannot be written
 
@@ -25,9 +25,9 @@ struct CatalogColumn {
 
 struct CatalogIndex {
     std::string name;
-    std::vector<std::string>
-        columns;           // leading plain columns, ascending; cut at the first that is not
-    std::string predicate; // of a partial index, as the database writes it
+    // The leading columns, up to the first expression or descending column.
+    std::vector<std::string> columns;
+    std::string predicate; // the WHERE clause of a partial index, as the database reports it
 
     bool operator==(const CatalogIndex&) const = default;
 };
@@ -38,8 +38,9 @@ struct Catalog {
     [[nodiscard]] const CatalogColumn* find(std::string_view column) const noexcept;
 };
 
-// From the results of Dialect::catalog_columns (name, type, nullable, computed) and catalog_indexes (index, position, column or NULL,
-// descending, predicate), row by row.
+// Builds a Catalog from two query results, each flattened row by row: Dialect::catalog_columns
+// (name, type, nullable, computed) and Dialect::catalog_indexes (index, position, column or NULL,
+// descending, predicate).
 [[nodiscard]] Catalog read_catalog(
     const std::vector<Value>& columns, std::size_t column_width, const std::vector<Value>& indexes,
     std::size_t index_width);
@@ -50,7 +51,7 @@ struct IndexChoice {
     bool skips_finished = false;         // the search reads no rows whose processed_at is set
 };
 
-// Chooses the index that yields the due rows of a group in claim order without sorting.
+// Chooses the index that yields the due rows of a queue in claim order without sorting.
 [[nodiscard]] IndexChoice choose_claim_index(
     const Dialect& dialect, const Table& table, const Catalog& catalog);
 [[nodiscard]] inline bool serves_claim_order(

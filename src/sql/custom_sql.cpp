@@ -1,4 +1,4 @@
-// Statements that users have written, with rowq's parameters in them.
+// Tokenizes user-written SQL and substitutes its {name} parameters.
 #include "sql/custom_sql.hpp"
 
 #include "sql/sql_builder.hpp"
@@ -76,12 +76,12 @@ std::size_t token_length(const Syntax& syntax, std::string_view text) {
     std::vector<std::string> names;
     for (const auto& each : known) names.push_back("{" + std::string(each.name) + "}");
     throw Error(
-        ErrorCode::invalid_config, "a statement of your own names {" + std::string(name) +
-                                       "}; it may name " +
+        ErrorCode::invalid_config, "custom SQL uses the unknown parameter {" + std::string(name) +
+                                       "}; this statement accepts " +
                                        (names.empty() ? "no parameter" : joined(names, ", ")));
 }
 
-// Calls `parameter` for each name in braces, and `plain` for all between.
+// Calls `named` for each {name}, and `plain` for every other token.
 template <class Plain, class Named>
 void read(
     const Dialect& dialect, std::string_view statement, const Plain& plain, const Named& named) {

@@ -1,4 +1,4 @@
-// Statements that users have written, with rowq's parameters in them.
+// Turns user-written SQL with {name} parameters into statements.
 #pragma once
 
 #include "sql/dialect.hpp"
@@ -22,15 +22,18 @@ namespace rowq::detail::sql {
 // Returns a custom `where` in a form that is safe to embed; empty if it holds only comments.
 [[nodiscard]] std::string own_condition(const Dialect& dialect, std::string_view text);
 
-// "UPDATE .. WHERE id = {id}". Braces within quotes and comments stay as they are. Throws `invalid_config` for a name that is none of `known`.
+// Maps a {name} in custom SQL to the parameter that supplies its value.
 struct NamedParameter {
     std::string_view name;
     Parameter parameter;
 };
+// Replaces each {name} with a placeholder, as in "UPDATE .. WHERE id = {id}". Braces in quotes and
+// comments are left alone. Throws `invalid_config` for a name that is not in `known`.
 [[nodiscard]] Statement custom_statement(
     const Dialect& dialect, std::string_view text, std::span<const NamedParameter> known);
 
-// The user's expression with `lock` for {lock}; the server's where there is none.
+// Returns the custom expression `own` with `lock` substituted for {lock}. If `own` is empty,
+// returns the built-in expression `servers`.
 [[nodiscard]] std::string custom_lock(
     const Dialect& dialect, std::string_view own, std::string_view lock, std::string_view servers);
 [[nodiscard]] Statement custom_unlock(
@@ -42,7 +45,8 @@ inline constexpr std::string_view failed_unlock_sqlstate = "21000";
 [[nodiscard]] std::string unlock_in_claim(
     const Dialect& dialect, std::string_view own, std::string_view builtin);
 
-// The id of each row of a list, `{ids}`, and what the table's description binds, by the names that they have there.
+// Wraps a custom `fetch` query: expands {ids} to the id list, and selects the id and the
+// description's fetched columns from the result by name.
 [[nodiscard]] Statement custom_fetch(
     const Dialect& dialect, const Table& table, const Catalog& catalog, std::string_view text);
 

@@ -1,4 +1,4 @@
-// Statements that read the same on every database: inserts, and what people look at.
+// Statements that all dialects share: insert, stats, list, purge and redrive.
 #include "sql/dialect.hpp"
 
 #include "sql/sql_builder.hpp"
@@ -17,9 +17,8 @@ std::string Dialect::quote_table(std::string_view name) const {
     if (dot == std::string_view::npos) return quote(name);
     if (name.find('.', dot + 1) != std::string_view::npos)
         throw Error(
-            ErrorCode::invalid_config,
-            "the table's name \"" + std::string(name) +
-                "\" has more than two parts: schema.table is the longest form");
+            ErrorCode::invalid_config, "the table name \"" + std::string(name) +
+                                           "\" has more than two parts: use table or schema.table");
     return quote(name.substr(0, dot)) + '.' + quote(name.substr(dot + 1));
 }
 
@@ -28,7 +27,7 @@ std::vector<std::string> Dialect::index_advice(const Table& table, const Catalog
     const auto claims = choose_claim_index(*this, table, catalog);
     if (claims.index == nullptr)
         texts.push_back(
-            "no index serves the claim order, so claims grow slow with the backlog; add: " +
+            "no index serves the claim order, so claims slow down as the backlog grows; add: " +
             claim_index_ddl(table));
     else if (!claims.skips_finished)
         texts.push_back(
@@ -36,11 +35,12 @@ std::vector<std::string> Dialect::index_advice(const Table& table, const Catalog
             "\" and slow down as these accumulate; add: " + claim_index_ddl(table));
     if (!table.fifo() || table.strategy() != ClaimStrategy::lease) return texts;
     const auto leases = choose_lease_index(*this, table, catalog);
-    // MySQL reads no index range in a correlated subquery, which a search of all groups needs.
+    // A search of all FIFO groups uses a correlated subquery, in which MySQL cannot scan an index
+    // range.
     const bool reads_whole_group = table.all_groups() && !index_features().partial;
     if (leases.index == nullptr || (reads_whole_group && !leases.skips_finished))
         texts.push_back(
-            "no index finds the row in work of a group, so claims grow slow with the group; add: " +
+            "no index finds the running job of a FIFO group, so large groups slow claims; add: " +
             in_flight_index_ddl(table));
     return texts;
 }
@@ -55,7 +55,7 @@ std::string Dialect::in_flight_index_ddl(const Table& table) const {
 
 namespace {
 
-// Whether a publisher writes the column, and with what.
+// Returns the parameter that a publisher writes to the column, or nullopt if it omits the column.
 std::optional<Parameter> written(
     const TableColumn& column, const InsertShape& shape, bool row_mode) {
     if (row_mode && column.role != Role::id && in_row(column.role))
@@ -77,7 +77,7 @@ std::optional<Parameter> written(
     case Role::locked_until:
     case Role::processed_at: return std::nullopt;
     }
-    throw Error(ErrorCode::invalid_config, "no value is known for a column of this role");
+    throw Error(ErrorCode::invalid_config, "internal error: unknown column role in an insert");
 }
 
 } // namespace
@@ -133,12 +133,13 @@ State state_named(std::string_view name) {
                                        "\": the states are due, delayed, running, done and dead");
 }
 
-// What puts a row into a state; each row is in exactly one, and dead beside it where its group or table is a dead letter.
+// Writes SQL that classifies jobs by state. Each job is exactly one of done, running, delayed or
+// due. An unfinished job in a dead-letter queue or table is also dead.
 class States {
 public:
     States(const Dialect& dialect, const Table& table) : dialect_(dialect), table_(table) {}
 
-    // Whether the rows can tell it at all.
+    // True if the table has the column needed to recognize the state.
     [[nodiscard]] bool told(State state) const {
         switch (state) {
         case State::done: return table_.has(Role::processed_at);
@@ -151,7 +152,7 @@ public:
         return true;
     }
 
-    // The conditions of a state that can be told, the first after `glue`; none where every row is due.
+    // Writes `glue` and the state's conditions, or nothing if all rows match. Requires told(state).
     void conditions(Writer& text, State state, std::string_view glue) const {
         if (state == State::any) return;
         const auto condition = [&](Role role) -> Writer& {
@@ -186,7 +187,7 @@ public:
              << ")";
     }
 
-    // The name of the state that a row is in.
+    // Writes an expression for the name of a row's state.
     void name(Writer& text) const {
         bool cases = false;
         for (const auto& [each, name] :
@@ -200,7 +201,8 @@ public:
         text << (cases ? " ELSE 'due' END" : "'due'");
     }
 
-    // How many rows are in it, or `otherwise` where the rows do not tell. MySQL knows no FILTER.
+    // Writes the count of rows in the state, or `otherwise` if the table cannot record that state.
+    // Uses CASE because MySQL has no FILTER clause.
     void count(Writer& text, State state, std::string_view otherwise) const {
         if (!told(state)) {
             text << otherwise;
@@ -302,7 +304,8 @@ public:
           table_(dialect.quote_table(table.name())),
           id_(dialect.quote(table.column(Role::id))) {}
 
-    // By id, for which every table has an index: one walk, however many rows stay. conditions: writes them, each behind " AND ".
+    // Builds the find and lock statements. They page by id, which is always indexed, so the table
+    // is scanned once however many rows remain. `conditions` writes each filter after " AND ".
     [[nodiscard]] BulkStatements choose(const std::function<void(Writer&)>& conditions) const {
         const auto find = [&](bool behind) {
             Writer text(dialect_);
@@ -342,14 +345,14 @@ private:
     std::string id_;
 };
 
-// Unfinished rows that nobody has leased: a subscription may read dead letters, too.
+// Selects unfinished rows without an active lease: a subscription may be consuming the dead letter.
 BulkStatements choose_dead(const Dialect& dialect, const Table& table, const Bulk& bulk) {
     return bulk.choose([&](Writer& text) {
         SqlBuilder(dialect, table).due(text, " AND ", "", Instants::unasked);
     });
 }
 
-// What a row that begins anew has in such a column; false: what it had.
+// Writes the value that a redrive resets the column to. Returns false if it keeps its value.
 bool write_new(Writer& text, Role role) {
     if (role == Role::attempt)
         text << "1";

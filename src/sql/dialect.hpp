@@ -1,4 +1,4 @@
-// Turns a table description into the statements of one database. Pure: no connection, no state.
+// Generates one database's SQL from a table description. Dialects are stateless and do no I/O.
 #pragma once
 
 #include "db/kind.hpp"
@@ -16,7 +16,7 @@
 
 namespace rowq::detail::sql {
 
-// What a publisher gives beside the payload; the rest is left to the database where the column is generated.
+// Which optional values a push supplies. A generated column without a value gets its default.
 struct InsertShape {
     bool priority = false;
     bool due_at = false;
@@ -24,13 +24,13 @@ struct InsertShape {
     bool partition_key = false;
 };
 
-// What a call gives once, for all of its rows.
+// True for parameters that all rows of a multi-row insert share.
 [[nodiscard]] constexpr bool same_in_all_rows(Parameter parameter) noexcept {
     return parameter == Parameter::group || parameter == Parameter::priority ||
            parameter == Parameter::headers || parameter == Parameter::partition_key;
 }
 
-// What an insert gives to which column, in the order of its parameters.
+// A column that an insert writes, and the parameter that supplies its value.
 struct WrittenColumn {
     std::string_view name;
     Parameter value;
@@ -38,12 +38,12 @@ struct WrittenColumn {
 [[nodiscard]] std::vector<WrittenColumn> written_columns(
     const Table& table, const InsertShape& shape);
 
-// The recommended table, for people who start from nothing.
+// Options for the recommended table that `rowq init` creates.
 struct InitOptions {
     std::string table = "rowq_jobs";
     ClaimStrategy strategy = ClaimStrategy::lease;
-    std::string lock_key = {}; // advisory lock form only
-    bool announces = false;    // rows that plain SQL writes; where there is Dialect::announce()
+    std::string lock_key = {}; // advisory strategy only
+    bool announces = false;    // add a NOTIFY trigger, if the database has notifications
 };
 
 struct Version {
@@ -52,21 +52,21 @@ struct Version {
 };
 
 struct IndexParts {
-    std::string ending;    // of the name, behind the table's
+    std::string ending;    // appended to the table name to form the index name
     std::string columns;   // "(queue, id)"
-    std::string predicate; // of a partial index, where the server knows them; empty: none
+    std::string predicate; // WHERE clause, if partial indexes are supported; may be empty
 };
 
-// What differs from database to database where many rows are changed by their ids.
+// Database-specific SQL fragments for bulk changes by id.
 struct BulkWords {
-    std::string_view before; // behind the id's column
-    Parameter rows;          // ids: a list; id: one, and the statement is sent for each
+    std::string_view before; // follows the id column
+    Parameter rows;          // `ids` for a list, or `id` to run the statement once per row
     std::string_view after;
-    std::string_view locking;     // each row that nobody else has locked
-    std::string_view keeping_ids; // of an insert that gives the id, though the database would
+    std::string_view locking;     // clause that locks rows and skips those already locked
+    std::string_view keeping_ids; // clause that lets an insert override a generated id
 };
 
-// What stands around a list of texts that an expression before it is none of.
+// The SQL before and after a list parameter that together mean "is not in this list".
 struct ListWords {
     std::string_view before;
     std::string_view after;
@@ -99,74 +99,80 @@ public:
     [[nodiscard]] virtual Syntax syntax() const noexcept = 0;
     [[nodiscard]] virtual IndexFeatures index_features() const noexcept = 0;
 
-    // The oldest server that knows all of the statements.
+    // The minimum server version that supports all generated statements.
     [[nodiscard]] virtual Version oldest_server() const noexcept = 0;
 
-    // A name as the server takes it: quoted, case kept. Throws `invalid_config` for one longer than the server's limit.
+    // Quotes an identifier, preserving case. Throws `invalid_config` if it is too long.
     [[nodiscard]] virtual std::string quote(std::string_view name) const = 0;
-    // The same for "table" and "schema.table"; three parts are refused.
+    // Quotes "table" or "schema.table". Throws `invalid_config` for three or more parts.
     [[nodiscard]] std::string quote_table(std::string_view name) const;
 
-    // Why the database has no such level, and which it has; empty: it has it.
+    // Returns an error message if the isolation level is unsupported, otherwise an empty string.
     [[nodiscard]] virtual std::string_view lacks(Isolation) const noexcept { return {}; }
-    // One row, one column: the level of the user's own transactions, in words. Empty where it means nothing to ours.
+    // Selects the name of the default isolation level that the application's own transactions use.
+    // Empty if that level does not matter to rowq.
     [[nodiscard]] virtual Statement default_isolation() const { return {}; }
 
-    // dead_letter: a group where the table has groups, else a table; empty: none declared.
+    // Builds all statements of a subscription. `dead_letter` names a queue if the table has a queue
+    // column, otherwise a table. It is empty if no dead letter is configured.
     [[nodiscard]] virtual Statements statements(
         const Table& table, const Catalog& catalog, std::string_view dead_letter) const = 0;
 
-    // Returns the rows' ids in their order. Parameters in the order of the text, row by row: roles, then in row mode `id` and `data` for each
-    // column that is not generated, in the order of the description. Of several rows, each must have some; those behind the first have only
-    // what is not the same_in_all_rows().
+    // Builds an insert of `rows` rows that returns their ids in order, if returns_rows(). The first
+    // row's parameters follow written_columns(). Later rows add only the parameters that are not
+    // same_in_all_rows(); a multi-row insert needs at least one of those.
     [[nodiscard]] Statement insert(
         const Table& table, const InsertShape& shape, std::size_t rows = 1) const;
-    // A statement without rowq's own marks, for other programs to send.
+    // Converts an insert's placeholders to the native syntax, so that other clients can run it.
     [[nodiscard]] virtual std::string plain(std::string statement) const { return statement; }
 
-    // Rows for read_catalog().
+    // The catalog queries whose results read_catalog() parses.
     [[nodiscard]] virtual Statement catalog_columns(const Table& table) const = 0;
     [[nodiscard]] virtual Statement catalog_indexes(const Table& table) const = 0;
 
-    // Many ids, or their tokens, as the text of one parameter.
+    // Encodes a list of ids, or of their lease tokens, as one text parameter.
     [[nodiscard]] virtual std::string list_of(std::span<const Id> ids) const = 0;
     [[nodiscard]] virtual std::string list_of(
         std::span<const Id> ids, std::span<const Timestamp> tokens) const = 0;
 
-    // One row, one column: the server's clock. Empty where it is the clock of this host.
+    // Selects the server's current time. Empty if the database uses this host's clock.
     [[nodiscard]] virtual Statement server_clock() const = 0;
 
     // Returns a row if the server is read-only. Empty for a database without a server.
     [[nodiscard]] virtual Statement read_only() const { return {}; }
 
-    // Finds out before the commit what it would be refused for. Empty where nothing is left until then.
+    // Checks deferred constraints before the commit. Empty if the dialect has no such statement.
     [[nodiscard]] virtual Statement check_constraints() const { return {}; }
 
-    // Tells all who listen to a channel that rows of a group have entered. Empty where the server passes nothing on.
+    // Notifies a channel's listeners that a queue has new jobs. Empty if the database has no
+    // notifications.
     [[nodiscard]] virtual Statement announce() const { return {}; }
     [[nodiscard]] virtual Statement listen(std::string_view /*channel*/) const { return {}; }
 
-    // Rows of name and value: settings under which the server ends sessions that hold a row or key for long. Empty where there are none.
+    // Selects the name and value of each enabled timeout that would end a session while it holds a
+    // row lock or advisory lock. Empty if there is nothing to check.
     [[nodiscard]] virtual Statement time_limits(ClaimStrategy strategy) const = 0;
 
-    // The GRANT without which the server does not even look for the table. Empty where it always looks.
+    // The GRANT needed to look up the table in its schema. Empty if none is needed.
     [[nodiscard]] virtual std::string grant_to_look(const Table& table) const = 0;
 
-    // Rows of one text: the GRANTs for what the user may not do and a subscription's statements do. Empty where the database knows no rights.
+    // Selects GRANT statements for the privileges that the subscription needs and the user lacks.
+    // Empty if the dialect does not check privileges.
     [[nodiscard]] virtual Statement missing_privileges(
         const Table& table, const Catalog& catalog, std::string_view dead_letter) const = 0;
 
-    // Problems of the described columns' types, one line each, naming column, type and what is needed.
+    // Returns one message per unsuitable column, naming the column, its type and the required type.
     [[nodiscard]] virtual std::vector<std::string> type_problems(
         const Table& table, const Catalog& catalog) const = 0;
 
-    // Rows of one text: what in the server's settings and the table itself would break a promise, and how to mend it. Empty where nothing can.
+    // Selects one message, including the fix, for each server setting or table property that would
+    // break rowq's guarantees. Empty if there is nothing to check.
     [[nodiscard]] virtual Statement obstacles(
         const Table&, std::string_view /*dead_letter*/) const {
         return {};
     }
 
-    // What works, but not as well as it could, each with the DDL that mends it.
+    // Returns warnings about a schema that works but could be better, each with the DDL to fix it.
     [[nodiscard]] virtual std::vector<std::string> advice(
         const Table& table, const Catalog& catalog) const {
         return index_advice(table, catalog);
@@ -175,17 +181,18 @@ public:
     [[nodiscard]] std::vector<std::string> index_advice(
         const Table& table, const Catalog& catalog) const;
 
-    // The DDL of an index that serves the claim order, and of one that finds what is in work of a fifo group in the lease form.
+    // DDL for the index that serves the claim order, and for the index that finds the leased job of
+    // a FIFO group.
     [[nodiscard]] std::string claim_index_ddl(const Table& table) const;
     [[nodiscard]] std::string in_flight_index_ddl(const Table& table) const;
     [[nodiscard]] virtual std::string index_ddl(
         const Table& table, const IndexParts& index) const = 0;
 
-    // DDL of the recommended table and its claim index, in order, each safe to repeat. Two runs at once may still collide on
-    // PostgreSQL (unique_violation): run it again then.
+    // Idempotent DDL for the recommended table and its claim index, in execution order. Concurrent
+    // runs can fail with unique_violation on PostgreSQL; the caller should then retry.
     [[nodiscard]] virtual std::vector<std::string> init_ddl(const InitOptions& options) const = 0;
 
-    // A place for tables, which goes with all that is in it. SQLite has none.
+    // DDL to create a schema, and to drop it with all its contents. Not supported by SQLite.
     [[nodiscard]] std::string create_schema(std::string_view name) const {
         return "CREATE SCHEMA " + quote(name);
     }
@@ -193,19 +200,23 @@ public:
         return "DROP SCHEMA " + quote(name);
     }
 
-    // One row a group ("" where the table is one queue): group, due, delayed, in work (NULL where the rows do not tell), done, instant of
-    // the oldest due row (NULL without retry_after).
+    // Selects one row per queue: its name ("" without a queue column), the counts of due, delayed,
+    // running (NULL without leases) and done jobs, and the due time of the oldest due job (NULL
+    // without retry_after).
     [[nodiscard]] Statement stats(const Table& table) const;
 
-    // Rows in claim order: id, group, state ('due', 'delayed', 'running', 'done'), attempt, instant due, payload; NULL where the role does not
-    // play. state: one of these, or empty for all; 'dead' for all but the done ones of a dead letter, told in that word; throws `invalid_config`
-    // for another.
+    // Selects jobs in claim order: id, queue, state, attempt, due time and payload, with NULL for
+    // columns that the table lacks.
+    // `state` filters by "due", "delayed", "running" or "done"; empty selects all. "dead" selects
+    // the unfinished jobs of a dead letter and labels them so. Other values throw `invalid_config`.
     [[nodiscard]] Statement list(const Table& table, std::string_view state) const;
 
-    // Deletes rows that were finished at `now` or before: those of `group`, or all. The table must have processed_at.
+    // Deletes jobs that finished at or before Parameter::now; with `of_group`, only in the queue
+    // Parameter::group. The table must have processed_at.
     [[nodiscard]] BulkStatements purge(const Table& table, bool of_group) const;
 
-    // Dead rows begin anew, due at `now`: from `group` in the group `destination`, or from one table in another, whose columns are copied.
+    // Requeues dead jobs with attempt 1, due at Parameter::now. The first overload moves them from
+    // the queue Parameter::group to Parameter::destination; the second moves them between tables.
     [[nodiscard]] BulkStatements redrive(const Table& table) const;
     [[nodiscard]] BulkStatements redrive(
         const Table& from, const Table& to, const Catalog& columns) const;
@@ -221,21 +232,22 @@ public:
         return "";
     }
 
-    // Around a list of ids, behind IN: for an id column of that type.
+    // The SQL before and after a list parameter inside "IN (..)", for an id column of this type.
     [[nodiscard]] virtual std::pair<std::string, std::string> each_of_list(
         std::string_view type) const = 0;
 
-    // Between a lease's column and its token.
+    // The operator that compares locked_until with a lease token.
     [[nodiscard]] virtual std::string_view token_equals() const noexcept { return " = "; }
 
-    // Of the row that the session's transaction keeps, where a look by its id would conflict with others: a further condition. Empty: none.
+    // An extra condition that addresses the row locked by this transaction directly, for databases
+    // where an index lookup by id causes serialization conflicts. Empty if not needed.
     [[nodiscard]] virtual std::string_view kept_row() const noexcept { return {}; }
 
-    // What a column is cast to for its text.
+    // The type name to use in a CAST to text.
     [[nodiscard]] virtual std::string_view text_type() const noexcept { return "text"; }
 
-    // Whether an insert tells the ids that the rows got, by RETURNING. Else the driver knows the first that the server counted, and this statement
-    // tells how far the next is from it.
+    // True if inserts return their ids through RETURNING. Otherwise the driver reports the first
+    // auto-increment id, and id_step() selects the increment between ids.
     [[nodiscard]] virtual bool returns_rows() const noexcept { return true; }
     [[nodiscard]] virtual Statement id_step() const { return {}; }
 
@@ -246,7 +258,7 @@ public:
 // The description of the recommended table.
 [[nodiscard]] Description init_description(const InitOptions& options);
 
-// The one question which database it is: all that differs in statements and their values is the dialect's to say.
+// Returns the dialect of a database. Callers use it instead of branching on the database kind.
 [[nodiscard]] const Dialect& dialect_for(db::Kind kind);
 
 [[nodiscard]] const Dialect& postgres_dialect();

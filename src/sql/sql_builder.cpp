@@ -1,4 +1,4 @@
-// The shared pieces of statement texts.
+// SQL fragments and settlement statements that all dialects share.
 #include "sql/sql_builder.hpp"
 
 #include <rowq/error.hpp>
@@ -33,13 +33,13 @@ std::string enclosed(std::string_view text, char mark) {
 std::string literal(std::string_view text) { return enclosed(text, '\''); }
 
 std::string quoted(std::string_view name, std::size_t longest, std::string_view server, char mark) {
-    if (name.empty()) throw Error(ErrorCode::invalid_config, "a name is empty");
+    if (name.empty()) throw Error(ErrorCode::invalid_config, "an SQL identifier is empty");
     if (name.find('\0') != std::string_view::npos)
-        throw Error(ErrorCode::invalid_config, "a name cannot hold a zero byte");
+        throw Error(ErrorCode::invalid_config, "an SQL identifier cannot contain a zero byte");
     if (name.size() > longest) {
         std::string text("the name \"");
         text.append(name).append("\" is longer than ").append(std::to_string(longest));
-        text.append(" bytes, the most that ").append(server).append(" takes");
+        text.append(" bytes, the maximum that ").append(server).append(" allows");
         throw Error(ErrorCode::invalid_config, text);
     }
     return enclosed(name, mark);
@@ -136,7 +136,8 @@ SqlBuilder SqlBuilder::for_ordered_scan() const {
     return builder;
 }
 
-// By group first where an expression names it: MySQL sorts all rows of the group otherwise.
+// If an expression names the FIFO group, the order starts with the group column. Otherwise MySQL
+// would sort all rows of the group.
 std::string SqlBuilder::scan_order() const {
     return (group_as_range_ || !group_.empty() ? column(Role::queue) + ", " : "") + claim_order();
 }
@@ -200,8 +201,9 @@ void SqlBuilder::not_skipped(Writer& text) const {
     if (!table_.has(Role::retry_after)) id_not_in(text << " AND ", Parameter::skipped_ids);
 }
 
-// An index cannot serve "NULL or not later than now" as one range: each of the two is read by itself, one after the other, as the
-// index has them. With priorities there are such ranges for each, and the condition is a filter on the index's order.
+// "retry_after IS NULL OR retry_after <= now" is not one index range, so the query reads the two
+// ranges separately, in index order. With priorities there would be two ranges per priority, so the
+// condition filters an ordered index scan instead.
 void SqlBuilder::select_due(
     Writer& text, std::string_view columns, std::string_view readable,
     std::string_view locking) const {
@@ -232,7 +234,7 @@ std::string SqlBuilder::next_attempt() const {
     return column(Role::attempt) + " = " + counted_attempt();
 }
 
-// SQLite compares text as greater than any number, and counts it as 0.
+// "+ 0" converts text to a number. SQLite would otherwise rank any text above the limit.
 std::string SqlBuilder::counted_attempt() const {
     const std::string attempt = column(Role::attempt);
     return "CASE WHEN " + attempt + " + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE(" + attempt +
@@ -459,7 +461,8 @@ std::string SqlBuilder::set_returned() const {
                : "";
 }
 
-// first: "column = " or nothing, with its value.
+// Builds an UPDATE of one row. The SET list is `first` (such as "column = ", or empty), then
+// `value`, then set_returned().
 Statement SqlBuilder::update(std::string_view first, std::optional<Parameter> value) const {
     const std::string returned = set_returned();
     Writer text(dialect_);

@@ -1,4 +1,4 @@
-// Statement texts of one table, and what each of their placeholders and columns means.
+// The SQL statements of one table, and the meaning of their parameters and result columns.
 #pragma once
 
 #include <cstdint>
@@ -7,149 +7,176 @@
 
 namespace rowq::detail::sql {
 
-// What the caller passes for a placeholder, in the order of the text.
+// Identifies the value that the caller binds to a placeholder.
 enum class Parameter : std::uint8_t {
-    group,           // text
-    queue,           // what the subscription names, where its partition keys are the groups
-    channel,         // text: what an announcement is about
-    now,             // the instant that decides what is due
-    limit,           // integer: rows at most
-    id,              // the row
-    token,           // the expiry that the claim wrote, as it was read back
-    expiry,          // the new end of a lease
-    due_at,          // when the row is due again
-    destination,     // the group that dead letters go to
-    ids,             // many rows: an array (PostgreSQL) or a JSON array (SQLite) as text
-    tokens,          // their tokens, in the same order, likewise
-    key,             // text: the rendered lock key under which the row was found
-    lock,            // a lock, as the claim returned it
-    locks,           // many of them, as a list
-    priority,        // integer
-    attempt,         // integer
-    headers,         // JSON text
-    payload,         // text or bytes
-    data,            // row mode: the data columns, in the order of the description
-    version,         // of the row, as the claim returned it
-    partition_key,   // of a new row: text, integer or NULL
-    partition_keys,  // a list of those whose rows a claim leaves out, as text
-    excluded_ids,    // list of the jobs that a claim must not take; NULL: none
-    skipped_ids,     // list of the jobs that count as absent from the queue; NULL: none
-    behind_priority, // a place in the claim order: that of a row as it was read
+    group,          // text: the queue or FIFO group
+    queue,          // the subscription's queue, when partition keys act as FIFO groups
+    channel,        // text: the notification channel
+    now,            // the current time, which decides what is due
+    limit,          // integer: maximum number of rows
+    id,             // the job's id
+    token,          // fencing token: the lease expiry that the claim stored
+    expiry,         // the new lease expiry
+    due_at,         // when the row is due again
+    destination,    // the queue that a dead-letter move or redrive writes
+    ids,            // list of ids, encoded by Dialect::list_of()
+    tokens,         // list of lease tokens, in the order of `ids`
+    key,            // text: the rendered lock key under which the row was found
+    lock,           // an advisory lock, as the claim returned it
+    locks,          // list of advisory locks
+    priority,       // integer
+    attempt,        // integer
+    headers,        // JSON text
+    payload,        // text or bytes
+    data,           // row mode: the data columns, in the order of the description
+    version,        // the row's Output::version, as the claim returned it
+    partition_key,  // a new job's partition key: text, integer or NULL
+    partition_keys, // list of the partition keys that a claim must skip
+    excluded_ids,   // list of the jobs that a claim must not take; NULL: none
+    skipped_ids,    // list of the jobs that count as absent from the queue; NULL: none
+    // The three behind_* values form a cursor: the sort key of the row after which a scan resumes.
+    behind_priority,
     behind_retry_after,
     behind_id,
-    lease_cutoff,      // leases that end at or before this instant may be taken over
-    suspect_threshold, // from this attempt on, taking over an expired lease counts none; NULL: never
-    released_lease,    // what a release leaves in locked_until: NULL, or a time in the past
-    attempt_refund,    // what a release subtracts from the attempt; NULL: 1
+    lease_cutoff, // leases that end at or before this instant may be taken over
+    // From this attempt on, taking over an expired lease does not increment the attempt. NULL: it
+    // always does.
+    suspect_threshold,
+    released_lease, // what a release leaves in locked_until: NULL, or a time in the past
+    attempt_refund, // what a release subtracts from the attempt; NULL: 1
 };
 
 // What a column of the result means.
 enum class Output : std::uint8_t {
     id,
-    attempt, // as it stood before this claim
+    attempt, // the value before this claim incremented it
     token,
     headers,
     payload,
     data, // row mode: in the order of the description
     lock, // the advisory lock that was taken; NULL: none
     key,  // text: the rendered lock key
-    seen, // integer: how many candidates the claim looked at, where it took none
+    seen, // integer: the number of candidates examined by a claim that took none
     group,
     partition_key, // text
-    awaited, // text: of the locks that were given to the claim, those with further rows that it passed over; a comma between
-    priority, // these two only where claims start behind a row
+    // Comma-separated text: those of Parameter::locks for which the claim skipped waiting jobs.
+    awaited,
+    priority, // with retry_after and id, the cursor for a later claim
     retry_after,
-    version,         // text: where PostgreSQL keeps the row until somebody changes it
+    version,         // text: PostgreSQL's ctid, valid until the row is updated
     crashed_attempt, // the attempt before this claim if the row had an expired lease, else NULL
 };
 
 struct Statement {
-    std::string text; // empty: the table's form has no such statement
+    std::string text; // empty if the statement does not apply to this table or strategy
     std::vector<Parameter> parameters;
     std::vector<Output> outputs;
-    bool locks_names = false; // for the transaction, where the server would keep them for longer
+    // True if the statement takes session-level named locks (GET_LOCK), which must be released when
+    // the transaction ends.
+    bool locks_names = false;
 
     [[nodiscard]] bool empty() const noexcept { return text.empty(); }
 };
 
-// Everything a subscription sends. Settlements change exactly one row; after one that changed none, `look` says why.
+// All statements that a subscription runs. A settlement must change exactly one row; if it changes
+// none, `look` finds out why.
 struct Statements {
-    // Row lock on a server: selects and locks due rows. Lease: takes due rows. Both in claim order. Advisory lock on a server: among the
-    // `limit` first due rows, locks the key of the first whose key and row are free, and takes the row: always one result row; lock
-    // NULL: nothing free; id NULL with a lock: a trigger kept the row, the lock must be given back.
-    // claim_behind: the same behind a place in the claim order; none where priority may be NULL.
-    // before_claim: what travels in front of it where no single statement can do all that, in one transaction. Fifo: takes the group for the
-    // transaction, so that the claim sees all that its last holder has committed; the claim finds nothing if somebody else has it. With leases, then
-    // clears those that have ended: a holder that comes back late would else renew or settle its row beside the next.
+    // Statements that run before `claim` in its transaction, when one statement is not enough.
+    // For a FIFO group they lock the group first, so that the claim sees everything the previous
+    // holder committed. The claim finds nothing if another session holds the group. They also clear
+    // expired leases, so that a late holder cannot renew or settle while the next job runs.
     std::vector<Statement> before_claim;
+    // Claims jobs in claim order on a server database.
+    // - Row lock: selects and locks due rows.
+    // - Lease: leases due rows.
+    // - Advisory: takes the first of `limit` due rows whose key and row are both free. Always
+    //   returns one row. A NULL lock means that nothing was free. A lock with a NULL id means that
+    //   a trigger suppressed the update, and the caller must release the lock.
     Statement claim;
+    // Like `claim`, but resumes after a cursor. Empty if priority is nullable.
     Statement claim_behind;
 
     // Advisory lock on a server, with an attempt column: like before_claim and claim, but does not
     // update the row. `take` then counts the attempt by id, so that a failure names its row.
     std::vector<Statement> lock_next;
 
-    // Row lock above READ COMMITTED: locks the row with this id if it is still due; returns what `claim` does, which only finds it then.
+    // Row locks above READ COMMITTED: `claim` only finds a row, and this statement locks it by id
+    // if it is still due. Returns the same columns as `claim`.
     Statement claim_found;
 
-    // Where there is no such statement. candidates: the first due rows in claim order, with their place in it; candidates_behind: those behind a
-    // place. Where there is next_priority, both read one priority, and it tells the next that the queue has, or with NULL the first.
-    // still_due: of the rows of a list, those that are, in the same order, with what a handler needs; where a candidate is held before it is taken.
-    // take: lease: gives the expiry to the rows of a list; advisory: counts their attempt.
-    // taken: the rows of a list that have the expiry, with what a handler needs; where candidates, being locked, come without.
+    // The following statements are the steps of a claim on databases that need several.
+    //
+    // Selects the first due rows in claim order, with their sort keys.
     Statement candidates;
+    // Like `candidates`, but resumes after a cursor.
     Statement candidates_behind;
+    // Selects the queue's next priority, or its first if given NULL. If this statement exists, the
+    // two candidate queries read one priority at a time.
     Statement next_priority;
+    // Rechecks listed candidates after they were locked. Returns the job data of those that are
+    // still due, in list order.
     Statement still_due;
+    // Writes the lease expiry to the listed rows or, with advisory locks, increments their attempt.
     Statement take;
+    // Selects the job data of the listed rows that have the new expiry. Used when `candidates`
+    // omits that data to keep its locks short.
     Statement taken;
 
-    // Fifo, all groups: up to `limit` groups whose head may be claimed, from the first or behind one (`group`), in their own order. On a server they are
-    // taken for the transaction. last_group: where a statement looks at so many groups only: the last of them.
+    // For subscriptions to all FIFO groups: selects up to `limit` groups with a claimable head, in
+    // name order. On a server database it also locks them for the transaction.
     Statement free_groups;
-    Statement free_groups_behind; // none where a `group` of NULL means the first
-    Statement
-        free_group; // this one, if its head may be claimed; none where a look at all costs no more
-    Statement
-        due_heads; // lease, where it is no part of the claim: the heads of a list of groups that one look has found, locked
-    bool claims_found_groups =
-        false; // by the claim, which travels behind them: it takes the heads of all that they have found
+    // Like `free_groups`, but starts after Parameter::group. Empty if `free_groups` itself takes
+    // that parameter, with NULL meaning the start.
+    Statement free_groups_behind;
+    // Like `free_groups`, but checks one group. Empty if scanning all groups is no more expensive.
+    Statement free_group;
+    // Leases: locks and returns the heads of the listed groups, which one run of `free_groups`
+    // found. Empty if the claim does this itself.
+    Statement due_heads;
+    // True if `claim` is sent right after `free_groups` and takes the heads of all groups found.
+    bool claims_found_groups = false;
+    // If `free_groups` examines only one page of groups, selects the last group of that page.
     Statement last_group;
 
     Statement ack;
-    Statement
-        ack_many; // lease, where one statement for many is faster than many: returns id and token of those that were in their place, or one row of NULLs: all
-    Statement ack_found;   // behind ack_many, where that can only lock them
+    // Leases: acks many jobs at once, on databases where that is faster. Returns the id and token
+    // of each job whose token matched, or one row of NULLs if all matched.
+    Statement ack_many;
+    Statement ack_found;   // performs the acks if `ack_many` can only lock the rows
     Statement retry;       // row lock: counts the attempt; lease: clears the lease; advisory: none
-    Statement retry_after; // none without the role: retry stands in
-    Statement
-        release; // lease, advisory: an unstarted row returns with its attempt; none in the row lock form
-    Statement release_later; // the same, due at `due_at`; none without the roles
-    std::vector<Statement>
-        dead_letter; // in one transaction, each must change one row; empty without a destination
-    Statement look;  // the row by its id, with its token in the lease form
-    // Lease: gives the expiry to many rows at once; returns id and token of those still held. Where it cannot tell them, it changes what it is given, and
-    // `tokens` says how all stand. renewable: locks those of a list that nobody else has locked; none where only the whole table can be.
+    Statement retry_after; // empty without a retry_after column; use `retry` instead
+    // Returns an unstarted job to the queue and refunds its attempt. Empty for row locks.
+    Statement release;
+    // Like `release`, but delays the job until `due_at`. Needs the attempt and retry_after columns.
+    Statement release_later;
+    // These run in one transaction, and each must change one row. Empty without a dead letter.
+    std::vector<Statement> dead_letter;
+    Statement look; // selects a row by id, with its lease token if there is one
+    // Renews many leases and returns the id and token of those still held. Without RETURNING, it
+    // updates all listed rows, and `tokens` reads their current tokens.
     Statement renew;
+    // Locks the listed rows, skipping those locked elsewhere. Empty if there are no row locks.
     Statement renewable;
     Statement tokens;
-    Statement
-        due_groups; // of many groups (`ids`), the numbers from 0 of those that have a due row, held by somebody or not
-    Statement unfinished; // one row if the group still has a row that is not finished, due or not
-    // Number and rowid of the due rows that the claim leaves out, as their id names no row: the first few, each with the number of
-    // all. None where the column holds no such thing.
+    // Given queue names in `ids`, selects the zero-based positions of those that have a due row,
+    // locked or not.
+    Statement due_groups;
+    Statement unfinished; // returns a row if the queue has an unfinished job, due or not
+    // Selects the first few due rows that claims skip because their id is undecodable. Each result
+    // row has the total count and a rowid. Empty if the id column cannot hold such values.
     Statement unreadable;
-    Statement unlock; // advisory lock on a server: what the claim returned as its lock
-    Statement
-        passed_over; // the same, where a claim that finds nothing does not tell: how many rows it has looked at
+    Statement unlock; // releases the server advisory lock that the claim returned
+    // Advisory locks: selects Output::seen after an empty claim, if `claim` does not return it.
+    Statement passed_over;
 };
 
-// Many rows, changed few at a time so that nobody waits for long. All but `find` run in one transaction, for a list of rows or for one row each.
+// Statements that change many rows in small batches to keep locks short. `lock` and `change` run in
+// one transaction per batch, either on a list of ids or once per id.
 struct BulkStatements {
-    Statement find;        // the ids of the first `limit` rows, by id; locks nothing
-    Statement find_behind; // the same behind one
-    Statement
-        lock; // those that still are to be changed and are in nobody's hands; returns their ids
+    Statement find;        // selects the first `limit` matching ids in order, without locks
+    Statement find_behind; // like `find`, but starts after Parameter::behind_id
+    // Locks the rows that still match and that no other session holds, and returns their ids.
+    Statement lock;
     std::vector<Statement> change; // each must change as many rows as the one before
 };
 

@@ -1,4 +1,4 @@
-// What the roles need of their columns' types, on servers whose columns have one.
+// Checks column types and nullability, and formats the resulting messages.
 #include "sql/type_check.hpp"
 
 #include <algorithm>
@@ -7,7 +7,7 @@ namespace rowq::detail::sql {
 
 namespace {
 
-// "character varying(36)" -> "character varying"; "timestamp(3) with time zone" -> "timestamp with time zone".
+// Removes the length or precision: "character varying(36)" becomes "character varying".
 std::string without_length(std::string_view type) {
     const auto open = type.find('('), close = type.find(')');
     if (open == std::string_view::npos || close == std::string_view::npos) return std::string(type);

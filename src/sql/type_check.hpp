@@ -1,4 +1,4 @@
-// What the roles need of their columns' types, on servers whose columns have one.
+// Checks that column types suit their roles, on databases with strict column types.
 #pragma once
 
 #include "sql/catalog.hpp"
@@ -17,14 +17,15 @@ public:
 
     TypeCheck(const Table& table, const Catalog& catalog) : table_(table), catalog_(catalog) {}
 
-    // types: without lengths. words: the same for people.
+    // Requires one of `types`, ignoring length and precision. `words` describes the accepted types
+    // in the error message.
     void need(Role role, Types types, std::string_view words);
-    // The type as the server writes it.
+    // Like need(), but length and precision must match too.
     void need_exactly(Role role, Types types, std::string_view words);
     void need_nullable(Role role);
     void need_not_null(Role role);
 
-    std::vector<std::string> problems; // one line each
+    std::vector<std::string> problems; // one message per failed check
 
 private:
     [[nodiscard]] const CatalogColumn* find(Role role) const;

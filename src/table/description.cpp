@@ -1,4 +1,4 @@
-// From the fixed-size description that users build to one the rooms can ask.
+// Converts the public fixed-size Description to the internal Table.
 #include "table/description.hpp"
 
 #include <rowq/error.hpp>
@@ -75,7 +75,7 @@ const std::string& Table::column(Role role) const {
     if (found == nullptr)
         throw Error(
             ErrorCode::invalid_config,
-            std::string("no column plays the role ").append(to_string(role)))
+            std::string("no column has the role ").append(to_string(role)))
             .at(name_, "");
     return found->name;
 }

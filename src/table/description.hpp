@@ -1,4 +1,4 @@
-// A table description as the rooms read it: a role asked for, a column told.
+// The internal table description: maps roles to columns and holds a subscription's claim settings.
 #pragma once
 
 #include <rowq/detail/description.hpp>
@@ -12,13 +12,13 @@
 
 namespace rowq::detail {
 
-// How a row is held while it is in work.
+// How a job is kept from other workers while it is in flight.
 enum class ClaimStrategy : std::uint8_t { row_lock, lease, advisory };
-[[nodiscard]] std::string_view to_string(
-    ClaimStrategy strategy) noexcept; // "row lock", "lease", "advisory lock"
-[[nodiscard]] std::string_view to_string(Role role) noexcept; // "retry_after"
+// Returns "row lock", "lease" or "advisory lock".
+[[nodiscard]] std::string_view to_string(ClaimStrategy strategy) noexcept;
+[[nodiscard]] std::string_view to_string(Role role) noexcept; // for example "retry_after"
 
-// Row mode: whether a column of that role is bound to a member.
+// True if, in row mode, a column with this role is bound to a member of the user's struct.
 [[nodiscard]] constexpr bool in_row(Role role) noexcept {
     return role == Role::id || role == Role::partition_key || role == Role::data;
 }
@@ -39,58 +39,63 @@ class Table {
 public:
     explicit Table(const Description& description);
 
-    [[nodiscard]] const std::string& name() const noexcept {
-        return name_;
-    }                                                         // as written: "schema.table"
-    [[nodiscard]] Table named(std::string name) const;        // another table with the same columns
-    [[nodiscard]] std::string_view schema() const noexcept;   // empty: none given
+    // The name as the user wrote it, such as "schema.table".
+    [[nodiscard]] const std::string& name() const noexcept { return name_; }
+    [[nodiscard]] Table named(std::string name) const;        // a copy with a different name
+    [[nodiscard]] std::string_view schema() const noexcept;   // empty if the name is unqualified
     [[nodiscard]] std::string_view relation() const noexcept; // without the schema
     [[nodiscard]] ClaimStrategy strategy() const noexcept;
-    [[nodiscard]] bool fifo() const noexcept { return fifo_; } // the groups are
+    [[nodiscard]] bool fifo() const noexcept { return fifo_; } // whether jobs form FIFO groups
 
-    // Empty: none is declared.
+    // The declared isolation level, if any.
     [[nodiscard]] std::optional<Isolation> isolation() const noexcept { return isolation_; }
-    // Whether the transaction that holds a row in work is kept apart from others further than READ COMMITTED does.
+    // True if jobs are claimed with row locks at an isolation level above READ COMMITTED.
     [[nodiscard]] bool keeps_apart() const noexcept {
         return strategy() == ClaimStrategy::row_lock && isolation_ > Isolation::read_committed;
     }
     void isolate(Isolation level) noexcept { isolation_ = level; }
 
-    // Whether a claim can see that a job's previous lease expired, which is evidence of a crash. FIFO
+    // Whether a claim can see that a job's previous lease expired, which suggests a crash. FIFO
     // claims cannot, because they clear expired leases first.
     [[nodiscard]] bool has_crash_marker() const noexcept {
         return strategy() == ClaimStrategy::lease && has(Role::attempt) && !fifo();
     }
 
-    // Rows of one partition key run one at a time.
+    // True if the table has a partition key. Jobs with the same key run one at a time.
     [[nodiscard]] bool keyed() const noexcept { return has(Role::partition_key); }
 
-    // Fifo, with the partition keys of the group that the subscription names as its groups, and reads them all.
+    // Makes each partition key in the subscription's queue a FIFO group, and reads all these
+    // groups. The key column takes over Role::queue; queue_column() returns the original queue
+    // column.
     void order_by_key();
     [[nodiscard]] bool ordered_by_key() const noexcept { return ordered_by_key_; }
-    // The column that holds what a subscription names. Empty: it reads the whole table.
+    // The column that is matched against the subscription's queue name. Empty if the subscription
+    // reads the whole table.
     [[nodiscard]] const std::string& named_column() const noexcept { return named_column_; }
-    // The same where partition keys are the groups, else null.
+    // After order_by_key(), the original queue column if the subscription filters on it. Otherwise
+    // null.
     [[nodiscard]] const std::string* queue_column() const noexcept {
         return ordered_by_key_ && !named_column_.empty() ? &named_column_ : nullptr;
     }
-    // Else to another table.
+    // True if dead letters move to another queue of this table, false if they move to another
+    // table.
     [[nodiscard]] bool moves_dead_letters_to_queue() const noexcept {
         return ordered_by_key_ ? queue_column() != nullptr : has(Role::queue);
     }
 
-    // Whether a subscription reads them all.
+    // True if the subscription reads all FIFO groups instead of one.
     [[nodiscard]] bool all_groups() const noexcept { return all_groups_; }
     void read_all_groups() noexcept {
         all_groups_ = true;
         named_column_.clear();
     }
 
-    // What a row must meet beside all else to count as unfinished, in SQL; empty: nothing.
+    // An additional SQL condition that a row must meet to count as an unfinished job. May be empty.
     [[nodiscard]] const std::string& condition() const noexcept { return condition_; }
     void narrow(std::string condition) { condition_ = std::move(condition); }
 
-    // Expressions of the user's in place of the server's functions for locks, with {lock} in them; empty: the server's.
+    // Custom SQL expressions, with a {lock} placeholder, that replace the server's advisory lock
+    // functions. Empty: use the server's.
     struct KeyLock {
         std::string lock;
         std::string unlock;
@@ -98,13 +103,14 @@ public:
     [[nodiscard]] const KeyLock& key_lock() const noexcept { return key_lock_; }
     void lock_by(KeyLock own) { key_lock_ = std::move(own); }
 
-    // What handlers get does not stand in the table: its columns are those of another statement.
+    // Declares that the handler's data comes from a custom `fetch` statement instead of this table.
+    // fetched() then lists the columns expected from that statement.
     void fetch_apart();
     [[nodiscard]] const std::vector<TableColumn>& fetched() const noexcept { return fetched_; }
 
     [[nodiscard]] const TableColumn* find(Role role) const noexcept;
     [[nodiscard]] bool has(Role role) const noexcept { return find(role) != nullptr; }
-    [[nodiscard]] const std::string& column(Role role) const; // the role must play
+    [[nodiscard]] const std::string& column(Role role) const; // throws if no column has the role
     [[nodiscard]] const std::vector<TableColumn>& columns() const noexcept { return columns_; }
     [[nodiscard]] const std::vector<KeyPart>& lock_key() const noexcept { return lock_key_; }
     // Row mode: the columns that a Row is read from, in the order of the description.

@@ -1,4 +1,4 @@
-// rowq::Error: one line that names what, where, and the server's own words.
+// Formats rowq::Error as one line: the message, its context and the server's error text.
 #include "table/one_line.hpp"
 
 #include <rowq/error.hpp>

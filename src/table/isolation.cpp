@@ -1,4 +1,4 @@
-// rowq::to_string(Isolation).
+// Converts isolation levels to their names.
 #include <rowq/isolation.hpp>
 
 #include <array>

@@ -1,4 +1,4 @@
-// Text from outside, made fit for a log.
+// Sanitizes external text for log and error messages.
 #include "table/one_line.hpp"
 
 namespace rowq::detail {

@@ -1,4 +1,4 @@
-// Text from outside, made fit for a log.
+// Sanitizes external text for log and error messages.
 #pragma once
 
 #include <cstddef>
@@ -7,10 +7,12 @@
 
 namespace rowq::detail {
 
-// Control characters become spaces: names may hold them, and servers write paragraphs.
+// Replaces control characters with spaces. They can occur in names and in multi-line server
+// messages.
 [[nodiscard]] std::string on_one_line(std::string text);
 
-// The beginning, of at most `longest` bytes, cut between characters and not within one; "..." says that there was more.
+// Truncates to at most `longest` bytes at a UTF-8 character boundary, and appends "..." if anything
+// was cut.
 [[nodiscard]] std::string shortened(std::string_view text, std::size_t longest);
 
 } // namespace rowq::detail

@@ -1,4 +1,4 @@
-// From names to queues.
+// Routes names to tables and queues.
 #include "table/description.hpp"
 
 #include <rowq/error.hpp>
@@ -38,7 +38,8 @@ Routes& Routes::add_prefix(std::string prefix, const Table<void>& table) {
     return *this;
 }
 
-// Prefixes of one name sort by their length, and behind them nothing that fits.
+// An exact match wins, then the longest prefix. Prefixes of the same name sort by length, so the
+// first match in reverse order is the longest.
 Route Routes::find(std::string_view name) const {
     if (const auto route = names_.find(name); route != names_.end()) return route->second;
     const auto fits = [&](const auto& route) { return name.starts_with(route.first); };
@@ -46,7 +47,7 @@ Route Routes::find(std::string_view name) const {
     if (longest != prefixes_.rend()) return queue_of(longest->second, name);
     throw Error(
         ErrorCode::no_route,
-        std::string("no route leads to \"")
+        std::string("no route matches \"")
             .append(name)
             .append("\": add this name, or a prefix of it, with the table it belongs to"));
 }

@@ -1,4 +1,4 @@
-// rowq::to_string(Id).
+// Converts job ids to text.
 #include <rowq/value.hpp>
 
 namespace rowq {

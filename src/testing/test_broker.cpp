@@ -1,4 +1,4 @@
-// A broker that a test can watch, set forward in time, and wait for.
+// A broker for tests that records handler calls, can advance its clock, and can wait until idle.
 #include "broker/core.hpp"
 
 #include <rowq/testing.hpp>
@@ -15,14 +15,16 @@
 
 namespace rowq {
 
-// Never behind the database's clock, which may fill in when a row is due.
+// A running clock plus an offset. A frozen clock would fall behind the database's, which may supply
+// a job's due time.
 class TestBroker::AheadClock final : public Clock {
 public:
     explicit AheadClock(std::shared_ptr<const Clock> clock) : clock_(std::move(clock)) {}
     [[nodiscard]] Timestamp now() const override {
         return clock_->now() + (right_ ? std::chrono::microseconds{0} : ahead_.load());
     }
-    // A start compares the clocks of host and database.
+    // Turns the offset off during Broker::start(), which checks for skew between the host and
+    // database clocks.
     void show_right(bool right) { right_ = right; }
     void advance(std::chrono::microseconds by) {
         auto ahead = ahead_.load();
@@ -93,7 +95,7 @@ BrokerOptions checked(BrokerOptions options) {
     if (options.follows_database_)
         throw Error(
             ErrorCode::invalid_config,
-            "a TestBroker moves its clock itself, which the database's cannot be: leave clock(database_clock) out");
+            "a TestBroker cannot advance the database's clock; remove clock(database_clock)");
     return options;
 }
 
@@ -127,7 +129,7 @@ void TestBroker::start() {
         throw;
     }
     clock_->show_right(false);
-    core().wake(); // more may be due by now
+    core().wake(); // restoring the clock offset may have made more jobs due
 }
 
 void TestBroker::wait_until_quiet(std::chrono::milliseconds limit) {
@@ -143,7 +145,7 @@ void TestBroker::wait_until_quiet(std::chrono::milliseconds limit) {
                         call.subscription);
             }
             throw std::runtime_error(
-                fmt::format("still at work after {} ms{}", limit.count(), open));
+                fmt::format("the broker is still busy after {} ms{}", limit.count(), open));
         }
         std::this_thread::sleep_for(std::chrono::milliseconds(1));
     }

@@ -1,4 +1,4 @@
-// A database for one test.
+// A temporary, isolated database for one test.
 #include "db/database.hpp"
 #include "db/url.hpp"
 #include "sql/dialect.hpp"
@@ -31,7 +31,7 @@ Answer run_on(db::Database& database, std::string sql, std::vector<Value> parame
 
 } // namespace
 
-// Removed with what is in it.
+// A temporary directory. The destructor removes it and its contents.
 class Folder {
 public:
     Folder() {
@@ -52,7 +52,7 @@ private:
     std::string path_;
 };
 
-// Dropped with what is in it.
+// A temporary schema. The destructor drops it and its contents.
 class Schema {
 public:
     explicit Schema(std::string_view url)
@@ -64,7 +64,7 @@ public:
         try {
             run_on(*server_, dialect().drop_schema(name_), {});
         } catch (...) {
-            return; // the server went first
+            return; // the server may already have shut down
         }
     }
     Schema(const Schema&) = delete;

@@ -56,8 +56,8 @@ INSTANTIATE_TEST_SUITE_P(Servers, BadInput, testing::ValuesIn(all_servers()), []
 TEST_P(BadInput, addresses) {
     for (const std::string command :
          {"push x", "work --exec true", "ls", "stats", "redrive --from a --to b"}) {
-        refused("rowq " + command + " --db nonsense", 1, "not the address of a database");
-        refused("rowq " + command + " --db ''", 1, "the address of the database is empty");
+        refused("rowq " + command + " --db nonsense", 1, "unrecognized connection URL");
+        refused("rowq " + command + " --db ''", 1, "the connection URL is empty");
         refused("rowq " + command + " --db sqlite:nowhere/file.db", 1, "nowhere/file.db");
         refused("rowq " + command + " --db sqlite:no.db", 1, "no.db");
         refused(
@@ -98,8 +98,8 @@ TEST_P(BadInput, tables_that_do_not_fit) {
         time + ", attempt INTEGER, headers TEXT, payload TEXT)");
     refused("rowq work --exec true --table wrong", 1, "retry_after");
     refused("rowq init --table other", 1, "column");
-    refused("rowq init --claim row-lock", 1, "lease form");
-    refused("rowq work --exec true --key '{id}'", 2, "lease form");
+    refused("rowq init --claim row-lock", 1, "lease strategy");
+    refused("rowq work --exec true --key '{id}'", 2, "lease strategy");
 }
 
 TEST_P(BadInput, configuration_files) {
@@ -107,11 +107,11 @@ TEST_P(BadInput, configuration_files) {
     folder.write("broken.toml", "[[table]]\nname = \"x\nid");
     refused("rowq ls --config broken.toml", 1, "broken.toml:2");
     folder.write("empty.toml", "");
-    refused("rowq ls --config empty.toml", 1, "describes nothing");
+    refused("rowq ls --config empty.toml", 1, "the file is empty");
     folder.write("other.toml", "[[table]]\nname = \"other\"\nid = \"id\"\n");
     refused("rowq ls --config other.toml --table another", 1, "no table another");
     refused("rowq work --config other.toml", 2, "[[subscription]]");
-    refused("rowq push x --config other.toml --route a", 1, "no route leads to \"a\"");
+    refused("rowq push x --config other.toml --route a", 1, "no route matches \"a\"");
     refused("rowq push x --route a", 2, "--config");
     folder.write("role.toml", "[[table]]\nname = \"rowq_jobs\"\nid = \"id\"\ncolour = \"c\"\n");
     refused("rowq ls --config role.toml", 1, "role.toml:4");
@@ -142,15 +142,17 @@ TEST_P(BadInput, configured_subscriptions_and_routes) {
     refused_at("[[subscriptions]]\n", "1:1: unknown key \"subscriptions\"");
     refused_at("[[subscription]]\nqueue = 'a'\n", "1:1: a subscription needs the command");
     const std::string one = "[[subscription]]\nexec = 'true'\n";
-    refused_at(one + "workers = 0\n", "3:11: workers is from 1 to 10000");
-    refused_at(one + "workers = 'many'\n", "3:11: workers is a whole number");
+    refused_at(one + "workers = 0\n", "3:11: workers must be from 1 to 10000");
+    refused_at(one + "workers = 'many'\n", "3:11: workers must be a whole number");
     refused_at(one + "lease = 'soon'\n", "3:9: lease");
     refused_at(one + "colour = 'red'\n", "3:10: unknown key \"colour\" of subscription");
-    refused_at(one + "max_attempts = 3\n", "1:1: max_attempts and dead_letter come together");
-    refused_at(one + "route = 'a'\nqueue = 'b'\n", "1:1: a route says table and group");
-    refused_at(one + "fifo_all = true\nqueue = 'b'\n", "1:1: fifo_all reads every group");
-    refused_at("[[route]]\ntable = 'a'\n", "1:1: a route has either a name or a prefix");
-    refused_at("[[route]]\nname = 'a'\n", "1:1: a route needs the table");
+    refused_at(
+        one + "max_attempts = 3\n", "1:1: max_attempts and dead_letter must be used together");
+    refused_at(
+        one + "route = 'a'\nqueue = 'b'\n", "1:1: route cannot be combined with table, queue");
+    refused_at(one + "fifo_all = true\nqueue = 'b'\n", "1:1: fifo_all reads every queue");
+    refused_at("[[route]]\ntable = 'a'\n", "1:1: a route needs either name or prefix");
+    refused_at("[[route]]\nname = 'a'\n", "1:1: a route needs a table");
 }
 
 TEST_P(BadInput, options) {
@@ -176,7 +178,7 @@ TEST_P(BadInput, options) {
     refused("rowq ls --state dead", 2, "--dead-letter");
     refused("rowq ls --state due --dead-letter failed", 2, "--dead-letter");
     refused("rowq redrive --to b", 2, "--from");
-    refused("rowq redrive --from failed", 2, "--to: which group");
+    refused("rowq redrive --from failed", 2, "--to is required");
     refused("rowq redrive --from failed --to failed", 2, "--from");
     refused("rowq redrive --from failed --to b --id 1 --limit 1", 2, "--limit");
     refused("rowq purge", 2, "--older-than");
@@ -215,7 +217,7 @@ TEST_P(BadInput, options_with_nothing_behind_the_equals_sign) {
         EXPECT_GE(options.size(), 6U) << command;
         for (const auto& option : options) {
             const std::string line = "rowq " + command + " " + option + "= lost";
-            refused(line, 2, option + "= has nothing behind the equals sign");
+            refused(line, 2, option + "= needs a value after the equals sign");
         }
     }
     refused("rowq push --queue= hello", 2, "--queue=");

@@ -1,4 +1,4 @@
-// expect: a handler of batches returns rowq::Outcome for all rows
+// expect: a batch handler must return rowq::Outcome for all jobs
 #include <rowq/broker.hpp>
 
 #include <span>

@@ -1,4 +1,4 @@
-// expect: in row mode a handler of batches takes a span of the table's row type
+// expect: in row mode a batch handler must take a span of the table's row type
 #include <rowq/broker.hpp>
 
 #include <span>

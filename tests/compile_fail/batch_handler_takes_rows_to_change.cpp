@@ -1,4 +1,4 @@
-// expect: a handler of batches takes std::span<const T>
+// expect: a batch handler must take std::span<const T>
 #include <rowq/broker.hpp>
 
 #include <span>

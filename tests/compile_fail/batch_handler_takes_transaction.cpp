@@ -1,4 +1,4 @@
-// expect: behind its rows a handler of batches takes std::span<const rowq::Delivery> or nothing
+// expect: a batch handler's only optional parameter is std::span<const rowq::Delivery>
 #include <rowq/broker.hpp>
 
 #include <span>

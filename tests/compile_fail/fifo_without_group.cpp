@@ -1,4 +1,4 @@
-// expect: "fifo" ... fifo orders the rows of a group: name its column first
+// expect: "fifo" ... fifo requires a queue column: declare it first
 #include <rowq/table.hpp>
 
 constexpr auto jobs = rowq::table("jobs").id("id").fifo();

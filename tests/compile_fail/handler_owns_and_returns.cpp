@@ -1,4 +1,4 @@
-// expect: settles it itself and returns void
+// expect: a handler that takes rowq::Delivery by value must settle it and return void
 #include <rowq/broker.hpp>
 
 #include <string>

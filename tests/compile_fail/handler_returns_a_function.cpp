@@ -1,4 +1,4 @@
-// expect: an outcome is the result of a call: rowq::retry(), not rowq::retry
+// expect: missing parentheses: return rowq::retry(), not rowq::retry
 #include <rowq/broker.hpp>
 
 #include <string>

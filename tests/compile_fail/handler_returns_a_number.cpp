@@ -1,4 +1,4 @@
-// expect: a handler returns rowq::Outcome or void
+// expect: a handler must return rowq::Outcome or void
 #include <rowq/broker.hpp>
 
 #include <string>

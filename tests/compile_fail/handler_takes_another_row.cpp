@@ -1,4 +1,4 @@
-// expect: in row mode a handler takes the table's row type
+// expect: in row mode a handler must take the table's row type
 #include <rowq/broker.hpp>
 
 #include <string>

@@ -1,4 +1,4 @@
-// expect: a handler's parameter types are written out, not auto
+// expect: a handler must have explicit parameter types, not auto
 #include <rowq/broker.hpp>
 
 #include <string>

@@ -1,4 +1,4 @@
-// expect: a handler's first parameter is what its row decodes to, its second the delivery
+// expect: a handler must take the decoded job first and the delivery second
 #include <rowq/broker.hpp>
 
 #include <string>

@@ -1,4 +1,4 @@
-// expect: const rowq::Delivery&, to read it, or rowq::Delivery by value, to settle it itself
+// expect: after the job, a handler may take only (const rowq::Delivery&), (rowq::Tx&), both in that order, or (rowq::Delivery) by value
 #include <rowq/broker.hpp>
 
 #include <string>

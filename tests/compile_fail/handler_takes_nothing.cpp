@@ -1,4 +1,4 @@
-// expect: a handler takes (const T&)
+// expect: a handler must take the job (const T&) as its first parameter
 #include <rowq/broker.hpp>
 
 #include <string>

@@ -1,4 +1,4 @@
-// expect: a handler's first parameter is const T& or T
+// expect: a handler's first parameter must be const T& or T
 #include <rowq/broker.hpp>
 
 #include <string>

@@ -1,4 +1,4 @@
-// expect: in row mode the id is bound to a member of the row
+// expect: in row mode the id must be bound to a member of the row
 #include <rowq/table.hpp>
 
 struct Transfer {

@@ -1,4 +1,4 @@
-// expect: "isolation" ... with fifo, the isolation level is read_committed
+// expect: "isolation" ... fifo requires isolation level read_committed
 #include <rowq/table.hpp>
 
 constexpr auto jobs =

@@ -1,4 +1,4 @@
-// expect: "lease" ... a table has one form, either locked_until or lock_key
+// expect: "lease" ... choose one claim strategy: locked_until or lock_key
 #include <rowq/table.hpp>
 
 constexpr auto jobs = rowq::table("jobs").id("id").lock_key("k").locked_until("lease");

@@ -1,4 +1,4 @@
-// expect: a row's member is bool, an integer, a floating point number, std::string
+// expect: a row member must be bool, an integer, a floating point number, std::string
 #include <rowq/broker.hpp>
 
 struct Transfer {

@@ -1,4 +1,4 @@
-// What handlers and publishers may look like.
+// Valid handler and publisher signatures. This file must compile.
 #include <rowq/publisher.hpp>
 
 #include <functional>

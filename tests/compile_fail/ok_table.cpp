@@ -1,4 +1,4 @@
-// Every role, each form and both modes as constants.
+// Valid constexpr descriptions for every role, claim strategy and mode. This file must compile.
 #include <rowq/table.hpp>
 
 #include <string>

@@ -1,4 +1,4 @@
-// expect: a publisher of a row-mode table takes its row type
+// expect: a publisher for a row-mode table must use its row type
 #include <rowq/publisher.hpp>
 
 #include <string>

@@ -85,7 +85,7 @@ TEST_P(Dialects, without_advisory_locks_keep_no_order) {
     broker.subscribe(jobs({.fifo = true}), "q", [](const std::string&) {});
     const auto error = start_error(broker);
     ASSERT_TRUE(error);
-    EXPECT_NE(error->text().find("an order of rows needs"), std::string::npos) << error->what();
+    EXPECT_NE(error->text().find("ordered delivery needs"), std::string::npos) << error->what();
 }
 
 TEST(OwnDialect, is_for_postgresql) {

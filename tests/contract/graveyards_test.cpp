@@ -60,7 +60,7 @@ TEST_P(GraveyardsOfPostgres, that_keep_nothing_leave_the_row_where_it_is) {
     bury(broker);
     broker.start();
     ASSERT_TRUE(eventually([&] {
-        return recorder->has_said(Event::Kind::error, "see to its triggers");
+        return recorder->has_said(Event::Kind::error, "check its triggers");
     })) << recorder->troubles();
     broker.stop();
     EXPECT_EQ(count(), 1);

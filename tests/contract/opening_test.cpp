@@ -266,7 +266,7 @@ TEST_P(Opening, options_that_cannot_work_are_refused_with_their_reason) {
         {"itself", [](Subscription& s) { s.max_attempts(3).dead_letter("q"); }},
         {"worker", [](Subscription& s) { s.workers(0); }},
         {"poll interval", [](Subscription& s) { s.poll_interval(0ms); }},
-        {"back-off", [](Subscription& s) { s.backoff(10s, 1s); }},
+        {"backoff", [](Subscription& s) { s.backoff(10s, 1s); }},
         {"lease", [](Subscription& s) { s.lease(999ms); }}};
     for (const WrongOptions& each : wrong) {
         const auto error = refused(jobs(each.roles), each.set);

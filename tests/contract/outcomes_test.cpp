@@ -251,7 +251,7 @@ protected:
             EXPECT_EQ(told.row, "1");
             ASSERT_TRUE(told.error);
             EXPECT_EQ(told.error->code(), ErrorCode::database) << told.error->what();
-            EXPECT_NE(told.error->text().find("keeps"), std::string::npos) << told.error->what();
+            EXPECT_NE(told.error->text().find("trigger"), std::string::npos) << told.error->what();
         }
     }
 };

@@ -132,7 +132,8 @@ TEST_P(OwnStatements, are_checked_when_the_subscription_opens) {
     };
     const auto unknown = told({.ack = "DELETE FROM jobs WHERE id = {job}"});
     EXPECT_NE(unknown.find("invalid_config"), std::string::npos) << unknown;
-    EXPECT_NE(unknown.find("{job}; it may name {id}, {queue}"), std::string::npos) << unknown;
+    EXPECT_NE(unknown.find("{job}; this statement accepts {id}, {queue}"), std::string::npos)
+        << unknown;
     EXPECT_NE(told({.ack = "DELETE FROM jobz WHERE id = {id}"}).find("schema"), std::string::npos);
     EXPECT_NE(told({.where = "stat = 'new'"}).find("schema"), std::string::npos);
 }
@@ -302,7 +303,7 @@ TEST_P(OwnLocks, come_together) {
     broker.subscribe(jobs(), "q", [](const std::string&) {}).sql({.lock = "true"});
     const auto error = start_error(broker);
     ASSERT_TRUE(error);
-    EXPECT_EQ(error->text(), "lock and unlock of your own come together");
+    EXPECT_EQ(error->text(), "custom lock and unlock statements must be set together");
 }
 
 }} // namespace rowq::test

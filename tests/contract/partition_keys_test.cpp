@@ -400,7 +400,7 @@ TEST_P(OrderedByLockKey, is_refused_with_what_to_do_instead) {
     const auto error = refusal(keyed());
     ASSERT_TRUE(error);
     EXPECT_EQ(error->code(), ErrorCode::invalid_config);
-    EXPECT_NE(std::string(error->what()).find("into the lock key"), std::string::npos);
+    EXPECT_NE(std::string(error->what()).find("to the lock key"), std::string::npos);
 }
 
 }} // namespace rowq::test

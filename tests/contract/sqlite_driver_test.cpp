@@ -301,7 +301,7 @@ TEST_F(SqliteReads, wait_for_a_free_session_and_say_so_when_there_is_none) {
     refused = true;
     EXPECT_EQ(error->code(), ErrorCode::database);
     EXPECT_TRUE(error->retryable());
-    EXPECT_NE(error->text().find("none of 1 read sessions"), std::string::npos);
+    EXPECT_NE(error->text().find("all 1 read connections"), std::string::npos);
     database->reserve(2);
     EXPECT_EQ(read_number(*database, "SELECT 1"), 1);
 }

@@ -107,7 +107,9 @@ TEST_P(TestTools, name_what_does_not_come_to_rest) {
         broker->wait_until_quiet(200ms);
         ADD_FAILURE() << "came to rest";
     } catch (const std::runtime_error& error) {
-        EXPECT_EQ(error.what(), "still at work after 200 ms: row " + to_string(id) + " of first");
+        EXPECT_EQ(
+            error.what(),
+            "the broker is still busy after 200 ms: row " + to_string(id) + " of first");
     }
     gate.open();
     broker->wait_until_quiet();

@@ -35,7 +35,8 @@ protected:
         // A conflict ends a row lock, and somebody may be faster to take it than its worker.
         long long taken = 0;
         for (const auto& error : history().all("error")) {
-            const bool may = error.rest.find("another worker has taken it") != std::string::npos;
+            const bool may =
+                error.rest.find("another worker has since claimed it") != std::string::npos;
             ASSERT_TRUE(row_lock() && may) << error.rest;
             ++taken;
         }

@@ -16,7 +16,7 @@ bool is_of_the_proxy(const Event& event) noexcept {
     static const bool proxied = std::getenv("ROWQ_TEST_POSTGRES_PROXY") != nullptr &&
                                 (pooling == nullptr || std::string_view(pooling) != "session");
     return proxied && event.kind == Event::Kind::warning &&
-           event.text.starts_with("what other processes announce");
+           event.text.starts_with("notifications do not arrive");
 }
 
 } // namespace

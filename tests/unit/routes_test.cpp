@@ -40,7 +40,7 @@ TEST(Routes, lead_from_names_and_prefixes_to_queues) {
     EXPECT_EQ(found(routes, "order.paix"), "other/order.paix");
     EXPECT_EQ(
         found(routes, "mail.slow"),
-        "no_route: no route leads to \"mail.slow\": add this name, or a prefix of it, with the table "
+        "no_route: no route matches \"mail.slow\": add this name, or a prefix of it, with the table "
         "it belongs to");
 }
 

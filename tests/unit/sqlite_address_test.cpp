@@ -76,16 +76,18 @@ INSTANTIATE_TEST_SUITE_P(
         Refused{"sqlite:a%", "two hexadecimal digits"},
         Refused{"sqlite:a%4", "two hexadecimal digits"},
         Refused{"sqlite:a%g1", "two hexadecimal digits"}, Refused{"sqlite:a%00b", "zero byte"},
-        Refused{"sqlite:a?cache=shared", "\"cache\"; known are synchronous, busy_timeout, mode"},
+        Refused{
+            "sqlite:a?cache=shared",
+            "\"cache\"; valid options are synchronous, busy_timeout, mode"},
         Refused{"sqlite:a?=1", "unknown option \"\""},
-        Refused{"sqlite:a?synchronous", "known are off, normal, full, extra"},
-        Refused{"sqlite:a?synchronous=2", "known are off, normal, full, extra"},
+        Refused{"sqlite:a?synchronous", "valid values are off, normal, full, extra"},
+        Refused{"sqlite:a?synchronous=2", "valid values are off, normal, full, extra"},
         Refused{"sqlite:a?busy_timeout=-1", "takes milliseconds"},
         Refused{"sqlite:a?busy_timeout=5s", "takes milliseconds"},
         Refused{"sqlite:a?busy_timeout=99999999999", "takes milliseconds"},
         Refused{"sqlite:a?busy_timeout=", "takes milliseconds"},
-        Refused{"sqlite:a?mode=memory", "known are ro"},
-        Refused{"sqlite:a?mode=ro&mode=rw", "gives mode twice"},
-        Refused{"sqlite::memory:?mode=ro", "in memory"}));
+        Refused{"sqlite:a?mode=memory", "valid values are ro"},
+        Refused{"sqlite:a?mode=ro&mode=rw", "sets mode twice"},
+        Refused{"sqlite::memory:?mode=ro", "in-memory"}));
 
 }} // namespace rowq::test

@@ -105,7 +105,7 @@ TEST(Columns, may_be_as_many_as_a_description_holds) {
 }
 
 TEST(Forms, exclude_each_other) {
-    const std::string one = "a table has one form, either locked_until or lock_key";
+    const std::string one = "choose one claim strategy: locked_until or lock_key";
     EXPECT_EQ(
         refusal([] { static_cast<void>(jobs().locked_until("lease").lock_key("k")); }),
         one + " (table \"jobs\")");
@@ -120,7 +120,7 @@ TEST(LockKeys, are_text_with_columns_in_braces) {
     };
     for (const char* good : {"k", "accounts-{account}", "{a}{b}", "{a} und {b}!"})
         EXPECT_EQ(keyed(good), "nothing") << good;
-    EXPECT_EQ(keyed(""), "a lock key needs a text (table \"jobs\")");
+    EXPECT_EQ(keyed(""), "a lock key cannot be empty (table \"jobs\")");
     EXPECT_EQ(keyed(std::string(512, 'k')), "nothing");
     EXPECT_EQ(
         keyed(std::string(513, 'k')),
@@ -189,7 +189,7 @@ TEST(Descriptions, tell_each_role_its_column) {
     EXPECT_FALSE(table.find(Role::priority)->generated);
     EXPECT_EQ(
         refusal([&] { static_cast<void>(table.column(Role::locked_until)); }),
-        "no column plays the role locked_until (table \"jobs\")");
+        "no column has the role locked_until (table \"jobs\")");
 }
 
 TEST(Descriptions, select_the_form_by_what_they_hold) {

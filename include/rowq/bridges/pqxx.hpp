@@ -1,4 +1,4 @@
-// Publishing within a transaction of libpqxx: `publisher.push(transaction, job)`.
+// Publishing in a libpqxx transaction: `publisher.push(transaction, job)`.
 #pragma once
 
 #include <rowq/detail/session_of.hpp>
@@ -9,13 +9,13 @@
 
 #include <concepts>
 
-/// Lets Publisher::push() take a pqxx::work and every other transaction of libpqxx but a nontransaction, which is none.
+/// Lets Publisher::push() take any libpqxx transaction except pqxx::nontransaction.
 template <std::derived_from<pqxx::dbtransaction> Transaction>
 struct rowq::detail::SessionOf<Transaction> {
     [[nodiscard]] static NativeSession of(pqxx::dbtransaction& transaction) {
-        // One within another begins with its first statement, which libpqxx must have seen.
+        // libpqxx begins a subtransaction lazily, so force it to begin with an empty statement.
         if (dynamic_cast<pqxx::subtransaction*>(&transaction) != nullptr) transaction.exec("");
-        // The one place where libpqxx gives its session to classes of others.
+        // libpqxx exposes its raw connection only to subclasses of largeobject.
         struct LargeObject : pqxx::largeobject {
             using pqxx::largeobject::raw_connection;
         };

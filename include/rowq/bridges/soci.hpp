@@ -1,5 +1,5 @@
-// Publishing through a session of SOCI: `publisher.push(session, job)`, within the soci::transaction that is open on it. Of its backends, those
-// whose client library has its headers here.
+// Publishing in a SOCI session's open transaction: `publisher.push(session, job)`. Supports the
+// PostgreSQL, MySQL and SQLite backends if their client headers are on the include path.
 #pragma once
 
 #include <rowq/detail/session_of.hpp>
@@ -17,7 +17,7 @@
 #endif
 #if __has_include(<sqlite3.h>)
 #ifndef SOCI_SQLITE3_H_INCLUDED
-// SOCI puts all of SQLite's header into a namespace of its own, where nobody else would find it.
+// Include sqlite3.h first. SOCI would include it inside a namespace, hiding it from other code.
 #include <sqlite3.h>
 namespace sqlite_api {
 using ::sqlite3;
@@ -29,7 +29,7 @@ using ::sqlite3_stmt;
 #include <soci/sqlite3/soci-sqlite3.h>
 #endif
 
-/// Lets Publisher::push() take a soci::session. Throws `invalid_config` for one of another backend.
+/// Lets Publisher::push() take a soci::session. Throws `invalid_config` for unsupported backends.
 template <>
 struct rowq::detail::SessionOf<soci::session> {
     [[nodiscard]] static NativeSession of(soci::session& session) {
@@ -49,6 +49,6 @@ struct rowq::detail::SessionOf<soci::session> {
 #endif
         throw Error(
             ErrorCode::invalid_config,
-            "rowq knows no way to the session of SOCI's backend " + name);
+            "unsupported SOCI backend, or its client headers were not found:" + name);
     }
 };

@@ -1,4 +1,4 @@
-// Publishing through a database of SQLiteCpp: `publisher.push(database, job)`, within the SQLite::Transaction that is open on it.
+// Publishing in a SQLiteCpp database's open transaction: `publisher.push(database, job)`.
 #pragma once
 
 #include <rowq/detail/session_of.hpp>

@@ -1,4 +1,4 @@
-// Handlers of batches: a span of what the rows decode to, and one outcome for all or one for each.
+// Validates and type-erases batch handlers, which take a span of decoded jobs.
 #pragma once
 
 #include <rowq/detail/handler.hpp>
@@ -22,7 +22,7 @@ struct SpanElement<std::span<T>> {
     using type = T;
 };
 
-// Whether its first parameter is a span of rows. Bytes to read are a payload.
+// Whether F's first parameter is a span of jobs. A span of bytes is a single payload, not a batch.
 template <class F>
 [[nodiscard]] consteval bool takes_batch() {
     if constexpr (KnownSignature<F>) {
@@ -52,16 +52,16 @@ template <class TableType, class F>
     constexpr bool rest_fits = takes_behind_first<F> || takes_deliveries<F>;
     constexpr bool known = std::is_void_v<Result> || std::is_same_v<Result, Outcome> ||
                            std::is_same_v<Result, std::vector<Outcome>>;
-    static_assert(read_only, "a handler of batches takes std::span<const T>");
+    static_assert(read_only, "a batch handler must take std::span<const T>");
     static_assert(
         !read_only || of_table,
-        "in row mode a handler of batches takes a span of the table's row type");
+        "in row mode a batch handler must take a span of the table's row type");
     static_assert(
         !read_only || !of_table || rest_fits,
-        "behind its rows a handler of batches takes std::span<const rowq::Delivery> or nothing: rowq::Tx& and owned deliveries are for single rows");
+        "a batch handler's only optional parameter is std::span<const rowq::Delivery>: rowq::Tx& and owned deliveries require a single-job handler");
     static_assert(
         !read_only || !of_table || !rest_fits || known,
-        "a handler of batches returns rowq::Outcome for all rows, std::vector<rowq::Outcome> with one for each, or void");
+        "a batch handler must return rowq::Outcome for all jobs, std::vector<rowq::Outcome> with one per job, or void");
     return read_only && of_table && rest_fits && known;
 }
 
@@ -91,7 +91,7 @@ template <class F, class T>
     }
 }
 
-// decode: of one delivery. Throws Undecodable.
+// `decode` converts one delivery to the handler's element type, or throws Undecodable.
 template <class F, class Decode>
 [[nodiscard]] Handler batch_handler(F handler, Decode decode) {
     using T = std::remove_const_t<ElementOf<F>>;
@@ -132,7 +132,7 @@ template <class Codec_, class TableType, class F>
         });
 }
 
-// `codec` is a null pointer where none was given.
+// `codec` is nullptr if the user passed none.
 template <class Codec_, class TableType, class F>
 [[nodiscard]] Handler make_handler(const TableType& table, F handler, Codec_ codec) {
     if constexpr (takes_batch<F>())

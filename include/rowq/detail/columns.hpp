@@ -1,4 +1,4 @@
-// Between a column's content and a member of a Row.
+// Converts between column values and the members of a row struct.
 #pragma once
 
 #include <rowq/column_codec.hpp>
@@ -23,9 +23,10 @@ namespace rowq::detail {
 // The payload's bytes, whatever the column's type; throws Undecodable for NULL and for numbers.
 [[nodiscard]] std::string_view payload_bytes(const Value& payload);
 
-// Each throws Undecodable for NULL and for content that the type cannot hold without loss. Text and bytes are moved out where they can be.
+// These readers throw Undecodable for NULL or a lossy conversion. Text and bytes are moved out of
+// `value` when possible.
 [[nodiscard]] std::int64_t read_integer(const Value& value);
-[[nodiscard]] std::uint64_t read_unsigned(const Value& value); // beyond 2^63, too
+[[nodiscard]] std::uint64_t read_unsigned(const Value& value); // also accepts 2^63 and above
 [[nodiscard]] double read_double(const Value& value);
 [[nodiscard]] bool read_bool(const Value& value);
 [[nodiscard]] std::string read_text(Value& value);
@@ -42,7 +43,7 @@ inline constexpr bool is_kind_of_value =
     std::is_same_v<T, std::string> || std::is_same_v<T, Bytes> || std::is_same_v<T, Timestamp> ||
     std::is_same_v<T, Value>;
 
-// std::in_range takes no character types, which stand as their number.
+// Whether `number` fits in T. Unlike std::in_range, this also accepts character types.
 template <std::integral T, std::integral Wide>
 [[nodiscard]] constexpr bool holds(Wide number) noexcept {
     using Limits = std::numeric_limits<T>;
@@ -57,7 +58,7 @@ concept HasColumnCodec = requires(const T& member) {
     ColumnCodec<T>::encode(member);
 };
 
-// What a member's codec makes of it; a view as text of its own.
+// The type that ColumnCodec<T>::encode() returns, with std::string_view replaced by std::string.
 template <class T>
 using StoredAs = std::conditional_t<
     std::is_same_v<
@@ -69,7 +70,7 @@ template <class T>
 [[nodiscard]] T read_column(Value& value) {
     static_assert(
         !std::is_same_v<T, std::string_view>,
-        "a std::string_view would show text that is gone by then: take std::string");
+        "a std::string_view of a column would dangle: use std::string");
     if constexpr (IsOptional<T>::value) {
         if (std::holds_alternative<Null>(value)) return std::nullopt;
         return read_column<typename T::value_type>(value);
@@ -101,7 +102,7 @@ template <class T>
     } else {
         static_assert(
             sizeof(T) == 0,
-            "a row's member is bool, an integer, a floating point number, std::string, rowq::Bytes, rowq::Timestamp, a type with a rowq::ColumnCodec, or std::optional of these; <rowq/json.hpp> has one for what nlohmann-json converts");
+            "a row member must be bool, an integer, a floating point number, std::string, rowq::Bytes, rowq::Timestamp, a type with a rowq::ColumnCodec, or std::optional of these; include <rowq/json.hpp> for types that nlohmann-json converts");
     }
 }
 
@@ -126,7 +127,7 @@ template <class T>
     }
 }
 
-// Of a statement.
+// Converts a C++ value to a statement parameter.
 template <class T>
 [[nodiscard]] Value parameter(const T& value) {
     if constexpr (std::is_null_pointer_v<T>)

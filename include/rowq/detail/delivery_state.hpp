@@ -1,4 +1,4 @@
-// What stands behind a Delivery: the claimed row and the way to settle it.
+// The state behind a Delivery: the claimed job's data and the interface for settling it.
 #pragma once
 
 #include <rowq/detail/tx_state.hpp>
@@ -26,8 +26,8 @@ struct Content {
     std::optional<std::string> partition_key; // as text
     std::string headers = "{}";
     Value payload;
-    std::vector<Value>
-        row; // row mode: the values of the bound columns, in the order of the description
+    // Row mode: the values of the bound columns, in description order.
+    std::vector<Value> row;
 };
 
 class DeliveryState {
@@ -37,30 +37,30 @@ public:
     DeliveryState(const DeliveryState&) = delete;
     DeliveryState& operator=(const DeliveryState&) = delete;
 
-    // Told once, by whichever thread: null, or why the settlement was refused.
+    // Called once, on any thread, with null on success or with the settlement's error.
     using SettledCallback = std::function<void(const Error*)>;
 
     virtual void settle(Outcome outcome) = 0;
     virtual void settle_async(Outcome outcome, SettledCallback on_settled) = 0;
-    virtual void fail(const std::exception& error) = 0; // settled as after a handler that threw
-    virtual void give_up() noexcept = 0;                // dropped unsettled: the row returns
+    virtual void fail(const std::exception& error) = 0; // settles as if the handler had thrown
+    virtual void give_up() noexcept = 0;                // releases an unsettled job
 
     [[nodiscard]] virtual std::stop_token stop_token() const = 0;
     [[nodiscard]] virtual bool lost() const noexcept = 0;
 
-    // In which its row is acked; asked for once.
+    // Returns the transaction in which the job will be acked. Called at most once.
     [[nodiscard]] virtual std::shared_ptr<TxState> open_transaction() { return nullptr; }
 
     Content content;
 };
 
-// The payload or row cannot be turned into what the handler takes.
+// Thrown when a payload or row cannot be converted to the handler's parameter type.
 class Undecodable : public std::runtime_error {
 public:
     using std::runtime_error::runtime_error;
 };
 
-// What a codec cannot read, or anything else that it throws, is the row's fault.
+// Calls `decode` and rethrows any exception as Undecodable, which blames it on the job's data.
 template <class Decode>
 [[nodiscard]] auto decoded(Decode decode) {
     try {
@@ -68,11 +68,12 @@ template <class Decode>
     } catch (const std::exception& error) {
         throw Undecodable(error.what());
     } catch (...) {
-        throw Undecodable("the codec threw something that is no std::exception");
+        throw Undecodable("the codec threw something that is not a std::exception");
     }
 }
 
-// The handler could not begin, through no fault of the row's: the row goes back unspent, and the subscription pauses.
+// Thrown when a handler cannot start for a reason unrelated to the job. The job is released without
+// spending an attempt, and the subscription pauses.
 class NotBegun : public std::runtime_error {
 public:
     using std::runtime_error::runtime_error;

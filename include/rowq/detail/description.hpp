@@ -1,4 +1,5 @@
-// What a table description holds: fixed-size and free of pointers, so that one builder serves constants and run time alike.
+// The data of a table description. It has a fixed size and no pointers, so the same builder works
+// at compile time and at run time.
 #pragma once
 
 #include <rowq/isolation.hpp>
@@ -26,7 +27,7 @@ enum class Role : std::uint8_t {
     data,
 };
 
-/// Text held in place.
+/// A fixed-capacity string with inline storage.
 template <std::size_t Capacity>
 struct FixedText {
     std::array<char, Capacity> bytes{};
@@ -42,8 +43,8 @@ struct FixedText {
 };
 
 struct Column {
-    FixedText<128>
-        name; // every database's own limit is lower and is checked when a subscription opens
+    // The database's own length limit is checked when a subscription opens.
+    FixedText<128> name;
     Role role = Role::data;
     bool generated = false;
 };

@@ -1,4 +1,4 @@
-// From the signature of a handler to one callable that decodes, calls and answers.
+// Validates a handler's signature and wraps it in a callable that decodes a job and runs it.
 #pragma once
 
 #include <rowq/codec.hpp>
@@ -18,11 +18,14 @@
 namespace rowq::detail {
 
 struct Handler {
-    // Empty: the handler owns the delivery and settles it. Throws Undecodable, and whatever the handler throws.
+    // Decodes and runs one job. Returns std::nullopt if the handler owns the delivery and settles
+    // it. Throws Undecodable or the handler's exception.
     std::function<std::optional<Outcome>(Delivery&)> call;
-    bool writes = false; // through the delivery's transaction
+    bool writes = false; // the handler takes a Tx&
 
-    // Of batches, instead: takes out what does not decode, and answers for the others, each by its place. Throws what the handler throws.
+    // Batch handlers set call_batch instead of call. It moves undecodable deliveries to the
+    // Unreadable callback and returns one outcome per remaining delivery, in order. The handler's
+    // exceptions propagate.
     using Unreadable = std::function<void(Delivery, const Undecodable&)>;
     std::function<std::vector<Outcome>(std::vector<Delivery>&, const Unreadable&)> call_batch;
 };
@@ -54,14 +57,14 @@ concept KnownSignature = requires {
     typename Signature<F>::arguments;
 };
 
-// What its first parameter takes, without reference and const.
+// The type of F's first parameter, without reference and const.
 template <class F>
 using TakenBy = std::remove_cvref_t<std::tuple_element_t<0, typename Signature<F>::arguments>>;
 
 template <class T>
 inline constexpr bool is_delivery = std::is_same_v<std::remove_cvref_t<T>, Delivery>;
 
-// What is taken as the column holds it is moved.
+// Decodes the payload, or moves it out of `content` if it needs no conversion.
 template <class T, class C>
 [[nodiscard]] T decode_payload(const C& codec, Content& content) {
     constexpr bool stored_so = std::is_same_v<T, std::string> || std::is_same_v<T, Bytes>;
@@ -82,7 +85,7 @@ template <class F>
 inline constexpr bool takes_tx =
     takes_behind_first<F, Tx&> || takes_behind_first<F, const Delivery&, Tx&>;
 
-// Calls it with what it takes beside its row.
+// Calls the handler with the job, plus the delivery and transaction if it takes them.
 template <class F, class First>
 typename Signature<F>::result invoke(F& handler, First&& first, Delivery& delivery, Tx& tx) {
     if constexpr (owns_delivery<F>)
@@ -100,7 +103,8 @@ typename Signature<F>::result invoke(F& handler, First&& first, Delivery& delive
 template <class F, class Taken>
 [[nodiscard]] std::optional<Outcome> call(F& handler, Delivery& delivery, Taken& taken) {
     using Result = typename Signature<F>::result;
-    using First = std::tuple_element_t<0, typename Signature<F>::arguments>; // by value: moved
+    // The decoded job is moved if the handler takes it by value.
+    using First = std::tuple_element_t<0, typename Signature<F>::arguments>;
     Tx tx(takes_tx<F> ? delivery.state().open_transaction() : nullptr);
     std::optional<Outcome> outcome;
     if constexpr (std::is_void_v<Result>) {
@@ -112,7 +116,7 @@ template <class F, class Taken>
     if (takes_tx<F> && tx.moved_away())
         throw Error(
             ErrorCode::transaction_held,
-            "the handler moved its transaction away; it ends with the handler, so nothing of it takes effect");
+            "the handler moved its transaction away, so its writes are rolled back; do not keep a Tx beyond its handler");
     return outcome;
 }
 
@@ -121,11 +125,11 @@ template <class Result, bool settles_itself>
     constexpr bool called = !std::is_function_v<std::remove_pointer_t<Result>>;
     constexpr bool known = std::is_void_v<Result> || std::is_same_v<Result, Outcome>;
     constexpr bool settled_once = std::is_void_v<Result> || !settles_itself;
-    static_assert(called, "an outcome is the result of a call: rowq::retry(), not rowq::retry");
-    static_assert(!called || known, "a handler returns rowq::Outcome or void");
+    static_assert(called, "missing parentheses: return rowq::retry(), not rowq::retry");
+    static_assert(!called || known, "a handler must return rowq::Outcome or void");
     static_assert(
         !called || !known || settled_once,
-        "a handler that takes a rowq::Delivery by value settles it itself and returns void");
+        "a handler that takes rowq::Delivery by value must settle it and return void");
     return called && known && settled_once;
 }
 
@@ -137,31 +141,29 @@ template <class TableType, class First>
     constexpr bool of_table =
         !TableType::row_mode || std::is_same_v<Taken, typename TableType::row_type>;
     static_assert(
-        before_delivery,
-        "a handler's first parameter is what its row decodes to, its second the delivery");
-    static_assert(!before_delivery || readable, "a handler's first parameter is const T& or T");
+        before_delivery, "a handler must take the decoded job first and the delivery second");
+    static_assert(
+        !before_delivery || readable, "a handler's first parameter must be const T& or T");
     static_assert(
         !before_delivery || !readable || of_table,
-        "in row mode a handler takes the table's row type");
+        "in row mode a handler must take the table's row type");
     return before_delivery && readable && of_table;
 }
 
-// Whether a handler can be called. If not, the compiler says why, in this one sentence.
+// Returns whether F is a valid handler. If not, exactly one static_assert explains why.
 template <class TableType, class F>
 [[nodiscard]] consteval bool check_handler() {
-    static_assert(
-        KnownSignature<F>,
-        "a handler's parameter types are written out, not auto: (const T&), and behind it what else it takes");
+    static_assert(KnownSignature<F>, "a handler must have explicit parameter types, not auto");
     if constexpr (KnownSignature<F>) {
         using Arguments = typename Signature<F>::arguments;
         constexpr bool any = std::tuple_size_v < Arguments >> 0;
-        static_assert(any, "a handler takes (const T&), and behind it what else it needs");
+        static_assert(any, "a handler must take the job (const T&) as its first parameter");
         if constexpr (any) {
             constexpr bool rest_fits = takes_behind_first<F> || owns_delivery<F> ||
                                        takes_behind_first<F, const Delivery&> || takes_tx<F>;
             static_assert(
                 rest_fits,
-                "behind its row a handler takes const rowq::Delivery&, to read it, or rowq::Delivery by value, to settle it itself; and rowq::Tx&, to write, last and not with the latter");
+                "after the job, a handler may take only (const rowq::Delivery&), (rowq::Tx&), both in that order, or (rowq::Delivery) by value");
             if constexpr (rest_fits && check_first<TableType, std::tuple_element_t<0, Arguments>>())
                 return check_result<typename Signature<F>::result, owns_delivery<F>>();
         }
@@ -172,7 +174,7 @@ template <class TableType, class F>
 template <class Codec_, class TableType, class F>
 [[nodiscard]] auto handler_for(const TableType& table, F handler, Codec_ codec) {
     using Taken = TakenBy<F>;
-    auto shared = std::make_shared<F>(std::move(handler)); // may be one that cannot be copied
+    auto shared = std::make_shared<F>(std::move(handler)); // the handler may be move-only
     if constexpr (TableType::row_mode) {
         return [members = table.members(), shared = std::move(shared)](Delivery& delivery) {
             Taken row = read_row<Taken>(members, delivery.state().content.row);
@@ -186,7 +188,7 @@ template <class Codec_, class TableType, class F>
     }
 }
 
-// `codec` is a null pointer where none was given.
+// `codec` is nullptr if the user passed none.
 template <class Codec_, class TableType, class F>
 [[nodiscard]] Handler make_single_handler(const TableType& table, F handler, Codec_ codec) {
     if constexpr (!check_handler<TableType, F>())

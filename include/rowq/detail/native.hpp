@@ -1,4 +1,4 @@
-// The one check between a transaction and a client library's own type.
+// Gets a transaction's native handle after checking that it is from the expected client library.
 #pragma once
 
 #include <rowq/tx.hpp>

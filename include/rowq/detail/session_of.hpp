@@ -1,4 +1,4 @@
-// From an object of the user's to the client library's session behind it.
+// Extracts the native connection handle from a user's connection or transaction object.
 #pragma once
 
 #include <rowq/detail/tx_state.hpp>
@@ -8,7 +8,8 @@
 
 namespace rowq::detail {
 
-// Specialised, with `static NativeSession of(T&)`, for the handles in rowq/native/ and for other libraries' types in rowq/bridges/.
+// Specialisations provide `static NativeSession of(T&)`. See rowq/native/ for raw handles and
+// rowq/bridges/ for other libraries' types.
 template <class T>
 struct SessionOf;
 

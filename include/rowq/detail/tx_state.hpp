@@ -1,4 +1,4 @@
-// What stands behind a Tx: the open transaction of one delivery.
+// The interface behind a Tx: the open transaction of one delivery.
 #pragma once
 
 #include <rowq/value.hpp>
@@ -14,10 +14,10 @@ namespace rowq::detail {
 struct Answer {
     std::size_t columns = 0;
     std::int64_t affected = 0;
-    std::vector<Value> values; // row by row
+    std::vector<Value> values; // in row-major order
 };
 
-// The session as its own client library has it.
+// A native connection handle and the name of its client library.
 struct NativeSession {
     std::string_view library;
     void* handle = nullptr;

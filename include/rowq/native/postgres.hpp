@@ -1,4 +1,4 @@
-// For people with an SQL layer of their own on PostgreSQL: the session of a delivery's transaction, and publishing through a session of theirs.
+// Native PostgreSQL access: use a handler's connection directly, or publish on your own.
 #pragma once
 
 #include <rowq/detail/native.hpp>
@@ -9,10 +9,14 @@
 
 namespace rowq::native {
 
-/// The session that holds the transaction, for as long as the handler runs. It is neither to be committed nor to be rolled back.
-/// Its results are to be read, and pipeline mode is to be left, before the handler returns. What fails
-/// here spoils nothing by itself: throw then, or return another outcome than ack().
-/// @throws Error declaration: the transaction is on another database. The others as Tx::run().
+/// Returns the connection of a handler's transaction. It is valid until the handler returns.
+///
+/// Do not commit or roll back. Read all results and leave pipeline mode before the handler returns.
+/// rowq does not track errors on this handle: after one, throw or return an outcome other than
+/// ack().
+///
+/// @throws Error `invalid_config` if the transaction is on another kind of database; otherwise as
+///   Tx::run().
 [[nodiscard]] inline PGconn* postgres(Tx& tx) {
     return static_cast<PGconn*>(detail::native_handle(tx, "libpq"));
 }

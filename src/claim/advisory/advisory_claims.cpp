@@ -1,4 +1,5 @@
-// A session lock on the row's key follows the delivery; no transaction stays open.
+// The advisory-lock claim strategy. Each job keeps a connection that holds a session-level lock on
+// its key. No transaction stays open.
 #include "claim/advisory/advisory_claims.hpp"
 
 #include "claim/in_flight_locks.hpp"
@@ -26,12 +27,14 @@ namespace rowq::detail::claim {
 
 namespace {
 
-// Rows that one statement may look at. It stops at the first whose key is free, and gets past nearly all that are held.
+// Initial limit on the rows that a claim scans. The scan stops at the first free key, and this is
+// nearly always enough to get past the locked ones.
 constexpr std::int64_t first_look = 1'000;
-constexpr std::int64_t min_look = 8; // where a server reads all of them before it tries the first
+// The initial limit for servers that read all candidates before trying the first lock.
+constexpr std::int64_t min_look = 8;
 constexpr std::int64_t widest_look = 1'000'000;
 
-// A lock as the claim returned it: a number, or a name that is none.
+// Converts a lock returned by a claim to a number: parses it if numeric, otherwise hashes it.
 std::uint64_t number_of(std::string_view lock) {
     std::int64_t number = 0;
     const char* const end = lock.data() + lock.size();
@@ -102,7 +105,8 @@ private:
     [[nodiscard]] db::Ran settle_on(
         db::Connection& session, const Held& held, std::span<const db::Call> settling,
         db::LockWaitObserver* lock_wait);
-    [[nodiscard]] std::vector<db::Call> return_calls(const Id& id) const; // with its attempt
+    // The statements that release a job and refund its attempt.
+    [[nodiscard]] std::vector<db::Call> return_calls(const Id& id) const;
     void finish(
         Held& held, std::span<const db::Call> settling, Outcome::Kind kind,
         db::LockWaitObserver* lock_wait);
@@ -110,7 +114,7 @@ private:
     const Queue& queue_;
     DisconnectMonitor& monitor_;
     Reports reports_;
-    std::mutex acquire_mutex_; // for connections
+    std::mutex acquire_mutex_; // serializes waiting for a pooled connection
     SharedClaimCursor cursor_{queue_};
     InFlightLocks in_flight_{cursor_};
     SkippedRows skipped_{queue_, reports_.error};
@@ -120,7 +124,7 @@ private:
 Inputs AdvisoryClaims::claim_inputs(std::int64_t limit) {
     auto inputs = queue_.inputs();
     inputs.limit = limit;
-    if (queue_.statements.before_claim.empty()) { // else the server itself passes over held keys
+    if (queue_.statements.before_claim.empty()) { // otherwise the server skips locked keys itself
         std::vector<Id> ids, locks;
         for (auto& [lock, id] : in_flight_.rows()) {
             locks.emplace_back(static_cast<std::int64_t>(lock));
@@ -132,7 +136,7 @@ Inputs AdvisoryClaims::claim_inputs(std::int64_t limit) {
     return inputs;
 }
 
-// Adds what finds and takes a row; the last call answers.
+// Appends the statements that claim one row. The last of them returns the row.
 void AdvisoryClaims::look(const Begun& begun, std::int64_t limit, Calls& calls) {
     auto inputs = claim_inputs(limit);
     inputs.behind = begun.behind() ? &*begun.behind() : nullptr;
@@ -205,7 +209,7 @@ ClaimedRow AdvisoryClaims::lock_then_take(
 void AdvisoryClaims::count_passed_over(
     ClaimedRow& none, db::Connection& connection, std::int64_t limit) const {
     const auto& statement = queue_.statements.passed_over;
-    if (statement.empty()) return; // the claim has told it
+    if (statement.empty()) return; // the claim already returned the count
     auto inputs = queue_.inputs();
     inputs.limit = limit;
     skipped_.exclude_from(inputs);
@@ -213,7 +217,8 @@ void AdvisoryClaims::count_passed_over(
     none.seen = read_claimed(statement.statement(), result.back(), 0).seen;
 }
 
-// found: what a first look gave that was sent with something else.
+// Claims the first row whose key is free, widening the scan as needed. `found` is the result of a
+// claim that was already sent together with a settlement, if any.
 std::optional<ClaimedRow> AdvisoryClaims::take_first_free(
     const Begun& begun, db::Connection& connection, std::optional<ClaimedRow> found,
     const std::stop_token& stop, bool& passed_over) {
@@ -260,7 +265,8 @@ Claimed AdvisoryClaims::claim_first(const std::stop_token& stop) {
     }
 }
 
-// A batch: one row after another, each on a connection of its own, as many as are free.
+// Builds a batch one job at a time. Each job needs its own connection, so the batch is smaller if
+// the pool has too few to spare.
 Claimed AdvisoryClaims::claim(std::size_t n, std::stop_token stop) {
     auto& pool = *queue_.database.pool();
     auto claimed = claim_first(stop);
@@ -274,7 +280,7 @@ Claimed AdvisoryClaims::claim(std::size_t n, std::stop_token stop) {
             if (next.rows.empty()) break;
             claimed.rows.push_back(std::move(next.rows.front()));
         } catch (const Error&) {
-            break; // the next claim finds out
+            break; // the next claim reports the error if it persists
         }
     }
     return claimed;
@@ -288,7 +294,7 @@ Claimed AdvisoryClaims::claim_on(WatchedSession session, const std::stop_token& 
     }
 }
 
-// Keeps the session if it finds a row.
+// If a job is claimed, moves `session` into it.
 Claimed AdvisoryClaims::claim_from(
     Begun& begun, WatchedSession& session, std::optional<ClaimedRow> found,
     const std::stop_token& stop) {
@@ -297,7 +303,7 @@ Claimed AdvisoryClaims::claim_from(
     try {
         row = take_first_free(begun, *session, std::move(found), stop, claimed.blocked);
     } catch (...) {
-        session.discard(); // a lock taken by a failed statement outlives it
+        session.discard(); // a failed statement may have left an advisory lock behind
         throw;
     }
     if (!row) return claimed;
@@ -314,8 +320,10 @@ Claimed AdvisoryClaims::claim_from(
     return claimed;
 }
 
-// The key is freed behind the commit, in the same round trip: freed before it, it would let others find a row that is still locked. The next claim goes
-// with it, unless somebody waits for the connection, and stands whatever became of the settlement.
+// Sends the settlement, the unlock and the next claim in one round trip where possible, but not if
+// another thread is waiting for a connection. The unlock follows the commit; otherwise other
+// workers could take the key while the row is still locked. The new claim is valid even if the
+// settlement fails.
 std::optional<Claimed> AdvisoryClaims::settle_and_claim(Finished finished, std::stop_token stop) {
     const Id& id = finished.held->content.id;
     const auto kind = finished.settlement.kind;
@@ -363,7 +371,8 @@ std::optional<Claimed> AdvisoryClaims::settle_and_claim(Finished finished, std::
     return claim_first(stop);
 }
 
-// Conflicts are met with the key in hand. What a handler wrote is gone then: its row returns unspent, to be run again.
+// Settles a job and retries conflicts while still holding its key. If a conflict rolled back the
+// handler's writes, releases the job instead, so that it runs again without spending an attempt.
 db::Ran AdvisoryClaims::settle_on(
     db::Connection& session, const Held& held, std::span<const db::Call> settling,
     db::LockWaitObserver* lock_wait) {

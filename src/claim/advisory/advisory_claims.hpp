@@ -1,4 +1,4 @@
-// The advisory lock form on a server with session locks.
+// The advisory-lock claim strategy for PostgreSQL, MySQL and MariaDB.
 #pragma once
 
 #include "claim/claims.hpp"

@@ -1,4 +1,4 @@
-// Reads the heads of groups, and claims past those that are refused.
+// Reads the heads of FIFO groups and skips those that cannot be claimed.
 #include "claim/fifo/heads.hpp"
 
 #include <fmt/format.h>
@@ -14,10 +14,12 @@ namespace rowq::detail::claim {
 
 namespace {
 
-// Before the next try of a head that was refused; where none comes for long, its group is gone.
+// A rejected head is retried after `until_retry`. If that retry is overdue by `forgotten`, the
+// group is assumed to be gone.
 constexpr std::chrono::seconds until_retry{10}, forgotten{60};
 
-// Past such heads. The first leases have begun when the last are had, and workers wait for them.
+// Time limits for a claim that skips rejected heads. The shorter one applies once it has a job,
+// because that job's lease is running and workers are waiting.
 constexpr std::chrono::milliseconds max_search{1'000}, max_gathering{100};
 
 std::vector<ClaimedRow> read_each_head(
@@ -44,14 +46,15 @@ std::vector<ClaimedRow> read_each_head(
 
 } // namespace
 
-// A group in which a lease has ended looks like one in work until it is cleared, and few have one: then all are read again, one by one.
+// Tries one statement for all groups. It misses any group with an expired lease, which looks busy
+// until the lease is cleared. In that rare case, all heads are read again one by one.
 std::vector<ClaimedRow> read_heads(
     const Queue& queue, db::Transaction& transaction, const RoundRobinCursor::Way& way,
     const std::vector<std::string>& groups, const Inputs& inputs) {
     const auto& statement = queue.statements.due_heads;
     if (statement.empty()) return read_each_head(queue, transaction, groups, inputs);
     auto wanted = inputs;
-    wanted.now = queue.inputs().now; // not before that of the look
+    wanted.now = queue.inputs().now; // must not be earlier than the time used to find the groups
     wanted.group = way.looked_behind() ? Value{*way.looked_behind()} : Value{Null{}};
     wanted.ids = queue.dialect.list_of(std::vector<Id>(groups.begin(), groups.end()));
     const std::array calls{statement.call(wanted)};
@@ -74,14 +77,15 @@ std::vector<ClaimedRow> UnclaimableHeads::pass(std::size_t& n, const Take& take)
         } catch (const Error& error) {
             if (!is_rejected_update(queue_, error)) throw;
         }
-        round_.came_to(place); // whose turn it was has not had it
+        round_.came_to(place); // rewind, so that no group loses its turn
     }
     auto rows = take_past(n, take);
     n = std::max<std::size_t>(rows.size(), 1);
     return rows;
 }
 
-// What has been had is not lost for an error behind it.
+// Claims heads in growing steps and skips blocked groups. After an error, returns the jobs claimed
+// so far, if there are any.
 std::vector<ClaimedRow> UnclaimableHeads::take_past(std::size_t n, const Take& take) {
     std::vector<ClaimedRow> rows;
     std::set<std::string> passed;
@@ -98,7 +102,7 @@ std::vector<ClaimedRow> UnclaimableHeads::take_past(std::size_t n, const Take& t
             if (known != known_.end()) {
                 step = 1;
                 if (Time::clock::now() < known->second) {
-                    if (!passed.insert(*group).second) break; // once around
+                    if (!passed.insert(*group).second) break; // all groups have been visited
                     round_.came_to(group);
                     continue;
                 }
@@ -117,7 +121,8 @@ std::vector<ClaimedRow> UnclaimableHeads::take_past(std::size_t n, const Take& t
     return rows;
 }
 
-// False: refused, and remembered if it was for this group's sake.
+// Returns false if the database rejects the claim. If `n` is 1, `group` must be the cause and is
+// recorded as blocked.
 bool UnclaimableHeads::take_some(
     const std::string& group, std::size_t n, const Take& take, std::vector<ClaimedRow>& rows) {
     const auto place = round_.place();
@@ -134,7 +139,7 @@ bool UnclaimableHeads::take_some(
     return false;
 }
 
-// Whose head the next claim takes, unless another comes before it.
+// Returns the group that the next claim would pick, barring concurrent changes.
 std::optional<std::string> UnclaimableHeads::next_group() const {
     RoundRobinCursor::Way way(round_, [&](const db::Call& call) {
         return std::move(queue_.database.write(std::span(&call, 1), limits_).front());
@@ -150,7 +155,7 @@ void UnclaimableHeads::refuse(const std::string& group, const Error& why) {
     report_(queue_.located(Error(
         why.code(),
         fmt::format(
-            "the first row of group \"{}\" cannot be claimed, and the group waits: {}", group,
+            "the first row of group \"{}\" cannot be claimed, so the group is blocked: {}", group,
             why.text()),
         why.details())));
 }

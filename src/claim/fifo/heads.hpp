@@ -1,4 +1,4 @@
-// The first rows of groups, where one subscription claims from all of them.
+// Claims the heads (first jobs) of FIFO groups, for subscriptions that read all groups.
 #pragma once
 
 #include "claim/fifo/round_robin_cursor.hpp"
@@ -15,27 +15,29 @@
 
 namespace rowq::detail::claim {
 
-// Those of the groups that a way has found, in its transaction.
+// Reads the heads of `groups`, which `way` has found in the same transaction.
 [[nodiscard]] std::vector<ClaimedRow> read_heads(
     const Queue& queue, db::Transaction& transaction, const RoundRobinCursor::Way& way,
     const std::vector<std::string>& groups, const Inputs& inputs);
 
-// A head that the database lets nobody claim keeps its group waiting, but no other. Not thread safe: one claim at a time.
+// Ensures that an unclaimable head blocks only its own FIFO group. Not thread safe.
 class UnclaimableHeads {
 public:
     using Report = UnclaimableRows::Report;
     using Take = std::function<std::vector<ClaimedRow>(std::size_t n)>;
 
-    // limits: of a claim. report: hears of each such group once, until its head could be had.
+    // `limits` are the limits for claim statements. `report` is called once when a group becomes
+    // blocked.
     UnclaimableHeads(const Queue& queue, db::Limits limits, Report report, RoundRobinCursor& round)
         : queue_(queue), limits_(limits), report_(std::move(report)), round_(round) {}
 
-    // Takes up to n heads together. Where one was refused not long ago, in several steps past it: n is then what they brought.
+    // Claims up to `n` heads with one call to `take`. If a head was rejected recently, claims in
+    // smaller steps to skip it, and sets `n` to the number of rows claimed (at least 1).
     [[nodiscard]] std::vector<ClaimedRow> pass(std::size_t& n, const Take& take);
 
 private:
     using Time = std::chrono::steady_clock::time_point;
-    using Known = std::map<std::string, Time>; // groups, and when each is tried again
+    using Known = std::map<std::string, Time>; // the retry time of each blocked group
 
     [[nodiscard]] std::vector<ClaimedRow> take_past(std::size_t n, const Take& take);
     [[nodiscard]] bool take_some(

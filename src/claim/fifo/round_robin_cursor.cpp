@@ -1,4 +1,4 @@
-// From a place to the last group, then from the first on to the place.
+// Iterates over FIFO groups from the cursor to the last group, then wraps around to the first.
 #include "claim/fifo/round_robin_cursor.hpp"
 
 #include "db/values.hpp"

@@ -1,4 +1,4 @@
-// Fifo, all groups of a table: whose turn it is.
+// Rotates claims through the FIFO groups of a table.
 #pragma once
 
 #include "claim/queue.hpp"
@@ -15,27 +15,29 @@
 
 namespace rowq::detail::claim {
 
-// Each claim begins behind the group that the last one came to, so that none waits for another, however full. Safe to use from any thread.
+// Each claim starts after the group that the previous one reached, so a group with a large backlog
+// cannot starve the others. Thread safe.
 class RoundRobinCursor {
 public:
     using Ask = std::function<db::Result(const db::Call&)>;
 
     explicit RoundRobinCursor(const Queue& queue) noexcept : queue_(queue) {}
 
-    // One claim's way past all groups, once around.
+    // One claim's iteration over all groups, which wraps around once.
     class Way {
     public:
         Way(RoundRobinCursor& round, Ask ask);
 
-        // Groups whose head may be claimed, n at most; on a server they are taken for the transaction that `ask` is in. Empty: once around.
+        // Returns up to `n` groups with a claimable head, or none when the iteration is complete.
+        // Except on SQLite, the groups are locked for the transaction in which `ask` runs.
         [[nodiscard]] std::vector<std::string> next(std::size_t n);
 
-        // Behind which the last groups were looked for.
+        // The group after which the most recent search started.
         [[nodiscard]] const std::optional<std::string>& looked_behind() const noexcept {
             return looked_behind_;
         }
 
-        // The next claim begins behind the last group that was found.
+        // Makes the next claim start after the last group found.
         void end_here() const { round_.came_to(*behind_); }
 
     private:
@@ -43,16 +45,16 @@ public:
         Ask ask_;
         std::optional<std::string> looked_behind_;
         std::optional<std::string> behind_;
-        bool around_; // from the first
+        bool around_; // the search has started or restarted at the first group
         std::set<std::string> seen_;
     };
 
-    // What such a way begins with.
+    // Returns the first statement that a new Way would execute.
     [[nodiscard]] db::Call first_look(std::size_t n) { return look(place(), n); }
 
-    using Place = std::optional<std::string>; // behind a group; empty: before the first of all
+    using Place = std::optional<std::string>; // start after this group; empty: at the first
 
-    // Where the next claim begins.
+    // Sets where the next claim starts.
     void came_to(Place place);
     [[nodiscard]] Place place();
 

@@ -1,4 +1,5 @@
-// Names that come while a round is under way stay for the next look: the round may have passed them.
+// Tracks notified FIFO groups. Notifications that arrive during a full scan are kept for the next
+// claim, because the scan may already have passed their group.
 #include "claim/fifo/woken_groups.hpp"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// Fifo, all groups: where alone a row may have come since a look at all groups found none to claim.
+// Tracks the FIFO groups that may have new work since a scan of all groups found nothing.
 #pragma once
 
 #include <cstddef>
@@ -10,20 +10,21 @@
 
 namespace rowq::detail::claim {
 
-// A look at all groups costs the more the more there are, and on PostgreSQL, while a long transaction keeps deleted rows in the index, the more rows have
-// been worked off since. Where one push is all that has happened, its group is all that needs a look. Safe to use from any thread.
+// After a push, only that job's group needs to be checked. This avoids a full scan, whose cost
+// grows with the number of groups and, on PostgreSQL, with the dead index entries that a long
+// transaction retains. Thread safe.
 class WokenGroups {
 public:
-    // A row may have come to this group, or its turn; empty: to any.
+    // Records that `group` may have a claimable job. An empty name means any group.
     void woken(std::string_view group) noexcept;
 
-    // The next group to look at. None: all are to be looked at.
+    // Removes and returns the next group to check. Empty: the caller must scan all groups.
     [[nodiscard]] std::optional<std::string> next();
 
-    // Whether there is more to look at than what has been.
+    // Whether a notified group or a full scan is pending.
     [[nodiscard]] bool more() const;
 
-    // A look at all groups, as long as it lives. Unless it ended without a row, the next one looks at all of them, too.
+    // Scope of a full scan. Unless found_none() is called, the next claim also scans all groups.
     class Round {
     public:
         explicit Round(WokenGroups& groups);
@@ -40,10 +41,10 @@ public:
     };
 
 private:
-    static constexpr std::size_t max_names = 64; // for more, a look at all is worth its price
+    static constexpr std::size_t max_names = 64; // beyond this, fall back to a full scan
 
     mutable std::mutex mutex_;
-    std::deque<std::string> names_; // each once, in the order in which they came
+    std::deque<std::string> names_; // in arrival order, without duplicates
     bool any_ = true;
 };
 

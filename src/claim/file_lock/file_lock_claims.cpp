@@ -1,5 +1,5 @@
-// Rows and keys held by rowq itself. A candidate is held first and looked at again then: whoever settled it meanwhile had let go of it
-// only after committing.
+// Claims jobs with file locks. A claim locks a candidate and then reads its row again. Workers
+// unlock only after committing, so the second read reveals any concurrent settlement.
 #include "claim/file_lock/file_lock_claims.hpp"
 
 #include "claim/candidates.hpp"
@@ -27,14 +27,15 @@ namespace rowq::detail::claim {
 
 namespace {
 
-// Rows read at once: as many as are asked for, then more, to get past what is held.
+// Page size limits. The first page matches the request; later ones grow to get past locked rows.
 constexpr std::int64_t smallest_page = 8;
 constexpr std::int64_t largest_page = 1'024;
 
-// Rows that a claim with one in hand passes over for more: thousands may wait for one key.
+// Once a claim has a job, it skips at most this many rows in search of more, because thousands may
+// be waiting for one key.
 constexpr std::size_t max_passed = 100;
 
-// SQLite does not tell names apart by the case of ASCII letters.
+// SQLite identifiers are case-insensitive for ASCII letters only.
 std::string lower(std::string_view name) {
     std::string text(name);
     for (char& c : text) {
@@ -43,7 +44,7 @@ std::string lower(std::string_view name) {
     return text;
 }
 
-// Let go of first, then it is told.
+// Member order matters: release the file lock before notifying waiters.
 struct Holding {
     InFlightLocks::Entry entry;
     db::FileLock hold;
@@ -59,8 +60,8 @@ public:
 struct HeldCandidate {
     ClaimedRow row;
     Holding holding;
-    bool due = false;  // still, now that it is held
-    bool kept = false; // as it was, by a trigger
+    bool due = false;  // still claimable after it was locked
+    bool kept = false; // the database ignored or rejected the update
 };
 using HeldCandidates = std::vector<HeldCandidate>;
 
@@ -74,7 +75,7 @@ public:
           outcomes_(settler, queue, reports_) {}
 
     Claimed claim(std::size_t n, std::stop_token stop) override;
-    // The kernel walks past the holds in the same file for each that it takes or lets go of.
+    // Limited because the kernel scans all locks on the file for each lock or unlock.
     std::size_t max_prefetch() const noexcept override { return 100; }
     void settle(Finished finished, bool flush_now) override;
     void settle_batch(std::vector<Finished> batch, bool flush_now) override;
@@ -94,7 +95,7 @@ private:
     [[nodiscard]] std::uint64_t number_of(const ClaimedRow& candidate) const;
     struct Wanted {
         std::size_t rows;
-        std::size_t& passed; // over, so far
+        std::size_t& passed; // number of rows skipped so far
         const Ids& kept;
     };
     [[nodiscard]] Position hold(
@@ -108,13 +109,13 @@ private:
     [[nodiscard]] bool is_counted(const ClaimedRow& row, Inputs inputs, const Ask& ask) const;
 
     const Queue& queue_;
-    std::string table_; // however a subscription spells it
+    std::string table_; // lower-cased, so that all spellings share the same locks
     SharedClaimCursor cursor_{queue_};
     RoundRobinCursor round_{queue_};
     InFlightLocks in_flight_{cursor_};
     SkippedRows skipped_;
     const Reports reports_;
-    Settler::SettleQueue outcomes_; // last: outcomes on their way have holds
+    Settler::SettleQueue outcomes_; // declared last: pending outcomes refer to in_flight_
 };
 
 Claimed FileLockClaims::claim(std::size_t n, std::stop_token stop) {
@@ -124,21 +125,23 @@ Claimed FileLockClaims::claim(std::size_t n, std::stop_token stop) {
         return claimed;
     }
     const auto skipped = skipped_.ids();
-    Ids kept(skipped.begin(), skipped.end()); // those behind them in their key have their turn
+    // Unclaimable rows are not locked, so that later jobs with the same key can run.
+    Ids kept(skipped.begin(), skipped.end());
     for (;;) {
         Claimed claimed;
         auto begun = cursor_.begin();
         try {
             claim_from(begun, n, stop, kept, claimed);
         } catch (const Error&) {
-            if (claimed.rows.empty()) throw; // else the next claim finds out
+            // Keep the jobs claimed so far. The next claim reports the error if it persists.
+            if (claimed.rows.empty()) throw;
         }
         claimed.full = claimed.full || begun.behind();
         if (!claimed.rows.empty() || !claimed.full || stop.stop_requested()) return claimed;
     }
 }
 
-// full: it has not come to the end.
+// Scans from the cursor. Sets `claimed.full` if it stops before the end of the queue.
 void FileLockClaims::claim_from(
     SharedClaimCursor::Begun& begun, std::size_t n, const std::stop_token& stop, Ids& kept,
     Claimed& claimed) {
@@ -162,13 +165,14 @@ void FileLockClaims::claim_from(
             claimed.full = claimed.rows.size() == n || passed >= max_passed;
             if (claimed.full) return begun.found(std::move(last), reached);
         }
-        // A key that was passed over has come free: its next row is before all that lies ahead.
+        // Restart if a skipped key was released: its next job precedes the rest of this scan.
         claimed.full = claimed.rows.empty() && in_flight_.freed() != freed;
         if (claimed.full) return;
     }
 }
 
-// Of all groups: holds those whose head looks free, then looks at it again. Rows in work do not tell, so all that are held are passed.
+// For subscriptions to all FIFO groups: locks each group with a due head, then rechecks the head.
+// The table does not show which jobs are in flight, so busy groups are detected by their locks.
 void FileLockClaims::claim_heads(std::size_t n, const std::stop_token& stop, Claimed& claimed) {
     RoundRobinCursor::Way way(round_, [&](const db::Call& call) { return read(call); });
     while (claimed.rows.size() < n && !stop.stop_requested()) {
@@ -191,7 +195,8 @@ void FileLockClaims::claim_heads(std::size_t n, const std::stop_token& stop, Cla
     claimed.full = true;
 }
 
-// Up to so many as are wanted, unless too many others are passed over with one in hand. Returns the place of the last that it looked at.
+// Locks candidates from `page`, starting at `row`, until it has enough or has skipped `max_passed`
+// rows. Returns the position of the last row examined.
 Position FileLockClaims::hold(
     db::Result& page, std::size_t& row, Wanted wanted, Claimed& claimed, HeldCandidates& held) {
     const auto& statement = queue_.statements.candidates.statement();
@@ -229,7 +234,8 @@ db::Result FileLockClaims::read(const db::Call& call) const {
     return std::move(queue_.database.read(std::span(&call, 1)).front());
 }
 
-// As one, however they are spelled where the column's collation holds spellings equal. Where it does not, they only wait for each other.
+// Lower-cases a group name and trims trailing spaces, so that names that a collation treats as
+// equal share a lock. With a stricter collation, such groups merely run one at a time.
 std::string folded(std::string_view group) {
     group.remove_suffix(group.size() - (group.find_last_not_of(' ') + 1));
     return sql::lower(group);
@@ -249,7 +255,7 @@ std::uint64_t FileLockClaims::number_of(const ClaimedRow& candidate) const {
     return lock_number({"row:", table_, "\n", rowq::to_string(candidate.content.id)});
 }
 
-// Without a hold where it cannot be had.
+// Tries to lock the candidate. The result has no lock if it is already taken.
 Holding FileLockClaims::hold(const ClaimedRow& candidate, bool& blocked) {
     const std::uint64_t number = number_of(candidate);
     bool waits = false;
@@ -294,7 +300,7 @@ void FileLockClaims::take_together(std::span<HeldCandidate> held) {
     });
 }
 
-// Rows as they stand now that nobody else has them in work.
+// Reads the locked candidates again and marks those that are still due.
 void FileLockClaims::look_again(std::span<HeldCandidate> held, const Ask& ask) const {
     std::vector<Id> ids;
     ids.reserve(held.size());
@@ -309,7 +315,7 @@ void FileLockClaims::look_again(std::span<HeldCandidate> held, const Ask& ask) c
     auto place = held.begin();
     for (std::size_t i = 0; i < found.rows(); ++i) {
         auto row = read_claimed(statement.statement(), found, i);
-        // They come in the order of the list, as a rule.
+        // Results are usually in candidate order, so search from the previous match.
         const auto is_it = [&](const auto& c) { return c.row.content.id == row.content.id; };
         place = std::find_if(place, held.end(), is_it);
         if (place == held.end()) place = std::find_if(held.begin(), held.end(), is_it);
@@ -341,7 +347,7 @@ void FileLockClaims::count_attempts(std::span<HeldCandidate> held, const Ask& as
     }
 }
 
-// A trigger may have kept it as it was.
+// Checks that the attempt was incremented; a trigger may have ignored the update.
 bool FileLockClaims::is_counted(const ClaimedRow& row, Inputs inputs, const Ask& ask) const {
     inputs.ids = queue_.dialect.list_of(std::span(&row.content.id, 1));
     const auto& statement = queue_.statements.still_due;
@@ -350,7 +356,7 @@ bool FileLockClaims::is_counted(const ClaimedRow& row, Inputs inputs, const Ask&
            read_claimed(statement.statement(), found, 0).content.attempt > row.content.attempt;
 }
 
-// While the database is away, it is tried for as long as a lease would last.
+// If the database is unavailable, the settlement is retried for the length of a lease.
 void FileLockClaims::settle(Finished finished, bool flush_now) {
     if (settle_with_writes(queue_, reports_, finished, {}, [&](Held& held, bool unstarted) {
             release(held, unstarted);

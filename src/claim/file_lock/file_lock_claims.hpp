@@ -1,4 +1,4 @@
-// The row lock and advisory lock forms on a database without locks of its own.
+// Emulates the row-lock and advisory claim strategies on SQLite with file locks.
 #pragma once
 
 #include "claim/claims.hpp"
@@ -12,8 +12,9 @@ namespace rowq::detail::claim {
 [[nodiscard]] std::unique_ptr<Claims> file_lock_claims(
     const Queue& queue, Settler& settler, const Reports& reports);
 
-// The number that is held for a row or a key, of a text in parts: the same in every process and every release. FNV-1a, then the finaliser of MurmurHash3, so that short texts spread over all 63
-// bits. Two texts with one number are worked on one after the other: harmless.
+// Hashes the concatenated parts of `text` to the lock number of a row or key. The result must be
+// stable across processes and releases. Uses FNV-1a, then the MurmurHash3 finalizer to spread short
+// texts over all 63 bits. A collision only makes two jobs run one after the other.
 [[nodiscard]] std::uint64_t lock_number(std::initializer_list<std::string_view> text) noexcept;
 
 } // namespace rowq::detail::claim

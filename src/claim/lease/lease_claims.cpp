@@ -1,4 +1,4 @@
-// Claims by lease, and settlements that name the token.
+// Claims jobs by lease and passes their outcomes to the Settler.
 #include "claim/lease/lease_claims.hpp"
 
 #include "claim/candidates.hpp"
@@ -26,7 +26,8 @@ namespace rowq::detail::claim {
 
 namespace {
 
-// Of the pool's connections, the last is left to settlements and renewals. The lock that is waited for is the table's: locked rows are passed over.
+// Claims leave the pool's last connection to settlements and renewals. They skip locked rows, so
+// the lock timeout applies to table locks.
 constexpr db::Limits claim_limits{.lock = std::chrono::milliseconds(250), .spare = true};
 
 class HeldByLease final : public DetachedClaim {
@@ -37,11 +38,12 @@ public:
     bool ended(Timestamp now) override { return first_end <= now && leases.ended(number, now); }
 
     LeaseRenewer::LeaseSet& leases;
-    Timestamp first_end; // it is renewed from then on, if it is
+    Timestamp first_end; // the expiry written by the claim, before any renewal
     LeaseTable::Number number = 0;
 
 private:
-    // A renewal could not end before the loan, and is not needed: nobody else can take the row meanwhile.
+    // Suspends renewal while the handler holds SQLite's write lock. A renewal would block, and no
+    // other worker can claim the row meanwhile.
     void before_others_wait() override { static_cast<void>(leases.begin_settling(number)); }
 };
 
@@ -77,7 +79,7 @@ public:
 private:
     using Ask = Candidates::Ask;
 
-    using Behind = std::optional<Position>; // empty: from the head
+    using Behind = std::optional<Position>; // start after this position; empty: at the head
 
     [[nodiscard]] Inputs inputs_now() const;
     [[nodiscard]] std::vector<ClaimedRow> take(const Behind& behind, std::size_t n);
@@ -95,17 +97,18 @@ private:
     void release(const Content& job, Timestamp token, bool unstarted);
 
     const Queue& queue_;
-    std::mutex turn_; // two claims at once would wait for each other's rows
+    std::mutex turn_; // serializes claims, which would otherwise contend for the same rows
     SharedClaimCursor cursor_{queue_};
     RoundRobinCursor round_{queue_};
     UnclaimableHeads refused_heads_;
-    UnclaimableRows refused_; // under turn_
+    UnclaimableRows refused_; // guarded by turn_
     const Reports reports_;
     LeaseRenewer::LeaseSet leases_;
-    Settler::SettleQueue outcomes_; // last: outcomes on their way have leases
+    Settler::SettleQueue outcomes_; // declared last: pending outcomes refer to leases_
 };
 
-// The claim's one instant is read when the statement can run: waiting for that must not eat the lease.
+// Reads the clock for a claim. Call after acquiring the connection, so that waiting for it does not
+// shorten the lease.
 Inputs LeaseClaims::inputs_now() const {
     auto inputs = queue_.inputs();
     inputs.expiry = queue_.end_of_lease(inputs.now);
@@ -155,13 +158,14 @@ std::vector<ClaimedRow> LeaseClaims::take(const Behind& behind, std::size_t n) {
     return rows;
 }
 
-// Where a database is slow to find, change and return rows in one statement, or cannot.
+// Selects rows and leases them in separate statements, for databases where a single statement is
+// slow or impossible.
 void LeaseClaims::read_and_take(
     const Ask& ask, const Behind& behind, std::size_t n, std::vector<ClaimedRow>& rows) const {
     const auto inputs = inputs_now();
     Candidates due(queue_, ask, behind);
     due.exclude(refused_.skipped());
-    rows.clear(); // of a transaction that was undone
+    rows.clear(); // discard the results of a rolled-back try
     while (rows.size() < n) {
         auto found = read(due, n - rows.size());
         if (found.empty()) return;
@@ -173,7 +177,8 @@ void LeaseClaims::read_and_take(
     }
 }
 
-// Of all groups: finds those whose head may be claimed, then claims from each as its own subscription would. Goes on past those that cannot be had.
+// For subscriptions to all FIFO groups: finds groups with a claimable head and leases those heads.
+// Skips any that turn out to be unavailable.
 std::vector<ClaimedRow> LeaseClaims::take_heads(std::size_t n) {
     std::vector<ClaimedRow> rows;
     const auto work = [&](db::Transaction& transaction) {
@@ -206,7 +211,7 @@ std::vector<ClaimedRow> LeaseClaims::take_heads(std::size_t n) {
     return rows;
 }
 
-// Those that a trigger kept as they were drop out.
+// Loads the contents of newly leased rows. Removes rows whose update a trigger ignored.
 void LeaseClaims::read_taken(std::vector<ClaimedRow>& rows) {
     auto inputs = inputs_of(rows);
     inputs.expiry = rows.front().token.value();
@@ -235,7 +240,8 @@ void LeaseClaims::read_taken(std::vector<ClaimedRow>& rows) {
     });
 }
 
-// With their attempt; what the database cannot be told of returns when its lease ends.
+// Releases rows whose contents could not be loaded and refunds their attempts. If that fails too,
+// the jobs are redelivered when their leases expire.
 void LeaseClaims::return_unread(const std::vector<ClaimedRow>& rows) noexcept try {
     for (const auto& row : rows) release(row.content, row.token.value(), true);
 } catch (...) {
@@ -263,7 +269,7 @@ void LeaseClaims::take(std::vector<ClaimedRow>& rows, Inputs inputs, const Ask& 
     std::erase_if(rows, [&](const ClaimedRow& row) { return !is_taken(row, ask); });
 }
 
-// A trigger may have kept it as it was.
+// Checks that the lease was written; a trigger may have ignored the update.
 bool LeaseClaims::is_taken(const ClaimedRow& row, const Ask& ask) const {
     Inputs inputs;
     inputs.id = row.content.id;
@@ -272,7 +278,8 @@ bool LeaseClaims::is_taken(const ClaimedRow& row, const Ask& ask) const {
     return found.rows() > 0 && read_claimed(look.statement(), found, 0).token == row.token;
 }
 
-// Fewer rows than were asked for, behind a row: there may be more at the head.
+// A short claim that started at the cursor may have missed rows at the head. It is therefore
+// reported as full, or repeated from the head if it found nothing.
 Claimed LeaseClaims::claim(std::size_t n, std::stop_token stop) {
     if (queue_.table.all_groups()) {
         auto rows = queue_.gate->pass([&] {
@@ -314,7 +321,8 @@ Claimed LeaseClaims::keep(std::vector<ClaimedRow> rows, bool full) {
     return claimed;
 }
 
-// One end for all rows of a claim. Where it has passed, others may have them: those that nobody took go back with their attempt.
+// Throws if the claim took so long that the lease, which is the same for all its rows, has already
+// expired. First releases the rows that no other worker has claimed, and refunds their attempts.
 void LeaseClaims::refuse_late(const std::vector<ClaimedRow>& rows) {
     if (rows.empty() || rows.front().token > queue_.clock.now()) return;
     for (const auto& row : rows) {
@@ -323,8 +331,8 @@ void LeaseClaims::refuse_late(const std::vector<ClaimedRow>& rows) {
     throw Error(
         ErrorCode::database,
         fmt::format(
-            "the answer to a claim took longer than the lease of {} ms, so its {} rows were given back "
-            "unstarted: use longer leases, or find out what holds the database up",
+            "a claim took longer than the lease of {} ms, so its {} jobs were released "
+            "without running: use longer leases, or check why the database is slow",
             queue_.lease.count(), rows.size()));
 }
 
@@ -364,7 +372,8 @@ void LeaseClaims::release(const Content& job, Timestamp token, bool unstarted) {
         unstarted ? settlement_calls(
                         queue_, job, {.kind = Outcome::Kind::retry, .unstarted = true}, token)
                   : SettlementCalls{queue_.statements.retry.call(inputs)};
-    const db::Limits limits{.lock = std::chrono::seconds(1)}; // else it returns when its lease ends
+    // After a lock timeout, the job is redelivered when its lease expires.
+    const db::Limits limits{.lock = std::chrono::seconds(1)};
     static_cast<void>(queue_.database.write(calls, limits));
 }
 

@@ -1,4 +1,5 @@
-// The lease form: the claim writes an expiry into the row, and the expiry is the delivery's token.
+// The lease claim strategy. A claim writes an expiry time into the row, and that value serves as
+// the fencing token for renewals and the settlement.
 #pragma once
 
 #include "claim/claims.hpp"

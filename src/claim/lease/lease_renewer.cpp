@@ -1,4 +1,4 @@
-// The keeper's threads: one that knows when each line is due, and those that visit the lines.
+// The lease renewer's timer thread and the threads that run its tasks.
 #include "claim/lease/lease_renewer.hpp"
 
 #include <algorithm>
@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// For each task. What is due beyond that waits for the first that is done.
+// Maximum number of threads per Task. Further due work waits for one of them to become free.
 constexpr std::size_t max_visitors = 8;
 
 } // namespace
@@ -55,7 +55,7 @@ void LeaseRenewer::run() {
     while (!stopping_) {
         auto next = Timestamp::max();
         for (const auto task : {Task::renew, Task::tell_ends}) {
-            if (plan(task).visitors == max_visitors) continue; // they go on with what is due
+            if (plan(task).visitors == max_visitors) continue; // running threads pick up the work
             if (LeaseSet* line = take_due(task)) {
                 send_visitor(task, line, lock);
                 next = Timestamp::min();
@@ -74,7 +74,7 @@ void LeaseRenewer::send_visitor(Task task, LeaseSet* line, Lock& lock) {
     try {
         visitors_.push_back(
             std::async(std::launch::async, [this, task, line] { visit(task, line); }));
-    } catch (const std::system_error&) { // no more threads
+    } catch (const std::system_error&) { // cannot start a thread: run the task on this one
         lock.unlock();
         visit(task, line);
         lock.lock();
@@ -94,7 +94,7 @@ void LeaseRenewer::visit(Task task, LeaseSet* line) {
     }
 }
 
-// Null if none is due. The line says itself when it wants the next visit.
+// Removes and returns the next due LeaseSet, or null if none is due. The set reschedules itself.
 LeaseRenewer::LeaseSet* LeaseRenewer::take_due(Task task) {
     auto& agenda = plan(task).agenda;
     if (agenda.empty() || plan(task).next() > clock_.now()) return nullptr;
@@ -105,7 +105,8 @@ LeaseRenewer::LeaseSet* LeaseRenewer::take_due(Task task) {
     return line;
 }
 
-// An instant of the wall clock, waited for on the steady clock: the wall clock may jump, so it is looked at again now and then.
+// Waits for a wall-clock time using the steady clock. Returns after `max_sleep_` at the latest, so
+// that a jump of the wall clock is noticed.
 void LeaseRenewer::sleep_until(Lock& lock, Timestamp instant) {
     if (instant == Timestamp::max()) return changed_.wait(lock);
     const auto wait = std::min<std::chrono::microseconds>(instant - clock_.now(), max_sleep_);

@@ -1,4 +1,5 @@
-// Renews the leases in work of a broker's subscriptions, one statement a subscription and round, and tells those that end all the same.
+// Renews the leases of a broker's subscriptions, in one batch per subscription, and reports leases
+// that expire anyway.
 #pragma once
 
 #include "claim/claims.hpp"
@@ -22,15 +23,17 @@
 
 namespace rowq::detail::claim {
 
-// One thread sleeps until a line is due. Its visit then has a thread of its own, since it may take long: a table may be
-// locked, and whoever hears of a lost lease may wait for something. Neither keeps other lines waiting. Safe to use from any thread.
+// A timer thread sleeps until a LeaseSet has a task due, then runs the task (a "visit") on a
+// separate visitor thread. Tasks can block on a locked table or in a lease-loss callback, and must
+// not delay other subscriptions. Thread safe.
 class LeaseRenewer {
-    // What a line is visited for.
+    // The work to do on a LeaseSet: renew its leases, or report those that have expired.
     enum class Task : std::uint8_t { renew, tell_ends };
 
 public:
-    // The leases of one subscription. Each line has a mutex, since it is asked several times a message; the keeper's is taken after it, never before,
-    // and only when a line wants to be visited earlier than it is expected to.
+    // The leases of one subscription. Each set has its own mutex because it is accessed several
+    // times per job; the renewer's mutex is needed only to reschedule a task. Lock order: the set's
+    // mutex first, then the renewer's.
     class LeaseSet {
     public:
         LeaseSet(LeaseRenewer& renewer, const Queue& queue, Reports reports);
@@ -43,7 +46,7 @@ public:
         void forget(LeaseTable::Number number) noexcept;
         [[nodiscard]] bool ended(LeaseTable::Number number, Timestamp now);
 
-        // Waits for a renewal under way, then keeps renewals off the lease; returns its tokens.
+        // Waits for any running renewal, suspends renewal of the lease and returns its tokens.
         [[nodiscard]] LeaseTable::Tokens begin_settling(LeaseTable::Number number);
 
         // Resumes renewal of a lease whose settlement will be retried.
@@ -53,7 +56,7 @@ public:
         // are locked or lost keep their token. Throws Error.
         void extend(std::span<const LeaseTable::Number> numbers, std::chrono::milliseconds extra);
 
-        // No more renewals.
+        // Stops all renewals permanently.
         void abandon() noexcept;
 
     private:
@@ -91,9 +94,10 @@ public:
         LeaseTable lease_table_;
         bool abandoned_ = false;
 
-        // Changed under the keeper's mutex. When it is expected for each task, as in the keeper's agenda; max(): not at all.
+        // When each Task is scheduled in the renewer's agenda; max() if it is not. Written under
+        // the renewer's mutex.
         std::array<std::atomic<Timestamp>, 2> expected_{Timestamp::max(), Timestamp::max()};
-        int visits_ = 0; // under way
+        int visits_ = 0; // number of tasks running on this set
     };
 
     explicit LeaseRenewer(const Clock& clock);
@@ -115,10 +119,10 @@ private:
     [[nodiscard]] LeaseSet* take_due(Task task);
     void sleep_until(Lock& lock, Timestamp instant);
 
-    // Of one task. No line comes later than its book says.
+    // The schedule for one Task. An entry may be earlier than its LeaseTable requires, never later.
     struct Plan {
         std::set<std::pair<Timestamp, LeaseSet*>> agenda;
-        std::size_t visitors = 0; // at work
+        std::size_t visitors = 0; // number of threads running this task
 
         [[nodiscard]] Timestamp next() const {
             return agenda.empty() ? Timestamp::max() : agenda.begin()->first;
@@ -130,11 +134,11 @@ private:
     std::mutex mutex_;
     std::condition_variable changed_;
     std::condition_variable left_;
-    std::array<Plan, 2> plans_; // of each task
+    std::array<Plan, 2> plans_; // indexed by Task
     std::chrono::microseconds max_sleep_ = std::chrono::hours(1);
     bool stopping_ = false;
-    std::vector<std::future<void>> visitors_; // threads; some have ended
-    std::jthread thread_;                     // last: it uses the rest
+    std::vector<std::future<void>> visitors_; // task threads, including finished ones
+    std::jthread thread_;                     // declared last: it uses the other members
 };
 
 } // namespace rowq::detail::claim

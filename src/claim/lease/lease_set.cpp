@@ -1,4 +1,4 @@
-// The leases of one subscription: kept, renewed in rounds, and told of.
+// Renews the leases of one subscription and reports those that expire or are lost.
 #include "claim/lease/lease_renewer.hpp"
 #include "claim/schema_tracker.hpp"
 
@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// Rows that somebody has locked are passed over.
+// Lock timeout for renewals. They skip locked rows, so it applies mainly to table locks.
 constexpr auto wait_for_table = 100ms;
 
 } // namespace
@@ -102,8 +102,9 @@ void LeaseRenewer::LeaseSet::extend(
     *queue_.oldest_lease = lease_table_.oldest_end();
 }
 
-// Called under the mutex after each change that may bring a visit forward. One that is put off is found to be early, and costs less than telling the
-// keeper each time a lease comes and goes.
+// Schedules the next renewal and expiry check. Call with the mutex held after any change that may
+// make them due sooner. They are never moved later: an early wake-up is cheaper than updating the
+// renewer for every job.
 void LeaseRenewer::LeaseSet::expect_visits() {
     if (abandoned_) return;
     const auto expect = [this](Task task, std::optional<Timestamp> at) {
@@ -168,7 +169,8 @@ Inputs LeaseRenewer::LeaseSet::inputs_of(const Round& round) const {
     return inputs;
 }
 
-// Bounded by a quarter of the lease: what is claimed meanwhile waits for its renewal.
+// Executes a renewal and returns the current token of each row that is still ours. The timeout is a
+// quarter of the lease (at least 1 s), because other leases cannot be renewed meanwhile.
 std::map<Id, Timestamp> LeaseRenewer::LeaseSet::send(
     const Round& round, Timestamp& expiry, std::chrono::milliseconds extra) const {
     if (!queue_.statements.custom_renew.empty()) {
@@ -198,11 +200,12 @@ db::Limits LeaseRenewer::LeaseSet::limits() const {
         .lock = wait_for_table};
 }
 
-// Where a renewal cannot tell which rows it has found. Those that are locked by others keep their token, if they have it.
+// Renewal for databases whose UPDATE cannot return rows: locks the available rows, then updates
+// them. A row locked by another session keeps its lease if it still has the old token.
 db::Results LeaseRenewer::LeaseSet::renew_free(
     const Round& round, db::Transaction& transaction, Inputs inputs,
     std::map<Id, Timestamp>& tokens) const {
-    tokens.clear(); // of a transaction that was undone
+    tokens.clear(); // discard the results of a rolled-back try
     const auto free = free_of(round, transaction, inputs);
     for (const auto& id : free) tokens.emplace(id, inputs.expiry);
     const bool look = free.size() < round.size();
@@ -220,7 +223,8 @@ db::Results LeaseRenewer::LeaseSet::renew_free(
     return results;
 }
 
-// All together. Where somebody has locked one of the rows, each by itself, so that the others go on.
+// Runs the custom renewal for all leases in one transaction. If a row is locked, renews each lease
+// separately so that the others succeed.
 std::map<Id, Timestamp> LeaseRenewer::LeaseSet::send_own(
     const Round& round, Timestamp expiry) const {
     try {
@@ -237,7 +241,7 @@ std::map<Id, Timestamp> LeaseRenewer::LeaseSet::send_own(
                 tokens.emplace(renewal.id, renewal.token);
                 continue;
             }
-            auto details = error.details(); // those before it may have the new end
+            auto details = error.details(); // earlier leases in this loop may have been renewed
             details.outcome_unknown = true;
             throw Error(error.code(), error.text(), std::move(details));
         }
@@ -245,18 +249,19 @@ std::map<Id, Timestamp> LeaseRenewer::LeaseSet::send_own(
     return tokens;
 }
 
-// The user's statement changes a row, or not; what the row holds then decides. Another token than the old one is ours only where it has changed
-// something.
+// Runs the custom renewal for each lease and reads the row's token back. A new token counts as ours
+// only if the statement changed a row; otherwise another worker has claimed the job.
 std::map<Id, Timestamp> LeaseRenewer::LeaseSet::renew_with_custom_sql(
     const Round& round, Timestamp expiry) const {
     const auto& own = queue_.statements.custom_renew;
     const auto& look = queue_.statements.look;
     std::map<Id, Timestamp> tokens;
     const auto work = [&](db::Transaction& transaction) {
-        tokens.clear(); // of a transaction that was undone
+        tokens.clear(); // discard the results of a rolled-back try
         auto inputs = inputs_of(round);
         inputs.expiry = expiry;
-        const bool waits = queue_.statements.tokens.empty(); // for locked rows
+        // Whether the renewal waits for locked rows instead of skipping them.
+        const bool waits = queue_.statements.tokens.empty();
         const auto free = waits ? std::vector<Id>() : free_of(round, transaction, inputs);
         std::vector<db::Call> calls;
         for (const auto& renewal : round) {
@@ -286,7 +291,7 @@ std::map<Id, Timestamp> LeaseRenewer::LeaseSet::renew_with_custom_sql(
     return tokens;
 }
 
-// The rows that still have their token, and that nobody else has locked.
+// Locks and returns the rows that still have our token and are not locked by another session.
 std::vector<Id> LeaseRenewer::LeaseSet::free_of(
     const Round& round, db::Transaction& transaction, const Inputs& inputs) const {
     const auto& renewable = queue_.statements.renewable;
@@ -310,7 +315,8 @@ std::map<Id, Timestamp> LeaseRenewer::LeaseSet::read_tokens(
     return tokens;
 }
 
-// A row that still has the old token is locked by somebody for now.
+// Applies the results of a round. A row that still has its old token was skipped because another
+// session had locked it.
 void LeaseRenewer::LeaseSet::answered(
     Lock& lock, const Round& round, const std::map<Id, Timestamp>& tokens) {
     std::vector<LeaseTable::Concerned> lost;
@@ -342,12 +348,12 @@ void LeaseRenewer::LeaseSet::failed(
     end_round();
     lock.unlock();
     if (error.cause() == ErrorCause::lock_not_available)
-        return; // should a lease end by it, that is told
+        return; // not reported unless a lease expires as a result
     reports_.error(queue_.located(
         Error(error.code(), "renewing leases failed: " + error.text(), error.details())));
 }
 
-// The next one comes after a pause: what could not be renewed now cannot be in a moment.
+// Delays the next round, because a renewal that just failed would probably fail again.
 void LeaseRenewer::LeaseSet::end_round() {
     const auto pause = std::min<std::chrono::microseconds>(1s, queue_.lease / 8);
     lease_table_.end_round(queue_.clock.now() + pause);

@@ -1,4 +1,4 @@
-// State changes of leases.
+// Lease state transitions.
 #include "claim/lease/lease_table.hpp"
 
 #include <algorithm>
@@ -171,7 +171,8 @@ void LeaseTable::extended(Number number, Timestamp token, bool certain) {
 
 void LeaseTable::add_renewals(Number number, std::vector<Renewal>& round) const {
     const auto& lease = leases_.at(number);
-    // A renewal is answered by row id, so a superseded lease would adopt its successor's token.
+    // Renewal results are matched by row id, so a superseded lease must be left out or it would
+    // adopt its successor's token.
     const auto newest = newest_.find(lease.id);
     if (lease.state != State::renewing && (newest == newest_.end() || newest->second != number))
         return;

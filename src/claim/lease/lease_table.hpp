@@ -1,4 +1,4 @@
-// The leases in work, what may be done with each, and when: pure, driven by threads, tested without any.
+// Tracks the state and renewal schedule of active leases, without I/O, threads or a clock.
 #pragma once
 
 #include "claim/cancellation.hpp"
@@ -17,21 +17,25 @@
 
 namespace rowq::detail::claim {
 
-// A lease is held, renewing (a statement that may change its token is under way), settling (its owner has it) or lost. Renewing and
-// settling exclude each other. Both instants, of the next round and of the next end, follow from all leases each time they are asked for:
-// whoever sleeps until one of them is to be woken when it changes. Not thread safe: the caller locks.
+// A lease is held, renewing (a statement that may change its token is in flight), settling (its
+// outcome is being committed) or lost. It is never renewing and settling at once. Its token is the
+// expiry time stored in the row. Leases are renewed in batches, called rounds.
+//
+// Any change can move next_round() and next_end(); the owner must then wake the thread that sleeps
+// until those times. Not thread safe.
 class LeaseTable {
 public:
-    using Number = std::uint64_t; // of a lease in this book, never reused
+    using Number = std::uint64_t; // identifies a lease in this table; never reused
 
-    // A lease to renew, by a token it may have. A lease whose last renewals had an unknown outcome is asked for by each token.
+    // A lease to renew and the token expected in its row. If earlier renewals had an unknown
+    // outcome, the lease gets one Renewal for each possible token.
     struct Renewal {
         Number number = 0;
         Id id;
         Timestamp token;
     };
 
-    // A delivery that has to hear of its lease.
+    // A job that must be notified that its lease has expired or is lost.
     struct Concerned {
         Id id;
         std::shared_ptr<Cancellation> signal;
@@ -39,7 +43,7 @@ public:
 
     using Tokens = db::SmallVector<Timestamp, 2>;
 
-    // entries: where the leases are kept, which come and go with each message.
+    // `entries` allocates the lease records, which are created and destroyed for every job.
     explicit LeaseTable(
         std::chrono::microseconds length,
         std::pmr::memory_resource* entries = std::pmr::get_default_resource())
@@ -47,32 +51,37 @@ public:
 
     Number add(Id id, Timestamp token, std::shared_ptr<Cancellation> signal);
 
-    // The row was claimed again, so an older lease of it is lost. Empty: there is none, or its settlement, which is under way, will find out.
+    // Call when a row is claimed again. Marks its previous lease as lost and returns the job to
+    // notify. Empty if there is no such lease, or if its running settlement will detect the loss.
     [[nodiscard]] std::optional<Concerned> supersede(const Id& id);
 
     void remove(Number number);
 
-    // When the next round is due: half a lease before the first end, or after the pause that a failed round asked for. Empty: nothing is held, or a
-    // round is under way.
+    // When the next round is due: half a lease before the earliest expiry, but not before the time
+    // passed to end_round(). Empty if no lease is held or a round is in progress.
     [[nodiscard]] std::optional<Timestamp> next_round() const;
 
-    // held -> renewing, for every lease past a quarter of its life, so that leases claimed near each other share their rounds.
+    // held -> renewing, for every lease that has used a quarter of its length, so that leases
+    // claimed at similar times share a round.
     [[nodiscard]] std::vector<Renewal> begin_round(Timestamp now);
 
-    // The answers to a round, one a lease, then its end.
+    // To finish a round, call renewed(), lost() or failed() for each lease, then end_round().
     void renewed(Number number, Timestamp token); // renewing -> held with its new token
-    // renewing -> lost: another token is in the row, or no row. Empty: it was lost before.
+    // renewing -> lost: the row is gone or has another token. Empty if the lease was already lost.
     [[nodiscard]] std::optional<Concerned> lost(Number number);
-    // renewing -> held with the old token. `maybe`: the token it has if the statement took effect after all.
+    // renewing -> held with the old token. If the renewal's outcome is unknown, `maybe` is the
+    // token that it may have written.
     void failed(Number number, std::optional<Timestamp> maybe = std::nullopt);
     void end_round(Timestamp next_not_before);
 
-    // When the next lease ends that nobody was told of, renewing or not.
+    // The earliest expiry of a held or renewing lease that ended() has not reported yet.
     [[nodiscard]] std::optional<Timestamp> next_end() const;
-    // Those that have ended by now, each once. They are still renewed: the row may be untouched.
+    // Returns the leases that have expired since the last call. They are still renewed, because
+    // their rows may not have been claimed by another worker yet.
     [[nodiscard]] std::vector<Concerned> ended(Timestamp now);
 
-    // held -> settling; false while renewing: wait for the round and ask again. True for lost leases too: the settlement finds out.
+    // held -> settling. Returns false while the lease is renewing; call again after the round.
+    // Returns true for a lost lease, whose settlement then detects the loss.
     [[nodiscard]] bool begin_settling(Number number);
 
     // settling -> held: the settlement will be retried, and the lease is renewed until then.
@@ -82,13 +91,13 @@ public:
     // row may still hold an earlier token.
     void extended(Number number, Timestamp token, bool certain);
 
-    // Appends what a renewal of this lease has to ask for.
+    // Appends one Renewal for each token that the lease's row may hold.
     void add_renewals(Number number, std::vector<Renewal>& round) const;
 
-    // The tokens under which the lease may stand in its row, the likelier first.
+    // The tokens that the lease's row may hold, starting with the last confirmed one.
     [[nodiscard]] Tokens tokens(Number number) const;
 
-    // The earliest end of any lease that is held, renewing or settling; max() if there is none.
+    // The earliest expiry of any held, renewing or settling lease; max() if there is none.
     [[nodiscard]] Timestamp oldest_end() const noexcept;
 
     [[nodiscard]] std::size_t size() const noexcept { return leases_.size(); }
@@ -98,9 +107,9 @@ private:
     struct Lease {
         Id id;
         Timestamp token;
-        std::vector<Timestamp> maybe; // of renewals since, which may have taken effect
+        std::vector<Timestamp> maybe; // tokens of later renewals with an unknown outcome
         std::shared_ptr<Cancellation> signal;
-        std::size_t place = 0; // among those of its token
+        std::size_t place = 0; // index in by_end_[token]
         State state = State::held;
     };
 
@@ -112,11 +121,11 @@ private:
     std::chrono::microseconds length_;
     Number last_ = 0;
     std::pmr::unordered_map<Number, Lease> leases_;
-    std::pmr::unordered_map<Id, Number> newest_;          // lease of each row
-    std::map<Timestamp, std::vector<Number>> by_end_;     // the held and the renewing
+    std::pmr::unordered_map<Id, Number> newest_;          // the latest lease of each row
+    std::map<Timestamp, std::vector<Number>> by_end_;     // held and renewing leases by expiry
     std::pmr::map<Timestamp, std::size_t> settling_ends_; // number of settling leases per token
     Timestamp told_until_ = Timestamp::min();
-    Timestamp not_before_ = Timestamp::min(); // the next round
+    Timestamp not_before_ = Timestamp::min(); // earliest start of the next round
     bool round_under_way_ = false;
 };
 

@@ -1,4 +1,4 @@
-// The rules between a subscription's options and its table.
+// Validates a subscription's options against its table description.
 #include "claim/preflight/config_checks.hpp"
 
 #include <rowq/table.hpp>
@@ -20,12 +20,11 @@ void check_order_by_key(const Request& request) {
     };
     const auto& table = request.table;
     if (!table.keyed())
-        wrong(
-            "ordered_by_key() orders rows by their partition key: name its column in the table's description");
+        wrong("ordered_by_key() needs a partition key column: add it to the table description");
     if (table.strategy() == ClaimStrategy::advisory)
-        wrong(
-            "a lock key and ordered_by_key() exclude each other: put the column of the partition key into the lock "
-            "key, which keeps its rows apart");
+        wrong("a lock key cannot be combined with ordered_by_key(): add the partition key "
+              "column to the lock key instead, so that jobs with the same key run one at a "
+              "time");
     if (table.isolation().value_or(Isolation::read_committed) != Isolation::read_committed)
         wrong(fifo_isolation);
 }
@@ -39,39 +38,41 @@ void check_config(const Request& request) {
     };
     if (options.workers < 1) wrong("a subscription needs at least one worker");
     if (options.max_in_flight.value_or(options.workers) < options.workers)
-        wrong("max_in_flight is at least the number of workers");
+        wrong("max_in_flight must be at least the number of workers");
     if (options.batch && !request.batches)
         wrong("batch() is for handlers that take std::span<const T>; this one takes single rows");
-    if (options.batch && *options.batch < 1) wrong("a batch has at least one row");
+    if (options.batch && *options.batch < 1) wrong("the batch size must be at least 1");
     if (options.max_in_flight && request.batches)
-        wrong("max_in_flight is for single rows: of batches, each worker has one");
-    if (options.poll_interval < 1ms) wrong("the poll interval is at least 1 ms");
+        wrong("max_in_flight does not apply to batch handlers: each worker runs one batch at a "
+              "time");
+    if (options.poll_interval < 1ms) wrong("the poll interval must be at least 1 ms");
     if (options.first_backoff < 0ms || options.max_backoff < options.first_backoff)
-        wrong("a back-off starts at 0 ms or more and ends no lower than it starts");
+        wrong("the initial backoff must be between 0 ms and the maximum backoff");
     if (options.lease && request.table.strategy() != ClaimStrategy::lease)
         wrong("a lease length is given, but the table has no locked_until column");
-    if (request.lease < 1s) wrong("a lease is at least 1 s");
-    if (options.max_attempts && *options.max_attempts < 1) wrong("max_attempts is at least 1");
+    if (request.lease < 1s) wrong("the lease must be at least 1 s");
+    if (options.max_attempts && *options.max_attempts < 1) wrong("max_attempts must be at least 1");
     if (options.max_attempts && options.dead_letter.empty())
-        wrong("max_attempts needs a dead letter: say where rows go with dead_letter()");
+        wrong("max_attempts needs a dead letter destination: set one with dead_letter()");
     if (!options.max_attempts && !options.dead_letter.empty())
-        wrong("a dead letter needs a cap: say after how many attempts with max_attempts()");
+        wrong("dead_letter() needs an attempt limit: set one with max_attempts()");
     if (options.max_attempts && !request.table.has(Role::attempt))
         wrong("max_attempts needs an attempt column in the table's description");
     if (options.dead_letter.empty() && options.on_decode_error &&
         options.on_decode_error->kind() == Outcome::Kind::dead_letter)
-        wrong("rows that do not decode are to become dead letters, but no dead letter is declared");
+        wrong("on_decode_error() dead-letters jobs, but no dead letter is declared: set a "
+              "destination with dead_letter()");
     if (!options.dead_letter.empty() &&
         options.dead_letter ==
             (request.table.has(Role::queue) ? request.group : request.table.name()))
-        wrong("the dead letter is the queue itself");
+        wrong("the dead letter destination is the queue itself: choose another queue or table");
     if (options.ordered_by_key) check_order_by_key(request);
     if (options.custom.lock.empty() != options.custom.unlock.empty())
-        wrong("lock and unlock of your own come together");
+        wrong("custom lock and unlock statements must be set together");
     if (!options.custom.lock.empty() && request.table.strategy() != ClaimStrategy::advisory)
-        wrong("lock and unlock of your own are for tables with a lock_key");
+        wrong("custom lock and unlock statements need a table with a lock_key");
     if (!options.custom.renew.empty() && request.table.strategy() != ClaimStrategy::lease)
-        wrong("a renewal of your own is for tables with a locked_until column");
+        wrong("a custom renew statement needs a table with a locked_until column");
 }
 
 } // namespace rowq::detail::claim

@@ -1,4 +1,4 @@
-// Opening a subscription: every check with the words that say what to mend.
+// The startup checks of a subscription and their error messages.
 #include "claim/preflight/startup_checks.hpp"
 
 #include "claim/custom_statements.hpp"
@@ -20,7 +20,8 @@ namespace rowq::detail::claim {
 
 namespace {
 
-constexpr std::chrono::milliseconds max_skew{10'000}; // where it moves due times and no leases
+// Clock skew allowed for tables without leases, where skew only shifts due times.
+constexpr std::chrono::milliseconds max_skew{10'000};
 
 void check_isolation(db::Database& database, const Request& request, const sql::Dialect& dialect) {
     const auto level = request.table.isolation();
@@ -28,39 +29,40 @@ void check_isolation(db::Database& database, const Request& request, const sql::
     if (!why.empty())
         refuse(
             request, ErrorCode::invalid_config,
-            fmt::format("the isolation level {} cannot be had: {}", to_string(*level), why));
+            fmt::format("the isolation level {} is not supported: {}", to_string(*level), why));
     if (request.writes && request.table.strategy() == ClaimStrategy::lease &&
         level > Isolation::read_committed && database.file_locks() == nullptr)
         refuse(
             request, ErrorCode::invalid_config,
-            "a lease is renewed beside the transaction that its handler writes in, and above read_committed the "
-            "two conflict: declare read_committed, or use the row lock form");
+            "lease renewals conflict with the handler's transaction at isolation levels "
+            "above read_committed: declare read_committed, or use the row-lock strategy");
 }
 
-// By what the server says of itself: MariaDB answers to mysql:// too.
+// Uses the kind that the server reports, because a mysql:// URL may also lead to MariaDB.
 void check_server(const Request& request, const db::Server& server) {
     if (server.shares_sessions && request.table.strategy() == ClaimStrategy::advisory)
         refuse(
             request, ErrorCode::invalid_config,
-            "advisory locks belong to a session, and the proxy in front of the server hands sessions on between "
-            "transactions: connect to the server itself, have the proxy pool whole sessions (PgBouncer: pool_mode = "
-            "session), or use the row lock or the lease form");
+            "advisory locks need a dedicated session, but the connection goes through a "
+            "transaction-pooling proxy: connect directly to the server, enable session "
+            "pooling (PgBouncer: pool_mode = session), or use the row-lock or lease strategy");
     const bool in_order = request.table.fifo() || request.options.ordered_by_key;
     if (!server.locks_names && (in_order || request.table.strategy() == ClaimStrategy::advisory))
         refuse(
             request, ErrorCode::invalid_config,
             fmt::format(
-                "{} needs advisory locks, which this server lacks by its PostgresDialect: use the row lock or the "
-                "lease form, without an order",
-                in_order ? "an order of rows" : "the advisory lock form"));
+                "{} needs advisory locks, which this server lacks according to its "
+                "PostgresDialect: use the row-lock or lease strategy, without FIFO groups or "
+                "ordered_by_key()",
+                in_order ? "ordered delivery" : "the advisory strategy"));
     const auto& dialect = sql::dialect_for(server.kind);
     const auto oldest = dialect.oldest_server();
     if (std::pair(server.major, server.minor) >= std::pair(oldest.major, oldest.minor)) return;
     refuse(
         request, ErrorCode::server_too_old,
         fmt::format(
-            "{} {} is too old: the {} form needs {}.{} or newer", dialect.name(), server.version,
-            to_string(request.table.strategy()), oldest.major, oldest.minor));
+            "{} {} is too old: the {} strategy needs {}.{} or newer", dialect.name(),
+            server.version, to_string(request.table.strategy()), oldest.major, oldest.minor));
 }
 
 db::Result ask(db::Database& database, const sql::Statement& statement, const Request& request) {
@@ -79,7 +81,7 @@ db::Result ask_columns(
         refuse(
             request, ErrorCode::schema,
             fmt::format(
-                "the database's user lacks a right that the subscription needs: {}", grant));
+                "the database user lacks a privilege that the subscription needs: {}", grant));
     }
 }
 
@@ -138,7 +140,7 @@ void check_obstacles(db::Database& database, const sql::Dialect& dialect, const 
     refuse(
         request, ErrorCode::schema,
         fmt::format(
-            "the database's user lacks rights that the subscription needs: {}",
+            "the database user lacks privileges that the subscription needs: {}",
             fmt::join(missing, "; ")));
 }
 
@@ -203,13 +205,13 @@ auto statements_by_name(const QueueStatements& s) {
         {"ack", &s.ack_found},
         {"retry", &s.retry},
         {"retry_after", &s.retry_after},
-        {"give back", &s.release},
-        {"give back", &s.release_later},
-        {"a look at a row", &s.look},
+        {"release", &s.release},
+        {"release", &s.release_later},
+        {"inspecting a row", &s.look},
         {"renew", &s.renew},
         {"renew", &s.renewable},
         {"renew", &s.tokens},
-        {"a look for due rows", &s.due_groups},
+        {"polling for due jobs", &s.due_groups},
         {"unfinished", &s.unfinished},
         {"unreadable", &s.unreadable},
         {"unlock", &s.unlock},
@@ -218,12 +220,13 @@ auto statements_by_name(const QueueStatements& s) {
         {"fetch", &s.fetch}};
     for (const auto& statement : s.before_claim) named.emplace_back("claim", &statement);
     for (const auto& statement : s.lock_next) named.emplace_back("claim", &statement);
-    for (const auto& own : s.custom) named.emplace_back("a settlement of your own", &own);
+    for (const auto& own : s.custom) named.emplace_back("a custom settlement", &own);
     for (const auto& statement : s.dead_letter) named.emplace_back("dead letter", &statement);
     return named;
 }
 
-// Each on the server, under its own name, so that an error says which one it refuses. MySQL tells missing rights here, one at a time.
+// Prepares each statement separately on the server, so that an error can name it. MySQL reports
+// missing privileges at this point, one per statement.
 void check_statements(db::Database& database, const Request& request, const QueueStatements& s) {
     std::vector<std::string> denied;
     for (const auto& [name, statement] : statements_by_name(s)) {
@@ -248,15 +251,17 @@ void check_statements(db::Database& database, const Request& request, const Queu
     if (!denied.empty()) refuse_privileges(request, denied);
 }
 
-// One row where the next must wait for it, or where the transaction that holds it looks at no other.
+// Returns the batch size. It is 1 for FIFO groups, whose jobs run one at a time, and at isolation
+// levels where the claim's transaction may read only its own row.
 std::size_t batch_of(const Request& request, const Table& table) {
     constexpr std::size_t by_default = 100;
     const bool several = request.batches && !table.fifo() && !table.keeps_apart();
     return several ? request.options.batch.value_or(by_default) : 1;
 }
 
-// What a handler writes in the transaction that holds its row is, where no level is declared, as isolated as the user's other transactions. Other handlers
-// would gain nothing by it, and a conflict could cost them the row lock.
+// If no isolation level is declared, a handler that writes in its row-lock transaction gets the
+// server's default level, like the application's other transactions. Other handlers do not: they
+// would gain nothing, and a conflict could cost them the row lock.
 Table isolated(
     db::Database& database, const sql::Dialect& dialect, const Request& request, Table table) {
     if (!request.writes) return table;
@@ -271,13 +276,13 @@ Table isolated(
     return table;
 }
 
-// Else the first settlement would find out, after its handler has run.
+// Without this check, a missing privilege would surface only after the first handler has run.
 void check_privileges(
     db::Database& database, const sql::Dialect& dialect, const Request& request,
     const sql::Catalog& catalog) {
     database.check_writable();
     if (database.file_locks() != nullptr && request.table.strategy() != ClaimStrategy::lease)
-        static_cast<void>(database.file_locks()->try_lock(0)); // makes the folder that holds need
+        static_cast<void>(database.file_locks()->try_lock(0)); // creates the lock directory
     const auto grants = texts_of(
         database, dialect.missing_privileges(request.table, catalog, moves_to(request)), request);
     if (!grants.empty()) refuse_privileges(request, grants);
@@ -289,7 +294,8 @@ void check_clock(
     const Request& request) {
     const bool lease = request.table.strategy() == ClaimStrategy::lease;
     const auto statement = dialect.server_clock();
-    const auto before = clock.now(); // asked in every form: one that follows the server begins here
+    // Read the clock for every strategy: a database-based clock synchronizes on first use.
+    const auto before = clock.now();
     if ((!lease && !request.table.has(Role::retry_after)) || statement.empty()) return;
     const auto result = ask(database, statement, request);
     const auto after = clock.now();
@@ -301,11 +307,11 @@ void check_clock(
     refuse(
         request, ErrorCode::invalid_config,
         fmt::format(
-            "this host's clock is {} ms {} the database's, {}: set the clocks right (NTP){} take the database's "
-            "(BrokerOptions::clock)",
+            "this host's clock is {} ms {} the database's, {}: synchronize the clocks "
+            "(NTP){} use the database clock (BrokerOptions::clock)",
             std::abs(skew.count()), skew.count() > 0 ? "ahead of" : "behind",
             lease ? fmt::format("more than a quarter of the lease of {} ms", request.lease.count())
-                  : "and delayed rows would start that much off",
+                  : "so delayed jobs would start early or late by that amount",
             lease ? ", use longer leases, or" : " or"));
 }
 
@@ -318,8 +324,8 @@ std::vector<std::string> time_limits(
     for (std::size_t row = 0; row < result.rows(); ++row) {
         const auto name = db::as_text(result.at(row, 0)).value_or("");
         found.push_back(fmt::format(
-            "{} is {}: the server ends the session of a handler that runs longer, and its row returns; "
-            "set it to 0 for rowq's user, or use the lease form",
+            "{} is {}: if a handler runs longer, the server closes its session and the job "
+            "is redelivered; set it to 0 for rowq's user, or use the lease strategy",
             name, db::as_text(result.at(row, 1)).value_or("")));
     }
     return found;
@@ -334,7 +340,7 @@ std::vector<std::string> warnings(
     return found;
 }
 
-// "timestamp(3) with time zone": three digits of a second.
+// Returns the precision of the lease column, such as 1 ms for "timestamp(3) with time zone".
 std::chrono::microseconds step_of_leases(const Table& table, const sql::Catalog& catalog) {
     std::chrono::microseconds step{1};
     const auto* column =
@@ -344,7 +350,8 @@ std::chrono::microseconds step_of_leases(const Table& table, const sql::Catalog&
     return step;
 }
 
-// Rows without a key would belong to no group.
+// Applies ordered_by_key(). Rejects a nullable key column, because a job without a key would belong
+// to no FIFO group.
 Table ordered(const Request& request, const sql::Catalog& catalog) {
     Table table = request.table;
     if (!request.options.ordered_by_key) return table;
@@ -353,8 +360,8 @@ Table ordered(const Request& request, const sql::Catalog& catalog) {
         refuse(
             request, ErrorCode::schema,
             fmt::format(
-                "ordered_by_key() needs a partition key in every row: declare the column \"{}\" NOT NULL, and "
-                "give rows that wait for no other a key of their own",
+                "ordered_by_key() needs a partition key in every row: declare the column \"{}\" "
+                "NOT NULL, and give a unique key to each job that needs no ordering",
                 column->name));
     table.order_by_key();
     return table;

@@ -1,4 +1,4 @@
-// The checks that stand between a subscription and its first claim.
+// Validates a subscription against the database before its first claim.
 #pragma once
 
 #include "claim/preflight/config_checks.hpp"
@@ -12,12 +12,13 @@ namespace rowq::detail::claim {
 
 struct Opened {
     Queue queue;
-    std::vector<std::string> warnings; // what works but should be mended
+    std::vector<std::string> warnings; // problems that do not prevent startup
 };
 
-// All checks, in the order in which a user would mend what they find: declaration, version, table, columns, types, statements, clock; then
-// warnings.
-// Throws Error declaration, server_too_old, schema, database, connect.
+// Prepares the queue and runs all checks in the order in which a user would fix the problems:
+// configuration, server version, table, columns, types, statements, privileges and clock.
+//
+// Throws Error with `invalid_config`, `server_too_old`, `schema`, `database` or `connect`.
 [[nodiscard]] Opened open_queue(
     db::Database& database, const Clock& clock, const sql::Dialect& dialect, Request request);
 

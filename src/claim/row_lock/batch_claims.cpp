@@ -1,4 +1,4 @@
-// One transaction holds all rows of a batch while the handler runs, and commits what became of each.
+// One transaction locks all rows of a batch while the handler runs, then commits their outcomes.
 #include "claim/row_lock/batch_claims.hpp"
 
 #include "claim/row_lock/row_locks.hpp"
@@ -15,14 +15,14 @@ namespace rowq::detail::claim {
 
 namespace {
 
-// Shared by the rows that are still held: when the last is gone, the transaction ends.
+// Shared by the jobs of a batch. The transaction ends when the last reference is dropped.
 using SharedSession = std::shared_ptr<WatchedSession>;
 
 class HeldInBatch final : public Held {
 public:
     HeldInBatch(Content&& c, SharedSession s) : Held(std::move(c)), session(std::move(s)) {}
     void open_transaction() override {
-        throw Error(ErrorCode::invalid_config, "a handler of batches has no transaction");
+        throw Error(ErrorCode::invalid_config, "batch handlers cannot use a transaction");
     }
     void let_go() noexcept override { session->discard(); }
     SharedSession session;
@@ -44,7 +44,7 @@ public:
     void wake(std::string_view) override { locks_.freed(""); }
 
 private:
-    // By row; empty: settled.
+    // One error per job; empty if the job was settled.
     using Refusals = std::span<std::optional<Error>>;
 
     [[nodiscard]] std::optional<Error> commit(std::span<const Finished> batch, Refusals refusals);
@@ -57,7 +57,7 @@ private:
     const Queue& queue_;
     DisconnectMonitor& monitor_;
     Reports reports_;
-    std::mutex acquire_mutex_; // for connections
+    std::mutex acquire_mutex_; // serializes waiting for a pooled connection
     RowLocks locks_{queue_};
     const Prepared check_constraints_{queue_.dialect.check_constraints()};
 };
@@ -82,7 +82,7 @@ Claimed RowLockBatches::claim(std::size_t n, std::stop_token stop) {
     return claimed;
 }
 
-// One that is given back alone: the others keep their transaction.
+// Releasing an unstarted job leaves the transaction open for the rest of its batch.
 void RowLockBatches::settle(Finished finished, bool flush_now) {
     if (!finished.settlement.unstarted) {
         std::vector<Finished> batch;
@@ -104,7 +104,7 @@ void RowLockBatches::settle_batch(std::vector<Finished> batch, bool) {
     }
 }
 
-// Returns what all of them suffer together.
+// Returns the error that affects the whole batch, if any. Errors of single jobs go to `refusals`.
 std::optional<Error> RowLockBatches::commit(std::span<const Finished> batch, Refusals refusals) {
     auto session = std::move(*session_of(batch.front()));
     session.rest();
@@ -112,7 +112,8 @@ std::optional<Error> RowLockBatches::commit(std::span<const Finished> batch, Ref
         session.discard();
         return Error(
             ErrorCode::lock_lost,
-            "the connection that held the batch has ended; nothing was changed, its rows run again");
+            "the connection that held the batch's locks was lost; nothing was changed and "
+            "its jobs will be redelivered");
     }
     LockWaitWarning warning(reports_, batch.front().held->content.id, "settling the batch");
     const auto ran = db::ran([&] {
@@ -126,16 +127,17 @@ std::optional<Error> RowLockBatches::commit(std::span<const Finished> batch, Ref
             ran.error->details());
     return Error(
         ErrorCode::batch_rolled_back,
-        "the batch was rolled back as a whole, and its rows run again: " + ran.error->text(),
+        "the whole batch was rolled back and its jobs will be redelivered: " + ran.error->text(),
         ran.error->details());
 }
 
-// Together at first. Where that is refused, each half is tried, down to the row that it is refused for: it alone returns.
+// Settles all rows under one savepoint. On failure, bisects them, so that only the jobs that cause
+// the error return to the queue.
 void RowLockBatches::settle(
     db::Connection& session, std::span<const Finished> rows, Refusals refusals,
     LockWaitWarning& warning) {
     std::vector<db::Call> calls;
-    std::vector<std::size_t> first; // call of each row
+    std::vector<std::size_t> first; // index of each row's first call
     for (const auto& row : rows) {
         first.push_back(calls.size());
         for (auto& call : settlement_calls(queue_, row.held->content, row.settlement))
@@ -154,7 +156,7 @@ void RowLockBatches::settle(
         return;
     }
     if (db::ran([&] { return session.rollback_to_savepoint(), db::Results(); }).error)
-        throw Error(*settled.error); // it has ended the whole transaction
+        throw Error(*settled.error); // the error aborted the whole transaction
     if (rows.size() == 1) {
         refusals[0] = settlement_error(
             queue_, *settled.error, rows[0].settlement.kind, rows[0].held->content.id);

@@ -1,4 +1,4 @@
-// Batches in the row lock form.
+// The row-lock claim strategy for batch handlers.
 #pragma once
 
 #include "claim/claims.hpp"
@@ -7,7 +7,7 @@
 
 namespace rowq::detail::claim {
 
-// For databases whose sessions lock rows.
+// Requires a database with native row locks.
 [[nodiscard]] std::unique_ptr<Claims> row_lock_batches(
     const Queue& queue, DisconnectMonitor& monitor, Reports reports);
 

@@ -1,4 +1,5 @@
-// A transaction selects the row and stays open while the handler runs; the settling statement commits it.
+// The row-lock claim strategy. A transaction locks the row, stays open while the handler runs, and
+// commits with the settlement.
 #include "claim/row_lock/row_lock_claims.hpp"
 
 #include "claim/row_lock/row_locks.hpp"
@@ -35,11 +36,11 @@ private:
     const Queue& queue_;
     DisconnectMonitor& monitor_;
     Reports reports_;
-    std::mutex acquire_mutex_; // for connections
+    std::mutex acquire_mutex_; // serializes waiting for a pooled connection
     RowLocks locks_{queue_};
 };
 
-// One row: each delivery in work has a transaction of its own.
+// Claims at most one job, because each job in flight needs its own transaction.
 Claimed RowLockClaims::claim(std::size_t, std::stop_token stop) {
     WatchedSession session(
         queue_.database.pool()->acquire_spare(acquire_mutex_, std::move(stop)), monitor_);
@@ -60,7 +61,8 @@ Claimed RowLockClaims::keep(RowLocks::Taken taken, WatchedSession session) {
     return claimed;
 }
 
-// Settlement, COMMIT, BEGIN and the next claim share a round trip, unless somebody waits for the connection.
+// Sends the settlement, COMMIT, BEGIN and the next claim in one round trip where possible. If
+// another thread is waiting for a connection, returns this one to the pool instead.
 std::optional<Claimed> RowLockClaims::settle_and_claim(Finished finished, std::stop_token stop) {
     const Id& id = finished.held->content.id;
     const auto kind = finished.settlement.kind;
@@ -91,7 +93,7 @@ std::optional<Claimed> RowLockClaims::settle_and_claim(Finished finished, std::s
     if (!conflict) taken.rows = locks_.read(claimed.results, begun);
     const bool all_groups = queue_.table.all_groups();
     if (taken.rows.empty() &&
-        (conflict || begun.behind() || all_groups)) { // there may be more at the head
+        (conflict || begun.behind() || all_groups)) { // due rows may remain at the head
         begun.ended();
         const bool holds_group = !conflict && claimed.results.front().rows() > 0;
         taken = locks_.take(*session, 1, all_groups && !conflict && !holds_group);
@@ -114,7 +116,8 @@ void RowLockClaims::settle_now(Held& held, const Settlement& settlement) {
     check_settled(queue_, *session, settled, settlement.kind, held.content.id);
 }
 
-// A conflict has ended the transaction that held the row. It is locked anew before others have found it, as a rule; else they run it.
+// Recovers after a conflict aborted the claim's transaction: locks the row again and repeats the
+// settlement. In the rare case that another worker claims the row first, the job runs again.
 db::Ran RowLockClaims::settle_again(
     db::Connection& session, const HeldBySession& held, std::span<const db::Call> settling,
     LockWaitWarning& warning) {
@@ -128,8 +131,8 @@ db::Ran RowLockClaims::settle_again(
                 read_claimed(statement, locked.back(), 0).content.attempt != held.content.attempt)
                 throw Error(
                     ErrorCode::lock_lost,
-                    "a conflict ended the transaction that held the row, and another worker has taken it "
-                    "since; nothing was changed, the row runs again");
+                    "a conflict aborted the transaction that locked the row, and another worker "
+                    "has since claimed it; nothing was changed and the job will be redelivered");
             return session.run(settling, {.commit = true, .lock_wait = &warning});
         });
         if (session.in_transaction()) session.rollback();

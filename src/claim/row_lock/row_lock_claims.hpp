@@ -1,4 +1,4 @@
-// The row lock form on a server with row locks.
+// The row-lock claim strategy for PostgreSQL, MySQL and MariaDB.
 #pragma once
 
 #include "claim/claims.hpp"

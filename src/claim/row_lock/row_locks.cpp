@@ -1,4 +1,4 @@
-// Which statements lock due rows, and in what order.
+// Chooses and runs the statements that lock due rows.
 #include "claim/row_lock/row_locks.hpp"
 
 #include "db/retrying.hpp"
@@ -39,8 +39,8 @@ RowLocks::Taken RowLocks::take(db::Connection& session, std::size_t n, bool begu
     }
 }
 
-// Above READ COMMITTED a transaction that looks for rows meets conflicts with all who change them, or waits for their locks. So one of its own finds the
-// row, and the one that keeps it looks at nothing else.
+// Above READ COMMITTED, a transaction that scans the queue conflicts with other workers or waits
+// for their locks. So a short transaction finds the row, and a second one locks only that row.
 db::Results RowLocks::take_apart(db::Connection& session, const Begun& begun) {
     for (;;) {
         auto found = session.run(calls(begun));
@@ -48,7 +48,7 @@ db::Results RowLocks::take_apart(db::Connection& session, const Begun& begun) {
         const auto row = read_claimed(queue_.statements.claim.statement(), found.back(), 0);
         auto locked = take_found(session, row.content.id, row.version);
         if (locked.back().rows() > 0) return locked;
-        session.rollback(); // somebody was faster
+        session.rollback(); // another worker claimed the row first
     }
 }
 
@@ -61,7 +61,8 @@ db::Results RowLocks::take_found(
     return session.run(calls, {.begin = true, .limits = queue_.limits()});
 }
 
-// Of all groups: finds one whose head may be claimed, then claims from it as its own subscription would.
+// For subscriptions to all FIFO groups: finds a group with a claimable head, then runs the
+// single-group claim on it.
 db::Results RowLocks::take_head(db::Connection& session) {
     RoundRobinCursor::Way way(round_, [&](const db::Call& call) {
         const db::Frame frame{.begin = !session.in_transaction(), .limits = queue_.limits()};
@@ -75,12 +76,12 @@ db::Results RowLocks::take_head(db::Connection& session) {
         inputs.group = groups.front();
         auto results = session.run(queue_.calls(queue_.statements.claim, inputs));
         if (results.back().rows() > 0) return results;
-        session
-            .rollback(); // somebody has locked the head, or was faster: the group is not ours to keep
+        // Another session has locked or claimed the head, so release the group lock.
+        session.rollback();
     }
 }
 
-// The same in one run for each group that it looks at.
+// Like take_head(), but finds a group and claims its head in one round trip.
 db::Results RowLocks::take_found_head(db::Connection& session) {
     WokenGroups::Round everywhere(woken_);
     db::Results results;
@@ -95,7 +96,7 @@ db::Results RowLocks::take_found_head(db::Connection& session) {
     }
 }
 
-// Empty: no group was told of alone.
+// Claims from notified FIFO groups only. Returns no results if all groups must be searched.
 db::Results RowLocks::take_woken_head(db::Connection& session) try {
     db::Results results;
     while (const auto group = woken_.next()) {
@@ -109,11 +110,12 @@ db::Results RowLocks::take_woken_head(db::Connection& session) try {
 } catch (const Error& error) {
     woken_.woken("");
     if (error.connection_lost() || error.retryable()) throw;
-    session.rollback(); // somebody has told of a group that the column cannot hold
+    session.rollback(); // a notification named a group that is invalid for the column's type
     return {};
 }
 
-// results: of the one before, if any. A group that it took, but whose head was not to be had, is let go.
+// Finds a FIFO group and claims its head. On entry, `results` holds those of the previous try, if
+// any. If that try locked a group without getting its head, the group is released first.
 void RowLocks::look_and_claim(
     db::Connection& session, const db::Call& look, db::Results& results) const {
     if (!results.empty() && results.front().rows() > 0) session.rollback();

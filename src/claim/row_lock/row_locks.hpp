@@ -1,4 +1,4 @@
-// Due rows, locked in a session's transaction.
+// Finds due rows and locks them in a session's transaction.
 #pragma once
 
 #include "claim/fifo/round_robin_cursor.hpp"
@@ -12,7 +12,7 @@
 
 namespace rowq::detail::claim {
 
-// Safe to use from several threads, each with a session of its own.
+// Thread safe, provided that each thread uses its own session.
 class RowLocks {
 public:
     using Begun = SharedClaimCursor::Begun;
@@ -21,24 +21,24 @@ public:
     explicit RowLocks(const Queue& queue) : queue_(queue) {}
 
     struct Taken {
-        Rows rows;              // up to as many as asked for, in claim order
-        bool everywhere = true; // looked for; else in groups alone that a row had come to
+        Rows rows;              // at most the requested number, in claim order
+        bool everywhere = true; // false: only notified FIFO groups were searched
     };
 
-    // The transaction that it leaves open holds the rows. Serialization failures and deadlocks are retried inside.
-    // begun: a transaction is open, and holds nothing.
+    // Locks up to `n` rows and leaves their transaction open. Retries serialization failures and
+    // deadlocks. Pass `begun` if the session already has an open transaction that holds no locks.
     [[nodiscard]] Taken take(db::Connection& session, std::size_t n = 1, bool begun = false);
 
-    // The steps of a claim that travels with something else.
+    // The separate steps of take(), for a claim that shares a round trip with a settlement.
     [[nodiscard]] Begun begin() { return cursor_.begin(); }
     [[nodiscard]] Queue::ClaimCalls calls(const Begun& begun, std::size_t n = 1);
     [[nodiscard]] Rows read(db::Results& results, Begun& begun, bool everywhere = true);
 
-    // Locks a row anew that was found before: one result, of a row if it still stands as it did.
+    // Locks a previously found row again. Returns one result, which has no row if the row changed.
     [[nodiscard]] db::Results take_found(
         db::Connection& session, const Id& id, const Value& version) const;
 
-    // A row may have come back to the queue, or entered it.
+    // Call when a job may have been added or returned to the queue.
     void freed(std::string_view group) {
         cursor_.freed();
         if (queue_.statements.claims_found_groups) woken_.woken(group);
@@ -46,7 +46,7 @@ public:
 
     void poll_all_groups() { woken_.woken(""); }
 
-    // After one that did not look everywhere: whether others have yet to be looked at.
+    // Whether FIFO groups remain to be searched after a claim that covered only notified groups.
     [[nodiscard]] bool more() const { return woken_.more(); }
 
 private:

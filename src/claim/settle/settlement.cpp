@@ -1,4 +1,4 @@
-// Which statements settle, and how their failures are told.
+// Chooses the statements for a settlement and builds its error messages.
 #include "claim/settle/settlement.hpp"
 
 #include "claim/custom_statements.hpp"
@@ -12,7 +12,7 @@ namespace rowq::detail::claim {
 
 namespace {
 
-// None where letting go is enough.
+// Returns no statements if releasing the lock is enough.
 std::span<const Prepared> statements_for(
     const QueueStatements& statements, const Settlement& settlement) {
     const auto one = [](const Prepared& statement) {
@@ -36,7 +36,7 @@ std::span<const Prepared> statements_for(
 
 } // namespace
 
-// Not where the settlement was refused: its subscription makes a pause.
+// Skips the claim if the settlement failed, because the subscription then backs off.
 std::optional<Claimed> SettledAtOnce::settle_and_claim(Finished finished, std::stop_token stop) {
     if (!settled(std::move(finished))) return std::nullopt;
     return claim(1, std::move(stop));
@@ -123,10 +123,11 @@ Error unchanged_error(
     const auto row = read_claimed(queue.statements.look.statement(), looked.front(), 0);
     if (lease &&
         (!row.token || std::find(tokens.begin(), tokens.end(), *row.token) == tokens.end()))
-        return error(lost, "the lease ended and another took the row over");
+        return error(lost, "the lease expired and another worker claimed the job");
     return error(
         ErrorCode::database,
-        "the row is there, but the database keeps it as it is (a policy, trigger, rule or view)");
+        "the row exists, but the database ignored the change; check for a policy, "
+        "trigger, rule or view");
 }
 
 } // namespace rowq::detail::claim

@@ -1,4 +1,4 @@
-// What the forms' settlements have in common.
+// Settlement code shared by all claim strategies.
 #pragma once
 
 #include "claim/claims.hpp"
@@ -11,7 +11,8 @@
 
 namespace rowq::detail::claim {
 
-// Forms whose settlement needs what holds the row: it is committed on the caller's thread.
+// Base class for strategies that must settle on the connection that holds the claim. They commit
+// synchronously on the caller's thread.
 class SettledAtOnce : public Claims {
 public:
     void settle(Finished finished, bool) final { static_cast<void>(settled(std::move(finished))); }
@@ -39,23 +40,25 @@ private:
     bool warned_ = false;
 };
 
-// The calls of one settlement, in their order; none for a retry by letting go. token: lease form only.
+// The statements of one settlement, in order. Empty for a retry that only has to release a lock.
+// `token` applies to the lease strategy only.
 using SettlementCalls = db::SmallVector<db::Call, 2>;
 [[nodiscard]] SettlementCalls settlement_calls(
     const Queue& queue, const Content& content, const Settlement& settlement,
     std::optional<Timestamp> token = std::nullopt);
 
-// The same error, told with the settlement's event and row.
+// Adds the outcome's name and the job's id to `error`.
 [[nodiscard]] Error settlement_error(
     const Queue& queue, const Error& error, Outcome::Kind kind, const Id& id);
 
 [[nodiscard]] bool changed_nothing(const db::Results& results) noexcept;
 
-// Asks for the row whose settlement changed nothing.
+// Builds the query that inspects a row after its settlement changed nothing.
 [[nodiscard]] std::vector<db::Call> look_at(const Queue& queue, const Id& id);
 
-// What that look says: the row is gone or taken over by another token (lock_lost, lease_lost), or the database keeps it as it is: a refused
-// settlement like any other. tokens: those that the lease form tried.
+// Explains why a settlement changed nothing, given the result of look_at(). The code is `lock_lost`
+// or `lease_lost` if the row is gone or has another token, and `database` if the database ignored
+// the change. `tokens` are the lease tokens that were tried.
 [[nodiscard]] Error unchanged_error(
     const Queue& queue, Outcome::Kind kind, const Id& id, db::Results looked,
     std::span<const Timestamp> tokens = {});

@@ -1,4 +1,4 @@
-// Many settlements as the calls of one transaction.
+// Builds the statements that settle many jobs in one transaction.
 #include "claim/settle/settlement_batch.hpp"
 
 #include "claim/custom_statements.hpp"
@@ -64,7 +64,8 @@ std::vector<bool> SettlementBatch::changed(db::Results results) const {
         if (!acks.queue->statements.ack_found.empty()) ++call;
         const bool all = result.rows() == 1 && std::holds_alternative<Null>(result.at(0, 0));
         if (all || result.rows() == acks.ids.size()) continue;
-        std::set<std::pair<Id, Timestamp>> settled; // a row may be asked for by an older lease, too
+        // Match the token too: the batch may also contain an ack from an older lease on the row.
+        std::set<std::pair<Id, Timestamp>> settled;
         for (std::size_t i = 0; i < result.rows(); ++i) {
             auto row = query::read_claimed(acks.queue->statements.ack_many.statement(), result, i);
             settled.emplace(std::move(row.content.id), row.token.value());

@@ -1,4 +1,4 @@
-// Many settlements as the calls of one transaction.
+// Builds the statements that settle many jobs in one transaction.
 #pragma once
 
 #include "claim/settle/settlement.hpp"
@@ -9,27 +9,29 @@
 
 namespace rowq::detail::claim {
 
-// Acks of one table share a statement where the database has one for many; every other settlement has its own. Filled, sent, and asked then which
-// rows were in their place. Used again for the next transaction, it keeps its memory: half a megabyte for a thousand settlements, which costs more to
-// get from the system each time than they do.
+// Acks on the same table share a statement if the dialect supports that; every other settlement has
+// its own. Call add() for each job, execute calls(), and pass the results to changed().
+//
+// Reuse the object across transactions. A thousand settlements need about 500 kB, and allocating
+// that each time would cost more than the settlements themselves.
 class SettlementBatch {
 public:
     void clear() noexcept;
 
-    // number: the caller's, counted from 0 without gaps.
+    // `number` is the settlement's index in changed(). Numbers start at 0 and have no gaps.
     void add(
         std::size_t number, const Queue& queue, const Content& content,
         const Settlement& settlement, Timestamp token);
 
-    // To be sent as they stand; none is added after that.
+    // Returns the statements to execute in order. Call once, after the last add().
     [[nodiscard]] std::span<const db::Call> calls();
 
-    // For each number whether its row was changed. results: of calls().
+    // Given the results of calls(), returns for each settlement whether it changed its row.
     [[nodiscard]] std::vector<bool> changed(db::Results results) const;
 
 private:
     struct Acks {
-        const Queue* queue; // the first; the others ask the same
+        const Queue* queue; // the first of the queues that share this ack statement
         std::vector<std::size_t> numbers;
         std::vector<Id> ids;
         std::vector<Timestamp> tokens;
@@ -42,7 +44,7 @@ private:
     std::size_t count_ = 0;
     std::vector<Single> singles_;
     std::vector<Acks> acks_;
-    std::vector<db::Call> calls_; // of the singles, then of the acks
+    std::vector<db::Call> calls_; // for singles_ first, then for acks_
 };
 
 } // namespace rowq::detail::claim

@@ -1,4 +1,4 @@
-// The settler's thread, and what becomes of each outcome.
+// Commits batches of outcomes, and isolates and retries those that fail.
 #include "claim/settle/settler.hpp"
 
 #include "claim/custom_statements.hpp"
@@ -22,9 +22,11 @@ namespace {
 
 constexpr std::size_t max_together = 1'000;
 
-constexpr auto max_until_unlocked = 500ms; // for rows that stay so: each look costs something
+// Maximum retry delay for rows that stay locked. Retries back off because each costs a query.
+constexpr auto max_until_unlocked = 500ms;
 
-// Its row and key are free before anybody hears of it, and looks for the next.
+// Reports the result of a settlement. Releases the claim first, because the owner may immediately
+// try to claim the next job with the same key.
 void tell(Finished& item, const std::exception_ptr& refused) noexcept {
     item.held.reset();
     item.owner->settled(refused);
@@ -34,7 +36,7 @@ bool is_unreachable(const Error& error) {
     return error.connection_lost() || error.retryable() || error.code() == ErrorCode::connect;
 }
 
-// What is being handled.
+// Converts the current exception to an Error. Call from a catch block.
 Error database_error() {
     try {
         throw;
@@ -148,7 +150,7 @@ void Settler::settle_waiting(Lane& lane, Lock& lock) {
     lock.unlock();
     Round round{lane};
     settle_due(due, round);
-    due.clear(); // the leases and jobs of what is settled end here
+    due.clear(); // destroy the settled jobs outside the mutex
     lock.lock();
     for (auto* line : lines) --line->open_;
     for (auto& item : round.again) {
@@ -159,7 +161,8 @@ void Settler::settle_waiting(Lane& lane, Lock& lock) {
     answered_.notify_all();
 }
 
-// What is left keeps its order. Beyond what one commit takes, nothing is looked at: thousands may wait.
+// Removes the due outcomes from the lane and keeps the rest in order. Stops scanning after
+// `max_together`, because thousands may be waiting.
 Settler::Items Settler::take_due(Lane& lane, Lock&) {
     const auto now = std::chrono::steady_clock::now();
     Items due;
@@ -181,8 +184,9 @@ Settler::Items Settler::take_due(Lane& lane, Lock&) {
     return due;
 }
 
-// What is known to be locked waits. The others go all together; where that is refused, each subscription for itself, so that none waits for locks on
-// another's rows. What was locked goes alone: the others need not fail with it again.
+// Postpones outcomes whose table is known to be locked and tries the rest in one transaction. If
+// that fails, settles each subscription separately, so that none waits for locks on another's rows.
+// Outcomes that were blocked before run alone, so that they cannot fail a batch again.
 void Settler::settle_due(std::span<Item> due, Round& round) {
     const auto closed = std::stable_partition(due.begin(), due.end(), [](const Item& item) {
         return item.line->abandoned_ || !item.line->queue_.gate->closed();
@@ -212,7 +216,8 @@ void Settler::settle_due(std::span<Item> due, Round& round) {
     }
 }
 
-// Where the whole is refused, each half is tried: one row among a thousand costs ten more commits, not a thousand.
+// Commits outcomes of one subscription. If the batch is rejected, bisects it, so that finding one
+// bad row takes a logarithmic number of commits.
 void Settler::settle(std::span<Item> items, Round& round) {
     if (items.size() == 1) return settle_alone(items[0], round);
     if (waits_too_long(*items[0].line, round)) return postpone(items, round);
@@ -233,8 +238,8 @@ void Settler::settle(std::span<Item> items, Round& round) {
     settle(items.subspan(items.size() / 2), round);
 }
 
-// Skips jobs whose rows are still locked, unless they are exposed. A round allows only a few lock
-// waits, so the least recently tried go first.
+// Settles each job in its own transaction. Skips jobs whose rows are still locked, unless
+// is_exposed(). A round allows only a few lock waits, so the least recently tried go first.
 void Settler::sync_settle(std::span<Item> items, Round& round) {
     const auto known = std::stable_partition(items.begin(), items.end(), [](const Item& item) {
         return !item.locked || is_exposed(item);
@@ -248,7 +253,8 @@ void Settler::sync_settle(std::span<Item> items, Round& round) {
     for (auto& item : items) settle_alone(item, round);
 }
 
-// Empty: all have ended. Else what the database refuses the whole for; it is not known for whose sake.
+// Commits `items` in one transaction. Returns nothing if each was finished or scheduled for a
+// retry. Otherwise returns the database's error, and the caller must find the item that caused it.
 std::optional<Error> Settler::commit(std::span<Item> items, Round& round) {
     std::vector<bool> committed;
     try {
@@ -289,7 +295,7 @@ std::vector<bool> Settler::commit_together(std::span<const Item> items, Settleme
         db::retrying(database_, [&] { return database_.write(calls, limits); }));
 }
 
-// True if one of the tokens was in the row.
+// Tries each possible lease token. Returns true if one matched and the row was settled.
 bool Settler::commit_alone(const Item& item) {
     auto limits = item.line->queue_.limits();
     limits.lock = is_exposed(item) ? max_until_unlocked : wait_for_lock;
@@ -339,15 +345,18 @@ void Settler::settle_alone(Item& item, Round& round) {
                                 item.tokens)));
     } catch (const Error& error) {
         auto details = error.details();
-        details.outcome_unknown = false; // it only looked
+        details.outcome_unknown = false; // the failed statement was only a read
         failed(item, Error(error.code(), error.text(), std::move(details)), round);
     } catch (...) {
         tell(item, std::current_exception());
     }
 }
 
-// After a commit whose answer was lost, a token that is no longer in the row before its time is our own doing: nobody else may take the row
-// before then. Later it may be either's; a renewal of unknown outcome has made nothing sure.
+// Decides the result of a settlement that changed no row; null means success.
+//
+// If an earlier commit's reply was lost and the token is gone while the lease is still valid, that
+// commit succeeded, because no other worker could have claimed the row. After expiry the result is
+// unknown. The earliest token counts, since an unconfirmed renewal may have failed.
 std::exception_ptr Settler::verdict(const Item& item, const Error& unchanged) {
     const bool gone =
         unchanged.code() == ErrorCode::lease_lost || unchanged.code() == ErrorCode::lock_lost;
@@ -359,13 +368,15 @@ std::exception_ptr Settler::verdict(const Item& item, const Error& unchanged) {
     details.connection_lost = details.outcome_unknown = true;
     const Error error(
         ErrorCode::database,
-        "the connection was lost before the answer, and the lease has ended since: either this has settled the row, or somebody else has it",
+        "the connection was lost before the commit was confirmed, and the lease has "
+        "since expired; either the job was settled or another worker has claimed it",
         std::move(details));
     return std::make_exception_ptr(
         settlement_error(queue, error, item.settlement.kind, item.held->content.id));
 }
 
-// A database that is away is waited for while the lease lasts; a row that somebody has locked for longer, since nobody else can take it.
+// Retries or reports a failed settlement. An unreachable database is retried until the lease
+// expires. A locked row is retried indefinitely, because no other worker can claim it meanwhile.
 void Settler::failed(Item& item, const Error& error, Round& round) {
     const auto& queue = item.line->queue_;
     const auto end = *std::max_element(item.tokens.begin(), item.tokens.end());
@@ -374,7 +385,7 @@ void Settler::failed(Item& item, const Error& error, Round& round) {
     if ((!locked && (!is_unreachable(error) || queue.clock.now() >= end)) ||
         item.line->abandoned_) {
         auto details = error.details();
-        details.outcome_unknown = item.unknown; // by this try or one before
+        details.outcome_unknown = item.unknown; // includes earlier tries
         const auto why = settlement_error(
             queue, Error(error.code(), error.text(), std::move(details)), item.settlement.kind,
             item.held->content.id);
@@ -397,12 +408,13 @@ void Settler::failed(Item& item, const Error& error, Round& round) {
 
 namespace {
 
-constexpr int max_waits = 3; // a round, for each table
+constexpr int max_waits = 3; // lock timeouts tolerated per table and round
 
 } // namespace
 
-// Of one subscription. To wait for each locked row would keep all others waiting, so those are put off unless they are free by now. Returns the rest.
-// locked: what they were refused with; null: each for itself.
+// Postpones the items whose rows are still locked, since waiting for each would delay all others,
+// and returns the rest. All items belong to one subscription. `locked` is the lock error of the
+// batch; if it is null, each item's own is used.
 std::span<Settler::Item> Settler::pass_locked(
     std::span<Item> items, const std::shared_ptr<const Error>& locked, Round& round) {
     const SettleQueue& line = *items[0].line;
@@ -412,7 +424,7 @@ std::span<Settler::Item> Settler::pass_locked(
         are = are_locked(items);
     } catch (const Error& error) {
         if (error.cause() != ErrorCause::lock_not_available)
-            return items; // the next commit finds out
+            return items; // the next commit handles the error if it persists
         round.waits[line.queue_.table.name()].table = true;
         postpone(items, round);
         return {};
@@ -427,7 +439,8 @@ std::span<Settler::Item> Settler::pass_locked(
     return items.first(free);
 }
 
-// Rows that cannot be had, though they are there. Throws where the table is locked as a whole.
+// For each item, whether its row exists but is locked by another session. Throws if the whole table
+// is locked.
 std::vector<bool> Settler::are_locked(std::span<const Item> items) const {
     const auto& queue = items[0].line->queue_;
     const auto& renewable = queue.statements.renewable;

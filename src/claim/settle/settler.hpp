@@ -1,4 +1,4 @@
-// Commits outcomes that have come together: one transaction for all that wait, of all subscriptions of a broker.
+// Group commit of job outcomes across all subscriptions of a broker.
 #pragma once
 
 #include "claim/claims.hpp"
@@ -23,22 +23,25 @@
 
 namespace rowq::detail::claim {
 
-// One commit at a time, by a thread of its own or by a caller who hurries. What arrives while it commits goes with the next commit, so nothing waits when little is to do, and statements grow when much is.
-// Each outcome ends for itself: one that the database refuses, or whose row somebody has locked, takes no other with it. For forms that need no
-// session to settle.
+// Used by the claim strategies that can settle on any connection. Commits run one at a time, on the
+// settler's thread or on a caller that passes `flush_now`. Outcomes that arrive during a commit
+// join the next one, so latency is low when idle and batches grow under load. An outcome that is
+// rejected or blocked by a lock does not make the others fail.
+//
 // Outcomes that met a lock, and moves to another table, use a second lane with its own thread, so
 // that their lock waits (at least a second each on MySQL) do not delay the rest. Leases are renewed
 // while their outcomes wait.
-// Safe to use from any thread.
+//
+// Thread safe.
 class Settler {
     struct Item;
     struct Lane;
 
 public:
-    // The outcomes of one subscription.
+    // Submits the outcomes of one subscription. The destructor waits for those still pending.
     class SettleQueue {
     public:
-        // `leases` is null for strategies without leases. All arguments must outlive the line.
+        // `leases` is null for strategies without leases. All arguments must outlive this object.
         SettleQueue(
             Settler& settler, const Queue& queue, const Reports& reports,
             LeaseRenewer::LeaseSet* leases = nullptr)
@@ -49,17 +52,18 @@ public:
 
         struct Arrival {
             Finished finished;
-            LeaseTable::Tokens tokens; // without a lease: the instant up to which it is retried
+            LeaseTable::Tokens tokens; // without a lease: holds the deadline for retries
             LeaseTable::Number lease = 0;
         };
 
-        // hurries: the caller commits it, and what else waits, unless a commit is under way.
+        // Queues an outcome. With `flush_now`, the calling thread commits all waiting outcomes
+        // unless a commit is already in progress.
         void add(Arrival outcome, bool flush_now);
 
-        // The same for several, which go together.
+        // Queues several outcomes at once, so that they can share a commit.
         void add(std::vector<Arrival> outcomes, bool flush_now);
 
-        // What has failed once is not tried again.
+        // Disables retries: from now on, a failed settlement is reported immediately.
         void abandon() noexcept;
 
     private:
@@ -71,7 +75,7 @@ public:
         const Queue& queue_;
         const Reports& reports_;
         LeaseRenewer::LeaseSet* leases_;
-        std::size_t open_ = 0; // outcomes without an answer; under the settler's mutex
+        std::size_t open_ = 0; // pending outcomes; guarded by the settler's mutex
         std::atomic<bool> abandoned_{false};
     };
 
@@ -89,14 +93,14 @@ private:
         LeaseTable::Tokens tokens;
         LeaseTable::Number lease = 0;
         int tries = 0;
-        bool unknown = false; // a commit without an answer may have settled it
+        bool unknown = false; // an earlier commit may have succeeded, but its reply was lost
         bool alone = false;   // to be tried in a transaction of its own
         Time again_at{};
         bool slow = false; // belongs in the slow lane
         Time tried_at{};
         std::optional<Time> warn_at = {}; // set when first blocked; max() after the warning
-        std::shared_ptr<const Error> locked =
-            {}; // what its last try was refused with, if by a lock
+        // The error of the last try, if that was a lock timeout.
+        std::shared_ptr<const Error> locked = {};
     };
     using Items = std::vector<Item>;
 
@@ -104,11 +108,11 @@ private:
     // which belongs to the thread that set `busy`.
     struct Lane {
         std::condition_variable arrived;
-        std::pmr::unsynchronized_pool_resource entries; // they come and go with each message
+        std::pmr::unsynchronized_pool_resource entries; // avoids a heap allocation per job
         std::pmr::deque<Item> waiting{&entries};
-        Time next = Time::max();  // the earliest instant of those that wait
+        Time next = Time::max();  // when the earliest waiting outcome is due
         bool busy = false;        // a commit is under way
-        SettlementBatch gathered; // its calls
+        SettlementBatch gathered; // the statements of that commit
         std::jthread thread;
     };
 
@@ -119,13 +123,14 @@ private:
     [[nodiscard]] static Items take_due(Lane& lane, Lock& lock);
     void finish(SettleQueue& line) noexcept;
 
-    // What one round leaves to be tried again, and which tables have kept it waiting for somebody else's locks: the outcomes of the others wait behind
-    // it.
+    // The lock timeout of a settlement, and the base delay before a blocked one is retried.
     static constexpr std::chrono::milliseconds wait_for_lock{50}, until_unlocked{100};
+    // Lock timeouts on one table in a round. They are limited because they delay other tables.
     struct Waits {
         int rows = 0;
-        bool table = false; // as a whole
+        bool table = false; // the whole table is locked
     };
+    // One pass over a lane's due outcomes. `again` collects those to retry; `waits` is by table.
     struct Round {
         Lane& lane;
         Items again = {};

@@ -1,4 +1,4 @@
-// An end to waits that the client library cannot end itself.
+// The watchdog thread that shuts down sockets whose deadline has passed.
 #include "db/mysql/alarms.hpp"
 
 #include <sys/socket.h>

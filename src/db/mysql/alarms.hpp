@@ -1,4 +1,4 @@
-// An end to waits that the client library cannot end itself.
+// Deadlines for blocking calls into the MySQL client library.
 #pragma once
 
 #include <chrono>
@@ -9,8 +9,8 @@
 
 namespace rowq::detail::db {
 
-// The library waits for answers in calls of its own, with time-outs in whole seconds that are fixed when it connects. So a thread shuts the socket down
-// when a wait has been too long, and the call fails. Safe to use from any thread.
+// The library's own timeouts are whole seconds and are fixed at connection time. Instead, a
+// watchdog thread shuts the socket down at the deadline, which fails the blocked call. Thread safe.
 class SocketAlarms {
 public:
     using Time = std::chrono::steady_clock::time_point;
@@ -20,7 +20,7 @@ public:
     SocketAlarms(const SocketAlarms&) = delete;
     SocketAlarms& operator=(const SocketAlarms&) = delete;
 
-    // Around a wait. The socket stays open while it lives.
+    // Enforces a deadline during its lifetime. The socket must stay open until it is destroyed.
     class Alarm {
     public:
         Alarm(SocketAlarms& alarms, int socket, Time at);
@@ -38,7 +38,7 @@ public:
         bool rang_ = false;
     };
 
-    // All waits end then, those to come at once.
+    // Caps the deadline of all current and future alarms at `at`.
     void end_waits_at(Time at) noexcept;
 
 private:
@@ -48,10 +48,10 @@ private:
     std::condition_variable changed_;
     std::vector<Alarm*> set_;
     Time end_ = Time::max();
-    Time next_ =
-        Time::max(); // when the thread looks again; most alarms are gone by then, so few wake it
+    // When the thread next wakes up. Only an earlier alarm has to notify it, which is rare.
+    Time next_ = Time::max();
     bool stopping_ = false;
-    std::jthread thread_; // last: it uses the rest
+    std::jthread thread_; // declared last, because it uses the other members
 };
 
 } // namespace rowq::detail::db

@@ -1,4 +1,4 @@
-// From an address to a session that is set up.
+// Opens a MySQL or MariaDB connection and applies rowq's session settings.
 #include "db/mysql/connect.hpp"
 
 #include "db/mysql/error.hpp"
@@ -18,9 +18,9 @@ namespace rowq::detail::db {
 
 namespace {
 
-// A backslash is an ordinary character in the literals of statements, as on other databases.
-// Sessions of ours read what was committed last, refuse what a column
-// cannot hold, and know no time but UTC. One that holds a row or key may be idle for as long as a handler runs: the longest time that can be set is a year.
+// rowq's sessions use UTC, READ COMMITTED and strict mode. A backslash is an ordinary character in
+// literals, as on other databases. wait_timeout is at its maximum of one year, because a session
+// that holds a lock is idle for as long as the handler runs.
 constexpr std::string_view session_settings =
     "SET NAMES utf8mb4; SET SESSION time_zone = '+00:00', sql_mode = 'PIPES_AS_CONCAT,"
     "NO_BACKSLASH_ESCAPES,STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION', autocommit = 1, "
@@ -29,15 +29,16 @@ constexpr std::string_view session_settings =
 constexpr std::string_view settings_of_mariadb =
     "; SET SESSION idle_transaction_timeout = 0, idle_readonly_transaction_timeout = 0, "
     "idle_write_transaction_timeout = 0"
-    // Else newer servers refuse each claim that another was faster than.
+    // With snapshot isolation, newer servers fail every claim that loses a race.
     " /*M!110602 , innodb_snapshot_isolation = OFF */";
 
 MysqlFailure failure_of(MYSQL* connection) {
     return {mysql_errno(connection), mysql_sqlstate(connection), mysql_error(connection)};
 }
 
-// Finds a peer that is gone within half a minute, and keeps firewalls from forgetting a session that holds a row. A program that we start must not keep the
-// session. A unix socket refuses the rest, and needs none of it.
+// Keeps child programs from inheriting the socket, and enables TCP keepalives. They detect a dead
+// peer within 30 seconds and stop firewalls from dropping an idle connection that holds a lock. The
+// TCP options fail harmlessly on a Unix socket.
 void set_socket(int socket) {
     fcntl(socket, F_SETFD, FD_CLOEXEC);
     const auto set = [&](int level, int option, int value) {
@@ -53,7 +54,7 @@ bool set_up(MYSQL* connection) {
     const std::string text = mysql_session_setup(connection);
     int status = mysql_real_query(connection, text.data(), text.size());
     while (status == 0) status = mysql_next_result(connection);
-    return status < 0; // none is left
+    return status < 0; // negative: no more results; positive: error
 }
 
 } // namespace
@@ -66,7 +67,8 @@ std::string mysql_session_setup(MYSQL* connection) {
 
 MysqlHandle connect_mysql(
     const MysqlUrl& address, std::chrono::milliseconds timeout, SocketAlarms& alarms) {
-    static const int ready = mysql_library_init(0, nullptr, nullptr); // before any thread uses it
+    // The library must be initialized once before any thread uses it.
+    static const int ready = mysql_library_init(0, nullptr, nullptr);
     MysqlHandle handle(mysql_init(nullptr));
     if (ready != 0 || !handle) throw std::bad_alloc();
     const auto seconds = address.connect_timeout.value_or(
@@ -79,7 +81,8 @@ MysqlHandle connect_mysql(
         return text.empty() ? nullptr : text.c_str();
     };
     constexpr unsigned long flags = CLIENT_FOUND_ROWS | CLIENT_MULTI_STATEMENTS;
-    const char* const host = address.socket.empty() ? or_null(address.host) : nullptr; // goes first
+    // Omit the host if a socket is given, because the library would prefer the host.
+    const char* const host = address.socket.empty() ? or_null(address.host) : nullptr;
     const bool connected =
         mysql_real_connect(
             handle.get(), host, address.user.c_str(), address.password.c_str(),

@@ -1,4 +1,4 @@
-// From an address to a session that is set up.
+// Opens and configures a MySQL or MariaDB connection.
 #pragma once
 
 #include "db/mysql/alarms.hpp"
@@ -10,7 +10,7 @@
 
 namespace rowq::detail::db {
 
-// Throws `connect`. Waits in whole seconds.
+// Throws `connect` on failure. `timeout` is rounded up to whole seconds.
 [[nodiscard]] MysqlHandle connect_mysql(
     const MysqlUrl& address, std::chrono::milliseconds timeout, SocketAlarms& alarms);
 

@@ -1,4 +1,4 @@
-// One session with a MySQL or MariaDB server.
+// Runs statements on one MySQL or MariaDB connection, several per round trip where possible.
 #include "db/mysql/connection.hpp"
 
 #include "db/mysql/error.hpp"
@@ -18,10 +18,10 @@ namespace rowq::detail::db {
 
 namespace {
 
-// The server keeps them until the session ends, or until it is told.
+// Named locks outlive the transaction, so they must be released explicitly.
 constexpr std::string_view unlock_all = "DO RELEASE_ALL_LOCKS()";
 
-// Of the next transaction alone.
+// Returns the statement that sets the isolation level of the next transaction only.
 std::string_view next_level(Isolation level) {
     constexpr std::array<std::string_view, 4> texts{
         "SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED",
@@ -50,7 +50,7 @@ bool waits_out(const Frame& frame, const Error& error) {
 
 } // namespace
 
-// An alarm ends what the work waits for.
+// Runs `work` with a timeout, after which the socket is shut down.
 template <class Work>
 auto MysqlConnection::within(
     std::chrono::milliseconds limit, const Work& work, bool waits_for_locks) {
@@ -114,12 +114,12 @@ std::chrono::milliseconds MysqlConnection::lock_wait_answer_limit() const noexce
 }
 
 Results MysqlConnection::run_once(std::span<const Call> calls, Frame frame) {
-    if (!handle_) throw ended("was closed before");
+    if (!handle_) throw ended("is already closed");
     if (calls.empty() && !frame.begin && !frame.commit) return {};
     if (session_state_.active()) suspend_session_state({calls, frame});
     if (std::ranges::any_of(calls, needs_binding)) return run_one_by_one(calls, frame);
     const bool was_in_transaction = is_open();
-    // What a move has changed is known before its commit is sent.
+    // Moving a row to another table requires checking the row counts before COMMIT is sent.
     const bool late_commit = frame.commit && moves({calls, frame});
     try {
         return within(
@@ -164,7 +164,7 @@ std::pair<Ran, Ran> MysqlConnection::run_both(const Run& first, const Run& secon
                 if (!both.first.error) both.second = ran([&] { return receive(behind); });
             },
             first.frame.lock_wait != nullptr);
-    } catch (const Error& error) { // while writing
+    } catch (const Error& error) { // building the message failed
         both.first.error = error;
     }
     if (both.first.error && waits_out(first.frame, *both.first.error)) {
@@ -174,7 +174,7 @@ std::pair<Ran, Ran> MysqlConnection::run_both(const Run& first, const Run& secon
     }
     if (both.first.error)
         both.second.error = Error(
-            both.first.error->code(), "not run, since a statement before it had failed",
+            both.first.error->code(), "statement skipped because an earlier statement failed",
             both.first.error->details());
     if (both.second.error) {
         lock_limit_ = unknown;
@@ -183,13 +183,14 @@ std::pair<Ran, Ran> MysqlConnection::run_both(const Run& first, const Run& secon
     return both;
 }
 
-// Appends the run to the message. in_transaction: before the run, then behind it.
+// Appends the run's statements to text_, and updates `in_transaction` to the state after the run.
 MysqlConnection::Part MysqlConnection::write(const Run& run, bool& in_transaction, bool follows) {
     Part part;
     part.calls = run.calls;
     bool begin = run.frame.begin;
     bool commit = run.frame.commit;
-    if (run.calls.size() == 1 && begin && commit) begin = commit = false; // it is one by itself
+    // With autocommit, a single statement is already a transaction.
+    if (run.calls.size() == 1 && begin && commit) begin = commit = false;
     if (run.calls.size() > 1 && !begin && !commit && !in_transaction) begin = commit = true;
     if (set_lock_timeouts(run.frame, follows)) ++part.before;
     if (run.frame.begin && run.frame.limits.isolation)
@@ -227,7 +228,8 @@ bool MysqlConnection::set_lock_timeouts(const Frame& frame, bool follows) {
     return true;
 }
 
-// True if that took a statement. Both servers know whole seconds only.
+// Sets the lock timeouts, rounded up to whole seconds as both servers require. Returns true if it
+// added a statement.
 bool MysqlConnection::limit_locks(std::chrono::milliseconds limit) {
     const auto seconds = std::chrono::ceil<std::chrono::seconds>(limit).count();
     if (seconds == lock_limit_) return false;
@@ -240,7 +242,7 @@ bool MysqlConnection::limit_locks(std::chrono::milliseconds limit) {
     return true;
 }
 
-// Waits for the first answer.
+// Sends text_ and blocks until the first result arrives.
 void MysqlConnection::send() {
     busy_ = first_ = true;
     refused_ = mysql_real_query(handle_.get(), text_.data(), text_.size()) != 0;
@@ -267,7 +269,7 @@ Result MysqlConnection::next_result(bool may_be_committed) {
     return std::move(*result);
 }
 
-// A CALL responds with any number of result sets and then a status. The first of these counts.
+// A CALL responds with any number of result sets and then a status. Returns the first response.
 Result MysqlConnection::call_result(const Call& call, bool may_be_committed) {
     auto result = next_result(may_be_committed);
     std::string_view text = call.query->text();
@@ -326,18 +328,18 @@ Results MysqlConnection::run_one_by_one(std::span<const Call> calls, Frame frame
 }
 
 Result MysqlConnection::run_user(std::span<const Call> calls) {
-    if (!handle_) throw ended("was closed before");
+    if (!handle_) throw ended("is already closed");
     return within(shared_.statement_timeout, [&] { return session_state_.run_user(calls.back()); });
 }
 
 NativeSession MysqlConnection::native() {
-    if (!handle_) throw ended("was closed before");
+    if (!handle_) throw ended("is already closed");
     within(shared_.statement_timeout, [&] { session_state_.lend_native(); });
     return {library(), handle_.get()};
 }
 
 void MysqlConnection::suspend_session_state(const Run& run) {
-    if (!handle_) throw ended("was closed before");
+    if (!handle_) throw ended("is already closed");
     try {
         within(shared_.statement_timeout, [&] {
             session_state_.suspend(run.calls, run.frame.commit);
@@ -357,19 +359,21 @@ void MysqlConnection::reset_session() noexcept {
     }
 }
 
-// The answers would be read as those of the next statements.
+// Rejects a query that contained several statements. Closes the connection, because the extra
+// results would be mistaken for those of later statements.
 void MysqlConnection::refuse_several() {
     close();
     Error::Details details;
     details.connection_lost = true;
-    throw Error(ErrorCode::schema, "a text to run holds exactly one statement", std::move(details));
+    throw Error(
+        ErrorCode::schema, "the SQL text must contain exactly one statement", std::move(details));
 }
 
 void MysqlConnection::unlock_names() {
     if (std::exchange(names_locked_, false)) command(unlock_all);
 }
 
-// The server runs nothing of a message behind a statement that failed.
+// Throws the connection's last error. The server skips the rest of a message after an error.
 void MysqlConnection::fail(bool may_be_committed) {
     MYSQL* const handle = handle_.get();
     fail({mysql_errno(handle), mysql_sqlstate(handle), mysql_error(handle)}, may_be_committed);
@@ -389,9 +393,9 @@ void MysqlConnection::fail(const MysqlFailure& failure, bool may_be_committed) {
     close();
     if (late)
         throw ended(
-            fmt::format("was given up: no answer within {} ms", limit_.count()), may_be_committed,
+            fmt::format("timed out: no answer within {} ms", limit_.count()), may_be_committed,
             ErrorCause::timeout);
-    throw ended("broke", may_be_committed);
+    throw ended("was lost", may_be_committed);
 }
 
 Error MysqlConnection::ended(std::string_view how, bool outcome_unknown, ErrorCause refusal) const {
@@ -427,13 +431,13 @@ void MysqlConnection::savepoint() {
 }
 
 void MysqlConnection::rollback_to_savepoint() {
-    if (!handle_) throw ended("was closed before");
+    if (!handle_) throw ended("is already closed");
     within(shared_.statement_timeout, [&] { command("ROLLBACK TO SAVEPOINT rowq_work"); });
     session_state_.rolled_back();
 }
 
 void MysqlConnection::prepare(const Query& query) {
-    if (!handle_) throw ended("was closed before");
+    if (!handle_) throw ended("is already closed");
     const std::string text = to_prepare(query.text());
     within(shared_.statement_timeout, [&] {
         const MysqlStatement statement(mysql_stmt_init(handle_.get()));
@@ -444,7 +448,7 @@ void MysqlConnection::prepare(const Query& query) {
             mysql_stmt_error(statement.get())};
         if (!ends_session(failure)) throw observed(refused(failure, true));
         busy_ = true; // it must not be used again
-        throw ended("broke");
+        throw ended("was lost");
     });
 }
 
@@ -452,7 +456,7 @@ bool MysqlConnection::is_open() const noexcept {
     return handle_ && (handle_->server_status & SERVER_STATUS_IN_TRANS) != 0;
 }
 
-// A server says nothing to a session that asks nothing, but farewell.
+// The server only writes to an idle connection when closing it, so a readable socket is unusable.
 bool MysqlConnection::usable() const noexcept {
     if (!handle_ || busy_) return false;
     pollfd state{socket(), POLLIN | POLLRDHUP, 0};
@@ -465,8 +469,8 @@ int MysqlConnection::socket() const noexcept {
 
 void MysqlConnection::close() noexcept {
     if (!handle_) return;
-    alarm_.reset();                             // before its socket is closed
-    if (busy_) ::shutdown(socket(), SHUT_RDWR); // nothing is waited for
+    alarm_.reset();                             // the alarm must not outlive the socket
+    if (busy_) ::shutdown(socket(), SHUT_RDWR); // do not wait for unread results
     handle_.reset();
 }
 

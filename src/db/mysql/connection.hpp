@@ -1,4 +1,4 @@
-// One session with a MySQL or MariaDB server.
+// The MySQL and MariaDB implementation of Connection.
 #pragma once
 
 #include "db/connection.hpp"
@@ -20,16 +20,16 @@
 
 namespace rowq::detail::db {
 
-// What the sessions of a database have in common; outlives them.
+// State shared by all connections to one database. Must outlive them.
 struct MysqlShared {
-    std::string name; // the address without its password
+    std::string name; // the connection URL without its password
     std::chrono::milliseconds statement_timeout{};
     SocketAlarms alarms;
 };
 
 class MysqlConnection final : public Connection {
 public:
-    // Takes a session as connect_mysql() leaves it.
+    // `handle` must come from connect_mysql().
     MysqlConnection(MysqlHandle handle, MysqlShared& shared) noexcept
         : shared_(shared), handle_(std::move(handle)) {}
 
@@ -45,7 +45,7 @@ public:
     [[nodiscard]] NativeSession native() override;
     void reset_session() noexcept override;
     void prepare(const Query& query) override;
-    // Or still keeps what ends with one.
+    // Also true while named locks that belong to a transaction have yet to be released.
     [[nodiscard]] bool in_transaction() const noexcept override {
         return is_open() || names_locked_;
     }
@@ -54,7 +54,7 @@ public:
         return is_open() && !session_state_.transaction_ended();
     }
 
-    // Looks at the socket, too: a session that was ended while nobody used it is found before anything is sent.
+    // Also polls the socket, to detect that the server has closed an idle connection.
     [[nodiscard]] bool usable() const noexcept override;
     [[nodiscard]] int socket() const noexcept override;
     void close() noexcept override;
@@ -62,14 +62,14 @@ public:
 private:
     friend class MysqlSessionState;
 
-    // The statements of one run among those of a message.
+    // Describes one run's statements within a multi-statement message.
     struct Part {
-        std::size_t before = 0; // the calls
+        std::size_t before = 0; // number of setup statements before the calls
         std::span<const Call> calls = {};
-        bool commits = false; // by statement
-        bool locks = false;   // names
-        bool unlocks = false; // them, behind the commit
-        bool writes = false;  // what it changes may be committed by the end
+        bool commits = false; // includes an explicit COMMIT
+        bool locks = false;   // takes named locks
+        bool unlocks = false; // releases named locks after the COMMIT
+        bool writes = false;  // commits its changes, explicitly or by autocommit
     };
 
     template <class Work>
@@ -81,7 +81,7 @@ private:
     [[nodiscard]] bool set_lock_timeouts(const Frame& frame, bool follows);
     void add(std::string_view statement, const Parameters& parameters = {});
     [[nodiscard]] bool limit_locks(std::chrono::milliseconds limit);
-    [[nodiscard]] bool is_open() const noexcept; // the transaction
+    [[nodiscard]] bool is_open() const noexcept; // whether a transaction is open
     void send();
     [[nodiscard]] Results receive(const Part& part);
     [[nodiscard]] Result next_result(bool may_be_committed);
@@ -102,19 +102,20 @@ private:
     MysqlShared& shared_;
     MysqlHandle handle_;
     CloseOnFork close_on_fork_{static_cast<int>(mysql_get_socket(handle_.get()))};
-    std::string text_; // of the message; kept for its memory
+    std::string text_; // the outgoing message; the buffer is reused
     MysqlSessionState session_state_{*this};
     std::optional<SocketAlarms::Alarm> alarm_;
-    std::chrono::milliseconds limit_{0}; // of the wait under way
-    bool busy_ = false;                  // answers may be left to be read
-    bool first_ = false;   // the next answer is the message's first: sending has waited for it
-    bool refused_ = false; // and it is a failure
-    bool writes_ = false;  // the part that is read
+    std::chrono::milliseconds limit_{0}; // the timeout of the current operation
+    bool busy_ = false;                  // there may be unread results
+    bool first_ = false;   // the next result is the first, which send() has already awaited
+    bool refused_ = false; // the first result is an error
+    bool writes_ = false;  // Part::writes of the part that is being read
     bool names_locked_ = false;
-    Results completed_; // of the calls before the one that failed
+    Results completed_; // results of the calls before the one that failed
     static constexpr std::int64_t unknown = -1;
     static constexpr std::int64_t retried = -2; // the timeouts for Frame::lock_wait
-    std::int64_t lock_limit_ = 0;               // seconds; 0: as the server has it
+    // The session's lock timeout in seconds, 0 for the server's default, or a constant above.
+    std::int64_t lock_limit_ = 0;
 };
 
 } // namespace rowq::detail::db

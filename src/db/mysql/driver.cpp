@@ -1,4 +1,4 @@
-// MySQL's and MariaDB's sessions.
+// Creates MySQL and MariaDB connections and reads the server's kind and version.
 #include "db/mysql/driver.hpp"
 
 #include "db/mysql/connect.hpp"

@@ -1,4 +1,4 @@
-// The MySQL and MariaDB driver, as open.cpp sees it.
+// The entry point of the MySQL and MariaDB driver.
 #pragma once
 
 #include "db/database.hpp"
@@ -8,7 +8,7 @@
 
 namespace rowq::detail::db {
 
-// Takes an address that starts with mysql:// or mariadb://. Connects to nothing; throws `connect` for one that cannot be read.
+// Takes a mysql:// or mariadb:// URL. Does not connect yet. Throws `connect` if the URL is invalid.
 [[nodiscard]] std::unique_ptr<Database> open_mysql(std::string_view url, const Options& options);
 
 } // namespace rowq::detail::db

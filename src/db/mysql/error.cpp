@@ -1,4 +1,4 @@
-// MySQL's and MariaDB's failures in rowq's words. Both servers share these numbers.
+// Converts MySQL and MariaDB errors to rowq::Error by their error number.
 #include "db/mysql/error.hpp"
 
 #include <errmsg.h>
@@ -13,7 +13,7 @@ namespace rowq::detail::db {
 
 namespace {
 
-// Numbers that mysqld_error.h lacks: MariaDB's are not in MySQL's, and the other way round.
+// Error numbers that mysqld_error.h may lack, because each vendor's header omits the other's.
 constexpr unsigned killed_by_mariadb = 1927;
 constexpr unsigned changed_since_read = 1020;
 constexpr unsigned no_such_index = 1176;
@@ -56,14 +56,14 @@ bool is_not_as_described(unsigned number) {
 std::string_view reason(unsigned number) {
     switch (number) {
     case ER_LOCK_DEADLOCK: return "the statement was part of a deadlock";
-    case changed_since_read: return "a concurrent transaction came first";
+    case changed_since_read: return "it conflicts with a concurrent transaction";
     case ER_LOCK_WAIT_TIMEOUT:
     case locked_nowait: return "a lock was not available in time";
     case ER_NO_SUCH_TABLE: return "a table does not exist";
     case ER_BAD_FIELD_ERROR: return "a column does not exist";
     case ER_DBACCESS_DENIED_ERROR:
     case ER_TABLEACCESS_DENIED_ERROR:
-    case ER_COLUMNACCESS_DENIED_ERROR: return "the user has no right to do this";
+    case ER_COLUMNACCESS_DENIED_ERROR: return "the user lacks a required privilege";
     case ER_OPTION_PREVENTS_STATEMENT: return "the server is read only";
     case ER_QUERY_INTERRUPTED:
     case too_long_on_mysql:
@@ -74,7 +74,8 @@ std::string_view reason(unsigned number) {
     }
 }
 
-// Data exceptions quote the content of columns; a payload may be among them.
+// Returns the message on one line. Removes quoted values from data and constraint errors, because
+// they may contain a payload.
 std::string told(const MysqlFailure& failure) {
     std::string text = failure.text;
     std::ranges::replace(text, '\n', ' ');
@@ -86,7 +87,7 @@ std::string told(const MysqlFailure& failure) {
     return first == std::string::npos ? text : text.replace(first, last - first + 1, "...");
 }
 
-// Of the server, whatever the statement: after a failover, or until somebody makes room.
+// Whether the error is a temporary server condition: read-only, or out of connections or space.
 bool will_pass(unsigned number) {
     constexpr std::array numbers{
         unsigned{ER_CON_COUNT_ERROR}, unsigned{ER_OPTION_PREVENTS_STATEMENT},
@@ -118,7 +119,8 @@ bool is_too_long(const MysqlFailure& failure) noexcept {
     return failure.number == ER_NET_PACKET_TOO_LARGE || failure.number == CR_NET_PACKET_TOO_LARGE;
 }
 
-// What could not be sent is "gone"; a server's own numbers lie beside the library's.
+// Matches the client library's error range, except CR_SERVER_GONE_ERROR, which means that the
+// message could not be sent.
 bool is_silence(const MysqlFailure& failure) noexcept {
     return failure.number > CR_MIN_ERROR && failure.number <= CR_MAX_ERROR &&
            failure.number != CR_SERVER_GONE_ERROR;
@@ -130,7 +132,7 @@ bool ends_session(const MysqlFailure& failure) noexcept {
         unsigned{CR_SERVER_LOST},
         unsigned{CR_COMMANDS_OUT_OF_SYNC},
         unsigned{CR_MALFORMED_PACKET},
-        unsigned{CR_SSL_CONNECTION_ERROR}, // a line that was cut, where TLS is spoken
+        unsigned{CR_SSL_CONNECTION_ERROR}, // how a lost connection appears under TLS
         unsigned{ER_SERVER_SHUTDOWN},
         killed_by_mariadb,
         idle_too_long};
@@ -151,10 +153,12 @@ Error refused(const MysqlFailure& failure, bool preparing) {
 Error cannot_connect(std::string_view name, const MysqlFailure& failure, std::string text) {
     auto details = details_of({failure.number, failure.state, std::move(text)});
     std::string_view why;
-    if (failure.number == ER_ACCESS_DENIED_ERROR) why = ": user or password were refused";
+    if (failure.number == ER_ACCESS_DENIED_ERROR)
+        why = ": authentication failed; check the user and password";
     if (failure.number == ER_BAD_DB_ERROR) why = ": there is no such database";
     if (failure.number == ER_CON_COUNT_ERROR) why = ": all connections of the server are in use";
-    if (failure.number == CR_SSL_CONNECTION_ERROR) why = ": no TLS as the address asks for it";
+    if (failure.number == CR_SSL_CONNECTION_ERROR)
+        why = ": TLS setup failed; check ssl_mode and ssl_ca in the URL";
     details.retryable = details.cause != ErrorCause::permission_denied &&
                         failure.number != ER_BAD_DB_ERROR &&
                         failure.number != CR_SSL_CONNECTION_ERROR;

@@ -1,4 +1,4 @@
-// MySQL's and MariaDB's failures in rowq's words.
+// Converts MySQL and MariaDB errors to rowq::Error.
 #pragma once
 
 #include <rowq/error.hpp>
@@ -8,24 +8,25 @@
 
 namespace rowq::detail::db {
 
-// What the client library says of a failure.
+// An error as reported by the client library.
 struct MysqlFailure {
     unsigned number = 0;
-    std::string state; // five characters
+    std::string state; // SQLSTATE
     std::string text;
 };
 
-// The session cannot be used any more.
+// Whether the error leaves the connection unusable.
 [[nodiscard]] bool ends_session(const MysqlFailure& failure) noexcept;
-// Such a statement ends the session, too, but nothing of it has run.
+// Whether the message exceeded max_allowed_packet. The connection is lost, but nothing has run.
 [[nodiscard]] bool is_too_long(const MysqlFailure& failure) noexcept;
-// The answer is missing, not refused: the server may have run all of the message.
+// Whether no response arrived, in which case the server may have executed the whole message.
 [[nodiscard]] bool is_silence(const MysqlFailure& failure) noexcept;
 
-// A statement that the server refuses. preparing: nothing but its text can be at fault.
+// Builds the error for a statement that the server rejected. With `preparing`, errors in the SQL
+// text get the code `schema`.
 [[nodiscard]] Error refused(const MysqlFailure& failure, bool preparing = false);
 
-// text: without passwords.
+// Builds the error for a failed connection attempt. `text` must not contain passwords.
 [[nodiscard]] Error cannot_connect(
     std::string_view name, const MysqlFailure& failure, std::string text);
 

@@ -1,4 +1,4 @@
-// Ownership of what the client library allocates.
+// Smart pointers for MySQL connections, results and statements.
 #pragma once
 
 #include <mysql.h>

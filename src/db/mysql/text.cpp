@@ -1,4 +1,4 @@
-// Statements with their values written into them, and their answers.
+// Scans MySQL statements, substitutes their parameters and decodes text results.
 #include "db/mysql/text.hpp"
 
 #include "db/mysql_literal.hpp"
@@ -21,8 +21,8 @@ namespace rowq::detail::db {
 
 namespace {
 
-// Behind a parameter's number: what its text is a list of.
-// "..." is a list of values, "(...)" of pairs; "u" means that quoted digits are unsigned numbers.
+// Placeholder suffixes that mark a list parameter, as in "?1...". "..." is a list of values and
+// "(...)" a list of pairs; "u" means that quoted digits are unsigned numbers.
 constexpr std::array<std::string_view, 4> list_marks{"...", "(...)", "u...", "u(...)"};
 
 bool is_space_or_control(char c) { return static_cast<unsigned char>(c) <= ' ' || c == '\x7f'; }
@@ -43,7 +43,8 @@ std::string_view quoted_token(std::string_view rest, bool backslash_escapes) {
     return rest;
 }
 
-// What stands from here on and holds no parameters: a name, a text, a comment. Empty: none of these.
+// Returns the quoted name, string literal or comment at the start of `rest`, or an empty view. A
+// question mark inside these is not a placeholder.
 std::string_view opaque(std::string_view rest, bool backslash_escapes = false) {
     const auto until = [&](std::string_view end, std::size_t from) {
         const auto place = rest.find(end, from);
@@ -63,8 +64,8 @@ std::string_view opaque(std::string_view rest, bool backslash_escapes = false) {
     }
 }
 
-// Calls `on_text` and `on_parameter(number from 0, the mark or nothing)` for the parts of a statement. A question mark without a number is the
-// parameter behind the last.
+// Splits a statement, calling `on_text(sql)` and `on_parameter(zero-based index, list suffix)`. A
+// question mark without a number refers to the parameter after the previous one.
 template <class OnText, class OnParameter>
 void each_part(
     std::string_view statement, OnText on_text, OnParameter on_parameter,
@@ -135,14 +136,14 @@ struct Append {
     }
 };
 
-constexpr unsigned binary_characters = 63; // the "character set" of columns that hold bytes
+constexpr unsigned binary_characters = 63; // the character set id of binary columns
 
 template <class Number>
 Value read_number(std::string_view content) {
     Number number{};
     const char* const end = content.data() + content.size();
     const auto [stopped, error] = std::from_chars(content.data(), end, number);
-    if (error != std::errc{} || stopped != end) return std::string(content); // beyond 64 bits
+    if (error != std::errc{} || stopped != end) return std::string(content); // out of range
     return number;
 }
 
@@ -161,9 +162,7 @@ Bytes bytes_of(std::string_view content) {
 
 void check_finite(double value) {
     if (!std::isfinite(value))
-        throw Error(
-            ErrorCode::database,
-            "MySQL and MariaDB have no number that is infinite or not a number");
+        throw Error(ErrorCode::database, "MySQL and MariaDB do not support infinite or NaN values");
 }
 
 Value read_field(const MYSQL_FIELD& field, std::string_view content) {
@@ -189,7 +188,7 @@ Value read_field(const MYSQL_FIELD& field, std::string_view content) {
     case MYSQL_TYPE_STRING:
         if (field.charsetnr == binary_characters) return bytes_of(content);
         return std::string(content);
-    default: return std::string(content); // decimal numbers digit for digit, JSON, dates, times
+    default: return std::string(content); // DECIMAL (kept exact), JSON, DATE, TIME
     }
 }
 

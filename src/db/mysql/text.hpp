@@ -1,4 +1,4 @@
-// Statements with their values written into them, and their answers.
+// MySQL's text protocol: inlines parameters into statements and decodes results.
 #pragma once
 
 #include "db/call.hpp"
@@ -14,11 +14,11 @@ namespace rowq::detail::db {
 // Appends a statement with its values inlined as literals (see db/mysql_literal.hpp), so that
 // several statements can share a round trip. The statement's own literals are scanned as under
 // NO_BACKSLASH_ESCAPES, which rowq sets for its statements.
-// ?1 is the first parameter; ?1... stands for the elements of a list that the dialect has written.
-// Throws `database` for a number that SQL cannot write.
+// ?1 is the first parameter; ?1... expands to a list that the dialect has already encoded.
+// Throws `database` for infinity, NaN or a wrong number of parameters.
 void append_statement(std::string& text, std::string_view statement, const Parameters& parameters);
 
-// The same with a question mark for each parameter, as the server prepares it.
+// Replaces placeholders with plain question marks, so that the server can prepare the statement.
 [[nodiscard]] std::string to_prepare(std::string_view statement);
 
 // Whether the call has a value so large that a hexadecimal literal might exceed max_allowed_packet.
@@ -52,7 +52,8 @@ void check_finite(double value);
 // The result of a statement that returns no rows. A generated id becomes its only value.
 [[nodiscard]] Result changed_rows(std::uint64_t affected, std::uint64_t generated_id);
 
-// What the last answer brought: rows, or how many were changed and the first id that the server counted for them. Empty if it broke off.
+// Reads the current result: its rows, or the affected row count and the first generated id. Empty
+// if reading fails.
 [[nodiscard]] std::optional<Result> read_result(MYSQL* connection);
 
 } // namespace rowq::detail::db

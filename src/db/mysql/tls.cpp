@@ -6,7 +6,8 @@
 
 #include <cstddef>
 
-// Exported by Connector/C, but not declared in its headers. The callback follows every read and write.
+// Exported by Connector/C, but not declared in its headers.
+// The callback runs after every read and write.
 extern "C" int ma_pvio_register_callback(
     my_bool add, void (*callback)(int is_write, MYSQL*, const unsigned char*, std::size_t));
 

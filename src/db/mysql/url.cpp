@@ -1,4 +1,4 @@
-// What an address of a MySQL or MariaDB database says.
+// Parses and validates a MySQL or MariaDB connection URL.
 #include "db/mysql/url.hpp"
 
 #include "db/url.hpp"
@@ -17,7 +17,7 @@ MysqlUrl::MysqlUrl(std::string_view url)
       name(redact(url)),
       passwords_(passwords_in(url)) {
     if (const std::string why = ambiguity_in(url); !why.empty()) refuse(why);
-    if (url.find('\0') != std::string_view::npos) refuse("it holds a zero byte");
+    if (url.find('\0') != std::string_view::npos) refuse("it contains a zero byte");
     UrlParts parts = parts_of(url);
     host = std::move(parts.host);
     user = std::move(parts.user);
@@ -47,21 +47,21 @@ void MysqlUrl::set(std::string_view key, const std::string& value) {
         else if (value == "verified")
             tls = MysqlTls::verified;
         else
-            refuse("ssl_mode is disabled, preferred, required or verified");
+            refuse("ssl_mode must be disabled, preferred, required or verified");
     } else {
         refuse("it has an option other than socket, ssl_mode, ssl_ca and connect_timeout");
     }
 }
 
 void MysqlUrl::refuse(std::string_view why) const {
-    throw Error(ErrorCode::connect, fmt::format("{} is not an address: {}", name, why));
+    throw Error(ErrorCode::connect, fmt::format("{} is not a valid connection URL: {}", name, why));
 }
 
 unsigned MysqlUrl::number(std::string_view what, std::string_view text, unsigned most) const {
     unsigned value = 0;
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
     if (error != std::errc{} || end != text.data() + text.size() || value == 0 || value > most)
-        refuse(fmt::format("{} is a number from 1 to {}", what, most));
+        refuse(fmt::format("{} must be a number from 1 to {}", what, most));
     return value;
 }
 

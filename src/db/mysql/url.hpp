@@ -1,4 +1,4 @@
-// What an address of a MySQL or MariaDB database says.
+// A parsed MySQL or MariaDB connection URL.
 #pragma once
 
 #include "db/kind.hpp"
@@ -12,28 +12,29 @@
 
 namespace rowq::detail::db {
 
-// How hard TLS is insisted on.
+// The URL's ssl_mode, from least to most strict.
 enum class MysqlTls : std::uint8_t {
     off,
-    preferred, // if the server offers it, whoever it is
-    required,  // whoever it is
-    verified,  // with a certificate that names the host, by an authority that is known
+    preferred, // use TLS if the server offers it; do not verify the certificate
+    required,  // require TLS; do not verify the certificate
+    verified,  // require TLS and a certificate for the host from a trusted CA
 };
 
-// mysql:// or mariadb://user:password@host:port/database?option=.., either scheme for either server:
-//   socket=PATH            the server's unix socket, in place of host and port
-//   ssl_mode=..            disabled, preferred (the default), required, verified
-//   ssl_ca=PATH            the authorities that are known, in place of the system's
-//   connect_timeout=N      seconds
+// Format: mysql://user:password@host:port/database?option=value. The scheme may also be mariadb://;
+// both work with either server. Options:
+//   socket=PATH            Unix socket to use instead of host and port
+//   ssl_mode=MODE          disabled, preferred (the default), required or verified
+//   ssl_ca=PATH            CA certificates to trust instead of the system's
+//   connect_timeout=N      in seconds
 class MysqlUrl {
 public:
-    // Throws `connect` naming what is wrong.
+    // Throws `connect` if the URL is invalid.
     explicit MysqlUrl(std::string_view url);
 
     Kind kind = Kind::mysql;
-    std::string name; // the address without its password
+    std::string name; // the URL without its password
     std::string host;
-    unsigned port = 0; // 0: the usual one
+    unsigned port = 0; // 0 selects the default port
     std::string user;
     std::string password;
     std::string database;
@@ -42,7 +43,7 @@ public:
     std::string authorities;
     std::optional<std::chrono::seconds> connect_timeout;
 
-    // The client library's words, with passwords hidden.
+    // Returns `text` with the URL's passwords masked.
     [[nodiscard]] std::string scrubbed(std::string text) const;
 
 private:

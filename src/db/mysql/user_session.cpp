@@ -1,4 +1,5 @@
-// A user's own MYSQL: a round trip a statement, since it may not take several statements at a time.
+// Runs rowq's statements on the application's MYSQL handle. Each statement takes a round trip,
+// because the handle may not have multi-statement support enabled.
 #include "db/mysql/user_session.hpp"
 
 #include "db/mysql/bound_statements.hpp"
@@ -14,8 +15,9 @@ namespace rowq::detail::db {
 
 namespace {
 
-// As in sessions of our own: values are written into the text (see append_statement), a TIMESTAMP column and the defaults of others read them in
-// the session's time zone, and what a column cannot hold is refused. The server itself remembers what there was.
+// Applies the settings of rowq's own connections: the SQL mode and character set that
+// append_statement() assumes, UTC for TIMESTAMP columns and column defaults, and strict mode. The
+// application's values are saved in user variables.
 constexpr std::string_view use_ours =
     "SET @rowq_mode = @@sql_mode, @rowq_zone = @@time_zone, @rowq_client = @@character_set_client, "
     "@rowq_texts = @@collation_connection, time_zone = '+00:00', character_set_client = utf8mb4, "
@@ -34,7 +36,7 @@ public:
             static_cast<void>(mysql_real_query(connection_, use_theirs.data(), use_theirs.size()));
     }
 
-    // Without autocommit, whatever comes next is in one.
+    // With autocommit off, the next statement is always part of a transaction.
     [[nodiscard]] bool in_transaction() const noexcept override {
         const unsigned status = connection_->server_status;
         return (status & SERVER_STATUS_IN_TRANS) != 0 || (status & SERVER_STATUS_AUTOCOMMIT) == 0;
@@ -48,7 +50,7 @@ private:
     [[noreturn]] void fail(const MysqlFailure& failure, bool commits) const;
 
     MYSQL* connection_;
-    bool changed_ = false; // the settings
+    bool changed_ = false; // the application's settings need to be restored
 };
 
 Results MysqlUserSession::execute(
@@ -91,7 +93,7 @@ void MysqlUserSession::fail(const MysqlFailure& failure, bool commits) const {
     }
     details.connection_lost = details.retryable = true;
     details.outcome_unknown = commits;
-    throw Error(ErrorCode::database, "the session broke", std::move(details));
+    throw Error(ErrorCode::database, "the supplied connection was lost", std::move(details));
 }
 
 } // namespace
@@ -100,11 +102,11 @@ std::unique_ptr<UserSession> borrow_mysql(MYSQL* connection) {
     const auto refuse = [](std::string_view why) {
         throw Error(
             ErrorCode::invalid_config,
-            std::string("the session cannot be written through: ").append(why));
+            std::string("cannot write through the supplied connection: ").append(why));
     };
     if (mysql_get_socket(connection) == MARIADB_INVALID_SOCKET) refuse("it is not connected");
     if (connection->status != MYSQL_STATUS_READY || mysql_more_results(connection) != 0)
-        refuse("results of a statement are still to be read");
+        refuse("it has unread results; read them first");
     return std::make_unique<MysqlUserSession>(connection);
 }
 

@@ -1,4 +1,4 @@
-// A user's own MYSQL.
+// Wraps a MYSQL handle that the application owns.
 #pragma once
 
 #include "db/mysql/handle.hpp"
@@ -8,7 +8,7 @@
 
 namespace rowq::detail::db {
 
-// Throws `invalid_config` for one that is not connected or has results to be read.
+// Throws `invalid_config` if the handle is not connected or has unread results.
 [[nodiscard]] std::unique_ptr<UserSession> borrow_mysql(MYSQL* connection);
 
 } // namespace rowq::detail::db

@@ -1,4 +1,4 @@
-// From an address to a session that is set up.
+// Opens and configures a PostgreSQL connection without blocking past a deadline.
 #include "db/postgres/connect.hpp"
 
 #include "db/postgres/error.hpp"
@@ -17,7 +17,7 @@ namespace rowq::detail::db {
 
 namespace {
 
-// The order of an attempt's end: with a session, or with the reason why there is none.
+// The result of connecting to one host: a connection, or an error message.
 struct Attempt {
     PgHandle handle;
     std::string failure;
@@ -45,15 +45,16 @@ std::string silent(const PgOptions& options, const char* during) {
         of(options.contains("host") ? "host" : "hostaddr"), of("port"));
 }
 
-// Ends a session that must not be waited for: PQfinish would say good-bye first.
+// Closes a connection without waiting. PQfinish() alone would first send a Terminate message.
 void abandon(PgHandle& handle) {
     if (const int socket = PQsocket(handle.get()); socket >= 0) ::shutdown(socket, SHUT_RDWR);
     handle.reset();
 }
 
-// Empty when connected.
+// Completes the connection handshake. Returns an error message, or an empty string on success.
 std::string drive(PGconn* connection, const PgOptions& options, Deadline deadline) {
-    PQsetErrorVerbosity(connection, PQERRORS_VERBOSE); // the only way to the sqlstate of a failure
+    // Only verbose messages reveal the SQLSTATE of a connection failure.
+    PQsetErrorVerbosity(connection, PQERRORS_VERBOSE);
     auto next = PGRES_POLLING_WRITING;
     while (next != PGRES_POLLING_OK) {
         if (next == PGRES_POLLING_FAILED || PQstatus(connection) == CONNECTION_BAD)
@@ -72,7 +73,7 @@ void ignore_notices(PGconn* connection) {
         connection, [](void*, const PGresult*) {}, nullptr);
 }
 
-// Null if it takes too long, or fails.
+// Opens the second connection for pooler detection. Returns null on failure or timeout.
 PgHandle connect_another(const PgOptions& options, Deadline deadline) {
     PgHandle handle = start(options);
     if (!handle) return handle;
@@ -111,7 +112,7 @@ Attempt attempt(
         result.failure = "out of memory";
         return result;
     }
-    ignore_notices(result.handle.get()); // what the server says while connecting is not for stderr
+    ignore_notices(result.handle.get()); // libpq would print them to stderr
     result.failure = drive(result.handle.get(), options, deadline);
     if (result.failure.empty())
         result.failure = set_up(result.handle.get(), options, deadline, pooling, dialect);
@@ -119,7 +120,7 @@ Attempt attempt(
     return result;
 }
 
-// libpq adds a line with the place in the server's source.
+// Removes the LOCATION lines (positions in the server's source) from a verbose libpq message.
 std::string without_location(std::string text) {
     for (auto at = text.find("\nLOCATION:"); at != std::string::npos; at = text.find("\nLOCATION:"))
         text.erase(at, std::min(text.find('\n', at + 1), text.size()) - at);
@@ -146,7 +147,7 @@ PgHandle connect_postgres(
         if (result.handle) return std::move(result.handle);
         if (!failures.empty()) failures += "; ";
         failures += without_location(std::move(result.failure));
-        // A host that refuses the user is an answer; the others would refuse too.
+        // Stop after an authentication failure: the other hosts would reject the user too.
         if (sqlstate_in(failures).starts_with("28")) break;
     }
     throw cannot_connect(address.name(), address.scrubbed(std::move(failures)));

@@ -1,4 +1,4 @@
-// From an address to a session that is set up.
+// Opens and configures a PostgreSQL connection.
 #pragma once
 
 #include "db/deadline.hpp"
@@ -13,10 +13,13 @@
 
 namespace rowq::detail::db {
 
-// Tries the address's hosts in order. Each gets its share of the time-out, or what connect_timeout of the address says. The session is in
-// UTC, at READ COMMITTED, in pipeline mode and never blocks; one that is shared between transactions is in UTC only. Throws `connect`. Only looking
-// up a host's name has no bound but the resolver's own.
-// pooling: of the address; found out by the first session. dialect: of the user's, or null.
+// Tries the URL's hosts in order. Each gets the URL's connect_timeout if it has one, otherwise an
+// equal part of the remaining `timeout`. Only the resolver limits DNS lookups. Throws `connect`.
+//
+// The connection is non-blocking, in pipeline mode, and uses UTC and READ COMMITTED. Behind a
+// transaction pooler, the isolation level is set per transaction instead.
+//
+// `pooling` is detected and stored if it is still unknown. `dialect` is a custom dialect, or null.
 [[nodiscard]] PgHandle connect_postgres(
     const PostgresUrl& address, std::chrono::milliseconds timeout, const Cutoff& cutoff,
     std::atomic<Pooling>& pooling, const PostgresDialect* dialect);

@@ -1,4 +1,4 @@
-// One session with a PostgreSQL server.
+// Prepares and pipelines statements on one PostgreSQL connection.
 #include "db/postgres/connection.hpp"
 
 #include "db/postgres/error.hpp"
@@ -86,8 +86,8 @@ void PostgresConnection::add_unknown(std::vector<const Query*>& unknown, const R
     if (run.frame.commit) add(commit_verb());
 }
 
-// One round trip more for the first use of statements in a session: types must be known before parameters are laid out and the form of
-// the results is chosen.
+// Prepares and describes statements on their first use on this connection. This costs an extra
+// round trip, because the types are needed to encode parameters and to choose the result format.
 void PostgresConnection::learn(
     std::span<const Query* const> queries, Deadline deadline, bool preparing, const Frame& frame) {
     if (queries.empty()) return;
@@ -96,7 +96,7 @@ void PostgresConnection::learn(
     trip.lock_wait = frame.lock_wait;
     const auto lock_limit = frame.limits.lock;
     const std::size_t suspended = suspend_server_timeouts(frame);
-    const bool limits_locks = lock_limit.count() > 0; // the server looks at the tables, too
+    const bool limits_locks = lock_limit.count() > 0; // preparing also takes table locks
     const std::size_t first = suspended + send_forgetting(queries.size()) +
                               (limits_locks ? begin({.lock = lock_limit}) : 0);
     trip.steps = first + queries.size() * 2 + (limits_locks ? 1 : 0);
@@ -121,7 +121,8 @@ void PostgresConnection::learn(
         statements_.add(*queries[i], described(*answers[first + 2 * i + 1], std::move(names[i])));
 }
 
-// What the server need not keep any more, with `coming` statements about to be prepared. Returns the number of messages.
+// Deallocates discarded statements, and those evicted to make room for `coming` new ones. Returns
+// the number of messages sent.
 std::size_t PostgresConnection::send_forgetting(std::size_t coming) {
     std::size_t count = 0;
     const auto forget = [&](const std::string& what) {
@@ -170,11 +171,11 @@ void PostgresConnection::send(const char* text) {
     sent(PQsendQueryParams(handle_.get(), text, 0, nullptr, nullptr, nullptr, nullptr, 0));
 }
 
-// Before the sync, nothing that was sent can have been committed.
+// Throws if a PQsend function failed. No Sync has been sent yet, so nothing has been committed.
 void PostgresConnection::sent(int accepted) {
     if (accepted == 1) return;
     close();
-    throw ended("broke");
+    throw ended("was lost");
 }
 
 void PostgresConnection::sync(const Trip& trip) {
@@ -197,7 +198,7 @@ void PostgresConnection::read_answers(const Trip& trip, const OnAnswer& on_answe
     if (collected.arrival != Arrival::complete) lose(collected, trip);
     if (collected.failure) refuse(collected, preparing);
     if (collected.skipped)
-        throw Error(ErrorCode::database, "not run, since a statement before it had failed");
+        throw Error(ErrorCode::database, "statement skipped because an earlier statement failed");
 }
 
 void PostgresConnection::refuse(const Collected& collected, bool preparing) {
@@ -207,7 +208,7 @@ void PostgresConnection::refuse(const Collected& collected, bool preparing) {
     // migration, that shows as "out of range", "datatype mismatch" or "no such operator".
     const bool outdated_types = state == "22003" || state == "42804" || state == "42883";
     stale_ = is_stale_statement(failure) || outdated_types;
-    // Types may have been others when the statement was described: look again before the next use.
+    // Column types may have changed, so prepare the statements again before their next use.
     if (stale_ || state.starts_with("42") || state.starts_with("22")) forget_statements();
     const Error error = preparing ? refused_text(failure) : refused(failure);
     if (error.cause() == ErrorCause::read_only && in_transaction() &&
@@ -221,13 +222,14 @@ void PostgresConnection::refuse(const Collected& collected, bool preparing) {
     throw observed(error);
 }
 
-// The server lets go of them before the next ones are prepared, or a failure that repeats would fill its memory.
+// Clears the statement cache. The server's copies are deallocated before the next prepare;
+// otherwise a recurring error would fill the server's memory.
 void PostgresConnection::forget_statements() {
     forgotten_ = !shared_.pools_transactions();
     statements_.clear();
 }
 
-// Shorter than the time-out where all waits were cut off.
+// How long the round trip waited. Less than the statement timeout if the wait was cut short.
 std::chrono::milliseconds PostgresConnection::waited_for(const Trip& trip) const {
     return std::min(
         shared_.statement_timeout, std::chrono::duration_cast<std::chrono::milliseconds>(
@@ -238,14 +240,14 @@ void PostgresConnection::lose(const Collected& collected, const Trip& trip) {
     close();
     const bool late = collected.arrival == Arrival::timed_out;
     auto error =
-        late ? ended(fmt::format("was given up: no answer within {} ms", waited_for(trip).count()))
-             : ended("broke");
+        late ? ended(fmt::format("timed out: no answer within {} ms", waited_for(trip).count()))
+             : ended("was lost");
     auto details = error.details();
     bool may_have_committed = trip.commits;
     if (collected.failure) {
         details.server_text = server_text_of(*collected.failure);
         details.sqlstate = sqlstate_of(*collected.failure);
-        // The server's own word in place of an answer: it never came to the commit behind.
+        // The server reported an error for an earlier statement, so it never reached the commit.
         if (!details.sqlstate.empty() && collected.step < trip.before_commit)
             may_have_committed = false;
     }
@@ -263,7 +265,7 @@ Error PostgresConnection::ended(std::string_view how) const {
         std::move(details)};
 }
 
-// Sent as a text: nothing can be prepared in a transaction that has failed.
+// Runs a statement without preparing it, which would fail in an aborted transaction.
 void PostgresConnection::command(const char* text) {
     take_back();
     Trip trip;
@@ -291,7 +293,7 @@ void PostgresConnection::rollback_to_savepoint() {
     session_state_.rolled_back_to_savepoint();
 }
 
-// A server that is not PostgreSQL may not know the settings.
+// A server with a custom dialect may not support the planner settings.
 std::span<const Query> PostgresConnection::plan_as_usual() const noexcept {
     static const auto queries = usual_planner();
     if (shared_.dialect) return {};
@@ -299,21 +301,21 @@ std::span<const Query> PostgresConnection::plan_as_usual() const noexcept {
 }
 
 NativeSession PostgresConnection::native() {
-    if (!handle_) throw ended("was closed before");
+    if (!handle_) throw ended("is already closed");
     session_state_.lend_native();
     lent_ = true;
-    PQexitPipelineMode(handle_.get()); // which most users of libpq do not expect
+    PQexitPipelineMode(handle_.get()); // most libpq code does not expect pipeline mode
     return {library(), handle_.get()};
 }
 
 void PostgresConnection::take_back() {
-    if (!handle_) throw ended("was closed before");
+    if (!handle_) throw ended("is already closed");
     if (lent_) PQsetnonblocking(handle_.get(), 1); // timeouts depend on it
     if (!std::exchange(lent_, false) || PQpipelineStatus(handle_.get()) != PQ_PIPELINE_OFF ||
         PQenterPipelineMode(handle_.get()) == 1)
         return;
     close();
-    throw ended("was left with a statement under way");
+    throw ended("was closed because its native handle had unread results");
 }
 
 void PostgresConnection::prepare(const Query& query) {
@@ -331,12 +333,12 @@ bool PostgresConnection::in_transaction() const noexcept {
 }
 
 bool PostgresConnection::usable() const noexcept {
-    // Amid an exchange: something was thrown that left answers unread.
+    // PQTRANS_ACTIVE means that an exception left results unread.
     if (!handle_ || ended_ || PQtransactionStatus(handle_.get()) == PQTRANS_ACTIVE) return false;
     pollfd state{PQsocket(handle_.get()), POLLIN | POLLRDHUP, 0};
     if (::poll(&state, 1, 0) == 0) return true;
     ended_ = (state.revents & ~POLLIN) != 0 || PQconsumeInput(handle_.get()) == 0;
-    // Has libpq look at what came: a farewell goes to note(), which sets ended_.
+    // Make libpq parse the input. A FATAL message reaches note(), which sets ended_.
     if (!ended_) static_cast<void>(PQisBusy(handle_.get()));
     return !ended_;
 }
@@ -349,7 +351,7 @@ void PostgresConnection::note(const PGresult& notice) const noexcept {
 
 std::vector<Notification> PostgresConnection::notifications() {
     if (!usable()) {
-        const auto error = ended("that listens has ended");
+        const auto error = ended("was lost while listening for notifications");
         throw Error(ErrorCode::listen, error.text(), error.details());
     }
     std::vector<Notification> arrived;
@@ -364,7 +366,7 @@ int PostgresConnection::socket() const noexcept { return handle_ ? PQsocket(hand
 
 void PostgresConnection::close() noexcept {
     if (!handle_) return;
-    // Whether the server still listens or not, nothing is waited for: it rolls back and frees locks when the socket closes.
+    // Never wait for the server: it rolls back and releases locks when the socket closes.
     if (ended_ || PQtransactionStatus(handle_.get()) == PQTRANS_ACTIVE)
         ::shutdown(PQsocket(handle_.get()), SHUT_RDWR);
     handle_.reset();
@@ -388,7 +390,8 @@ Results PostgresConnection::run_directly(std::span<const Call> calls, Frame fram
         try {
             return run_once(calls, frame);
         } catch (const Error&) {
-            // Nothing of the run is left, so with the statements prepared anew it can go out once more.
+            // Retry once if a prepared statement was stale. That is safe if no transaction was open
+            // before, because the rollback then undoes only this run.
             const bool repeat = stale_ && !was_in_transaction && !again;
             if (frame.commit || repeat) rollback();
             if (!repeat || !handle_) throw;
@@ -427,10 +430,11 @@ std::pair<Ran, Ran> PostgresConnection::run_both(const Run& first, const Run& se
         sent = send_run(one, deadline, in_transaction(), true);
         Trip next = send_run(other, deadline, stays_open, false);
         both.first = received(*sent);
-        if (amid_answers_) close(); // or they would be read as the second's
+        // Unread results of the first run would be mistaken for those of the second.
+        if (amid_answers_) close();
         if (one.frame.lock_wait != nullptr) next.deadline.restart();
         both.second = received(next);
-    } catch (const Error& error) { // while sending
+    } catch (const Error& error) { // preparing or sending failed
         both.second.error = error;
         auto details = error.details();
         details.outcome_unknown = sent && sent->commits;
@@ -440,7 +444,8 @@ std::pair<Ran, Ran> PostgresConnection::run_both(const Run& first, const Run& se
     return both;
 }
 
-// What runs in a session that is shared needs a transaction around it to bring its settings.
+// Behind a transaction pooler, wraps the run in a transaction, so that rowq's settings can be
+// applied locally to it.
 Frame PostgresConnection::framed(const Run& run, bool in_transaction) const {
     Frame frame = run.frame;
     if (!shared_.pools_transactions() || in_transaction) return frame;
@@ -453,15 +458,17 @@ Deadline PostgresConnection::deadline_of(const Frame& frame) const {
     return deadline_after(std::min(frame.limits.answer, shared_.statement_timeout), shared_.cutoff);
 }
 
-// The sync already makes a transaction of what stands before it; several calls may still expect to be in an explicit one. A server that is not PostgreSQL may
-// not know set_config().
+// Whether BEGIN and COMMIT can be omitted, because everything before a Sync forms an implicit
+// transaction. Several calls may depend on an explicit one. A lock timeout needs set_config(),
+// which a server with a custom dialect may lack.
 bool PostgresConnection::is_made_by_sync(const Run& run) const {
     const auto& [begin, commit, limits, lock_wait] = run.frame;
     return begin && commit && run.calls.size() <= 1 && !limits.isolation &&
            (limits.lock.count() == 0 || !shared_.dialect);
 }
 
-// For the transaction that the sync makes, in which SET LOCAL would warn. Returns how many statements that took.
+// Sets lock_timeout for an implicit transaction, where SET LOCAL would cause a warning. Returns the
+// number of statements sent.
 std::size_t PostgresConnection::limit_locks(std::chrono::milliseconds limit) {
     if (limit.count() == 0) return 0;
     send(fmt::format("VALUES (set_config('lock_timeout', '{}', true))", limit.count()).c_str());
@@ -479,7 +486,8 @@ std::size_t PostgresConnection::suspend_server_timeouts(const Frame& frame) {
     return 1;
 }
 
-// All statements are known.
+// Sends a run whose statements have all been prepared by learn(). `followed` means that another run
+// is sent in the same round trip.
 PostgresConnection::Trip PostgresConnection::send_run(
     const Run& run, Deadline deadline, bool in_transaction, bool followed) {
     Frame frame = run.frame;
@@ -507,8 +515,10 @@ PostgresConnection::Trip PostgresConnection::send_run(
     trip.before_commit = trip.before_calls + run.calls.size();
     trip.steps = trip.before_commit + (frame.commit ? 1 : 0);
     trip.ends_by_commit = frame.commit;
-    trip.commits = (frame.commit || implied) && !ended_; // the dead commit nothing
-    trip.syncs = !followed || !frame.commit;             // what COMMIT has ended needs none
+    // A session that has already ended cannot commit.
+    trip.commits = (frame.commit || implied) && !ended_;
+    // After an explicit COMMIT, the next run's Sync is sufficient.
+    trip.syncs = !followed || !frame.commit;
     if (trip.syncs) sync(trip);
     return trip;
 }
@@ -524,7 +534,7 @@ Results PostgresConnection::receive(const Trip& trip) {
         else if (step >= trip.before_calls)
             read_result(answer.get(), results[step - trip.before_calls]);
     };
-    read_answers(trip, std::ref(read)); // a copy would be one on the heap
+    read_answers(trip, std::ref(read)); // std::ref avoids a heap allocation
     if (trip.ends_by_commit && !committed)
         throw Error(
             ErrorCode::database,
@@ -535,12 +545,12 @@ Results PostgresConnection::receive(const Trip& trip) {
 
 Ran PostgresConnection::received(const Trip& trip) {
     return ran([&] {
-        if (!handle_) throw ended("broke");
+        if (!handle_) throw ended("was lost");
         return receive(trip);
     });
 }
 
-// Returns how many statements that took.
+// Sends BEGIN and the transaction's settings. Returns the number of statements sent.
 std::size_t PostgresConnection::begin(const Limits& limits) {
     const Query& verb = begin_verb(limits.isolation);
     std::vector<std::string> settings;

@@ -1,4 +1,4 @@
-// One session with a PostgreSQL server.
+// The PostgreSQL implementation of Connection.
 #pragma once
 
 #include "db/connection.hpp"
@@ -28,19 +28,19 @@ namespace rowq::detail::db {
 
 class PgLockMonitor;
 
-// What the sessions of a database have in common; outlives them.
+// State shared by all connections to one database. Must outlive them.
 struct PgShared {
-    std::string name; // the address without its password
+    std::string name; // the connection URL without its password
     std::chrono::milliseconds statement_timeout{};
     Cutoff cutoff;
     PgLockMonitor* lock_monitor = nullptr;
     std::shared_ptr<const PostgresDialect> dialect;
-    // A statement as the server is to get it; `changed` holds what a dialect makes of it.
+    // Returns the SQL to send. If a custom dialect rewrites it, `changed` stores the result.
     [[nodiscard]] const std::string& written(const Query& query, std::string& changed) const {
         return dialect ? changed = dialect->statement(query.text()) : query.text();
     }
-    // Where transactions are pooled, the server's session is another each time: statements go out as texts, each run as a transaction that brings its
-    // settings with it.
+    // Behind a transaction pooler, each transaction may get a different server session. Statements
+    // are then sent unnamed, and each run is a transaction that applies its own settings.
     std::atomic<Pooling> pooling{Pooling::unknown};
     [[nodiscard]] bool pools_transactions() const noexcept {
         return pooling == Pooling::transactions;
@@ -49,7 +49,7 @@ struct PgShared {
 
 class PostgresConnection final : public Connection {
 public:
-    // Takes a session as connect_postgres() leaves it.
+    // `handle` must come from connect_postgres().
     PostgresConnection(PgHandle handle, PgShared& shared);
 
     Results run(std::span<const Call> calls, Frame frame) override;
@@ -70,7 +70,7 @@ public:
     void prepare(const Query& query) override;
     [[nodiscard]] bool in_transaction() const noexcept override;
 
-    // Looks at the socket, too: a session that was ended while nobody used it is found before anything is sent.
+    // Also polls the socket, to detect that the server has closed an idle connection.
     [[nodiscard]] bool usable() const noexcept override;
     [[nodiscard]] std::vector<Notification> notifications() override;
     [[nodiscard]] int socket() const noexcept override;
@@ -81,25 +81,26 @@ private:
 
     // A statement as the server described it.
     struct Statement {
-        std::string name; // empty: not kept by the server
+        std::string name; // empty for an unnamed statement, which the server does not keep
         std::vector<Oid> parameters;
         bool reads_binary = true;
     };
 
-    // What was sent up to a sync, for reading its answers and judging its failure.
+    // Describes the messages of a run, in order to match results to them and to classify failures.
     struct Trip {
         Deadline deadline;
         LockWaitObserver* lock_wait = nullptr;
-        std::size_t steps = 0;        // messages
-        std::size_t before_calls = 0; // of them
-        std::size_t before_commit =
-            0; // a session that ended while the server worked on these has committed nothing
+        std::size_t steps = 0;        // total number of messages
+        std::size_t before_calls = 0; // number of messages before the first call
+        // Number of messages before the commit. If one of them fails, nothing has been committed.
+        std::size_t before_commit = 0;
         bool ends_by_commit = false;
-        bool commits = false; // by that, or by the sync
-        bool syncs = true;    // else the sync comes with the next
+        bool commits = false; // explicitly with COMMIT, or implicitly at the Sync
+        bool syncs = true;    // false if the run shares the next run's Sync
     };
 
-    Results run_directly(std::span<const Call> calls, Frame frame); // under the current settings
+    // Runs under the session's current settings, even if a handler has changed them.
+    Results run_directly(std::span<const Call> calls, Frame frame);
     Results run_once(std::span<const Call> calls, Frame frame);
     [[nodiscard]] Frame framed(const Run& run, bool in_transaction) const;
     [[nodiscard]] Deadline deadline_of(const Frame& frame) const;
@@ -139,16 +140,16 @@ private:
     CloseOnFork close_on_fork_{PQsocket(handle_.get())};
     PreparedStatements<Statement> statements_;
     PgSessionState session_state_{*this};
-    PgParameters parameters_; // of the run; kept for its memory
-    std::string prefix_;      // of statement names: no other session's name is equal
+    PgParameters parameters_; // buffer that each run reuses
+    std::string prefix_;      // makes statement names unique across connections
     std::uint64_t named_ = 0;
     // Whether the server sets lock_timeout or statement_timeout for this session; empty: unknown.
     std::optional<bool> has_server_timeouts_;
-    bool amid_answers_ = false;  // something was thrown that left answers unread
-    bool stale_ = false;         // the last failure was about what had been prepared
-    bool forgotten_ = false;     // the server still keeps statements that we do not know any more
-    bool lent_ = false;          // to somebody who uses libpq himself
-    mutable bool ended_ = false; // found out by looking at the socket
+    bool amid_answers_ = false;  // reading results; stays set if an exception interrupts that
+    bool stale_ = false;         // an outdated prepared statement may have caused the last error
+    bool forgotten_ = false;     // the server still has statements that the cache has dropped
+    bool lent_ = false;          // native() has given the libpq handle to the application
+    mutable bool ended_ = false; // the server is known to have closed the session
 };
 
 } // namespace rowq::detail::db

@@ -1,4 +1,4 @@
-// PostgreSQL's sessions.
+// Creates PostgreSQL connections and reads the server's version and capabilities.
 #include "db/postgres/driver.hpp"
 
 #include "db/postgres/connect.hpp"

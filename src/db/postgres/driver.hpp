@@ -1,4 +1,4 @@
-// The PostgreSQL driver, as open.cpp sees it.
+// The entry point of the PostgreSQL driver.
 #pragma once
 
 #include "db/database.hpp"
@@ -8,8 +8,8 @@
 
 namespace rowq::detail::db {
 
-// Takes an address that starts with postgresql:// or postgres://. Connects to nothing; throws `connect` for an address that libpq cannot
-// read.
+// Takes a postgresql:// or postgres:// URL. Does not connect yet. Throws `connect` if libpq cannot
+// parse the URL.
 [[nodiscard]] std::unique_ptr<Database> open_postgres(std::string_view url, const Options& options);
 
 } // namespace rowq::detail::db

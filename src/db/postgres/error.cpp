@@ -1,4 +1,4 @@
-// PostgreSQL's failures in rowq's words.
+// Converts PostgreSQL errors to rowq::Error by their SQLSTATE.
 #include "db/postgres/error.hpp"
 
 #include <fmt/format.h>
@@ -28,7 +28,7 @@ bool is_one_of(std::string_view state, const std::array<std::string_view, N>& st
     return std::ranges::find(states, state) != states.end();
 }
 
-// Shutdown, crash, not accepting, idle too long in a transaction or at all.
+// Shutdown, crash, not accepting connections, the two idle timeouts, and database dropped.
 constexpr std::array<std::string_view, 6> session_ended{"57P01", "57P02", "57P03",
                                                         "57P05", "25P03", "57P04"};
 constexpr std::array<std::string_view, 6> worth_retrying{"25006", "40001", "40P01",
@@ -52,21 +52,23 @@ bool has_session_ended(std::string_view state) {
 }
 
 std::string_view reason(std::string_view state) {
-    if (state == "40001") return "a concurrent transaction came first";
+    if (state == "40001") return "it conflicts with a concurrent transaction";
     if (state == "40P01") return "the statement was part of a deadlock";
     if (state == "55P03") return "a lock was not available in time";
     if (state == "42P01") return "a table does not exist";
     if (state == "42703") return "a column does not exist";
     if (state == "3F000") return "a schema does not exist";
-    if (state == "42501") return "the user has no right to do this";
+    if (state == "42501") return "the user lacks a required privilege";
     if (state == "25P02") return "an earlier statement of the transaction failed";
     if (state == "25006") return "the server or the session is read only";
     if (state == "57014") return "it was cancelled or took too long";
-    if (state == "26000" || state == "0A000") return "what was prepared is no longer valid";
+    if (state == "26000" || state == "0A000")
+        return "the prepared statement is outdated or uses an unsupported feature";
     return {};
 }
 
-// Data exceptions quote the content of columns and parameters; a payload may be among them. What rowq's own statements have to say stands there, too.
+// Removes the quoted value from a data exception's message, because it may be a payload. A value
+// that starts with "rowq: " is a message from rowq's own SQL, and is returned on its own.
 std::string without_quotes(std::string text) {
     constexpr std::string_view ours = "\"rowq: ";
     if (const auto start = text.find(ours); start != std::string::npos)
@@ -81,7 +83,8 @@ Error::Details details_of(const PGresult& answer) {
     Error::Details details;
     details.sqlstate = sqlstate_of(answer);
     details.server_text = server_text_of(answer);
-    details.outcome_unknown = details.sqlstate == "40003"; // a distributed server's commit
+    // A distributed server reports 40003 when it cannot tell whether a commit succeeded.
+    details.outcome_unknown = details.sqlstate == "40003";
     details.retryable = details.outcome_unknown || is_one_of(details.sqlstate, worth_retrying);
     details.cause = meaning_of(details.sqlstate);
     return details;
@@ -103,7 +106,7 @@ std::string server_text_of(const PGresult& answer) {
     std::string text = field(answer, PG_DIAG_MESSAGE_PRIMARY);
     if (text.empty()) text = PQresultErrorMessage(&answer);
     if (state.starts_with("22")) return one_line(without_quotes(std::move(text)));
-    // The detail of a violated constraint is the row.
+    // The detail of a constraint violation contains row data, so use the constraint's name instead.
     const char more = state.starts_with("23") ? PG_DIAG_CONSTRAINT_NAME : PG_DIAG_MESSAGE_DETAIL;
     if (const std::string detail = field(answer, more);
         !detail.empty() && text.find(detail) == std::string::npos)
@@ -120,7 +123,8 @@ bool ends_session(const PGresult& answer) {
 bool is_stale_statement(const PGresult& answer) {
     const std::string state = sqlstate_of(answer);
     if (state == "26000" || state == "42P05") return true;
-    // Shared with features the server lacks; the place in its source tells them apart in every language.
+    // 0A000 also means "feature not supported". The source function distinguishes the two cases
+    // and, unlike the message, is never translated.
     return state == "0A000" && field(answer, PG_DIAG_SOURCE_FUNCTION) == "RevalidateCachedQuery";
 }
 
@@ -150,7 +154,7 @@ std::string sqlstate_in(std::string_view text) {
         return std::ranges::all_of(
             word, [](char c) { return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z'); });
     };
-    // FATAL:  28P01: password ..
+    // Example: "FATAL:  28P01: password authentication failed".
     for (auto at = text.find(":  "); at != std::string_view::npos; at = text.find(":  ", at + 1)) {
         const auto word = text.substr(at + 3, 7);
         if (word.size() == 7 && word.substr(5) == ": " && is_state(word.substr(0, 5)))
@@ -164,7 +168,8 @@ Error cannot_connect(std::string_view name, std::string text) {
     details.sqlstate = sqlstate_in(text);
     const std::string_view state = details.sqlstate;
     std::string_view why;
-    if (state == "28P01" || state == "28000") why = ": user or password were refused";
+    if (state == "28P01" || state == "28000")
+        why = ": authentication failed; check the user and password";
     if (state == "3D000") why = ": there is no such database";
     if (state == "53300") why = ": all connections of the server are in use";
     if (state == "57P03") why = ": the server is starting or stopping";

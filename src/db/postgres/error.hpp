@@ -1,4 +1,4 @@
-// PostgreSQL's failures in rowq's words.
+// Converts PostgreSQL errors to rowq::Error.
 #pragma once
 
 #include <rowq/error.hpp>
@@ -10,27 +10,28 @@
 
 namespace rowq::detail::db {
 
-// What the server says of a failure: on one line, and without the contents of columns.
+// Returns the server's error message on one line, with column values removed.
 [[nodiscard]] std::string server_text_of(const PGresult& answer);
 [[nodiscard]] std::string sqlstate_of(const PGresult& answer);
 
-// True if the server has ended the session with this answer, or the answer is libpq's word that the session broke.
+// Whether the error means that the server ended the session or libpq lost the connection.
 [[nodiscard]] bool ends_session(const PGresult& answer);
 
-// True where the session's prepared statements are no use any more: a proxy in between has changed sessions, or the statement's tables
-// were altered.
+// Whether the error means that prepared statements are no longer valid, because a proxy switched
+// server sessions or a table was altered.
 [[nodiscard]] bool is_stale_statement(const PGresult& answer);
 
-// For a statement that the server refused; the session goes on.
+// Builds the error for a statement that the server rejected. The connection remains usable.
 [[nodiscard]] Error refused(const PGresult& answer);
 
-// The same while preparing, where the text is at fault.
+// Like refused(), for a failed prepare. Errors of SQLSTATE class 42 get the code `schema`.
 [[nodiscard]] Error refused_text(const PGresult& answer);
 
-// For an attempt to connect. `text` is libpq's, at verbosity `verbose`, so that it holds the sqlstate; passwords are hidden already.
+// Builds the error for a failed connection attempt. `text` is libpq's verbose message, which
+// includes the SQLSTATE. The caller must have removed passwords from it.
 [[nodiscard]] Error cannot_connect(std::string_view name, std::string text);
 
-// The part of `text` that is the sqlstate, or nothing.
+// Extracts the SQLSTATE from a verbose libpq message. Empty if there is none.
 [[nodiscard]] std::string sqlstate_in(std::string_view text);
 
 } // namespace rowq::detail::db

@@ -1,4 +1,4 @@
-// Owners of what libpq allocates.
+// Smart pointers for libpq connections and results.
 #pragma once
 
 #include <libpq-fe.h>

@@ -1,4 +1,4 @@
-// Parameters as PostgreSQL takes them.
+// Encodes statement parameters for libpq.
 #include "db/postgres/types.hpp"
 #include "db/postgres/values.hpp"
 #include "db/values.hpp"
@@ -14,7 +14,8 @@ namespace rowq::detail::db {
 
 namespace {
 
-// Types whose binary form is the text or the bytes themselves. Sent so, lengths are kept: the text form ends at a zero byte.
+// Whether the type's binary format is simply its raw bytes. The binary format carries a length,
+// whereas the text format would truncate the value at a NUL byte.
 bool takes_raw(Oid type) noexcept {
     switch (type) {
     case pg::bytea:
@@ -28,7 +29,7 @@ bool takes_raw(Oid type) noexcept {
     }
 }
 
-// In network order.
+// Encodes in network byte order.
 std::string binary_integer(std::int64_t number) {
     const auto bits = static_cast<std::uint64_t>(number);
     std::string content;
@@ -37,7 +38,7 @@ std::string binary_integer(std::int64_t number) {
     return content;
 }
 
-// The server's count from 2000, its infinities for the ends of our range.
+// Encodes as microseconds since 2000. Timestamp::min() and max() become -infinity and infinity.
 std::string binary_time(Timestamp time) {
     constexpr auto first = std::numeric_limits<std::int64_t>::min();
     std::int64_t count = time.time_since_epoch().count();
@@ -53,7 +54,7 @@ std::string_view view_of(const Bytes& bytes) {
     Error::Details details;
     details.sqlstate = "22021";
     throw Error(
-        ErrorCode::database, "a text with a zero byte was given for a column that cannot hold it",
+        ErrorCode::database, "a parameter contains a zero byte, which its type does not allow",
         std::move(details));
 }
 
@@ -81,7 +82,7 @@ void PgParameters::add_one(const Value& value, Oid type) {
         texts_.push_back(binary_integer(*number));
         add_raw(texts_.back());
     } else if (const auto* real = std::get_if<double>(&value)) {
-        add_own_text(fmt::format("{}", *real)); // the shortest that reads back the same
+        add_own_text(fmt::format("{}", *real)); // the shortest text that loses no precision
     } else if (const auto* text = std::get_if<std::string>(&value)) {
         if (takes_raw(type)) return add_raw(*text);
         refuse_zero(*text);
@@ -96,7 +97,7 @@ void PgParameters::add_one(const Value& value, Oid type) {
         texts_.push_back(binary_time(*time));
         add_raw(texts_.back());
     } else {
-        throw Error(ErrorCode::database, "a parameter of a kind that is not known");
+        throw Error(ErrorCode::database, "a parameter has an unsupported type");
     }
 }
 
@@ -128,8 +129,8 @@ void PgParameters::add_own_text(std::string text) {
 
 void PgParameters::add_raw(std::string_view content) {
     if (content.size() > static_cast<std::size_t>(std::numeric_limits<int>::max()))
-        throw Error(ErrorCode::database, "a parameter is longer than PostgreSQL can take (2 GiB)");
-    // Never null, which would be NULL.
+        throw Error(ErrorCode::database, "a parameter exceeds PostgreSQL's size limit (2 GiB)");
+    // libpq would send a null pointer as SQL NULL.
     pointers_.push_back(content.data() == nullptr ? "" : content.data());
     lengths_.push_back(static_cast<int>(content.size()));
     formats_.push_back(1);

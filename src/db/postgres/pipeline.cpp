@@ -1,4 +1,4 @@
-// One round trip with a PostgreSQL server: messages out, answers in, with an end to every wait.
+// Flushes a libpq pipeline and reads its results before a deadline.
 #include "db/postgres/pipeline.hpp"
 
 #include "db/postgres/error.hpp"
@@ -11,13 +11,15 @@ namespace rowq::detail::db {
 
 namespace {
 
-// Drives the socket in both directions: a server that cannot get rid of its answers stops reading.
+// Interleaves reads and writes to avoid a deadlock: the server stops reading when its output buffer
+// is full.
 class Exchange {
 public:
     Exchange(PGconn* connection, Deadline deadline, const std::function<bool()>& is_blocked)
         : connection_(connection), deadline_(deadline), is_blocked_(is_blocked) {}
 
-    // Returns false when the deadline has passed. The answer may be null: the end of a message's answers.
+    // Waits for the next result. Returns false on timeout. A null `answer` marks the end of one
+    // message's results.
     [[nodiscard]] bool next(PgAnswer& answer) {
         for (;;) {
             flush();
@@ -25,7 +27,7 @@ public:
             const auto events = static_cast<short>(all_sent_ ? POLLIN : POLLIN | POLLOUT);
             const short came = wait(events);
             if (came == 0) return false;
-            // After a failure libpq still hands out what had arrived, and then its own word for the failure.
+            // After a read error, libpq still returns the buffered results and then the error.
             if ((came & ~POLLOUT) != 0 && PQconsumeInput(connection_) == 0) break;
         }
         answer.reset(PQgetResult(connection_));
@@ -42,7 +44,7 @@ private:
             interval = std::min(interval, timeout / 3);
             const Deadline check{Steady::now() + interval, deadline_.cutoff};
             const short came = wait_for(PQsocket(connection_), events, check);
-            if (came != 0 || Steady::now() < check.at) return came; // answered or cut off
+            if (came != 0 || Steady::now() < check.at) return came; // ready, or shutting down
             if (check.at >= deadline_.at) return 0;
             if (is_blocked_()) deadline_.restart();
         }
@@ -58,7 +60,7 @@ private:
     bool all_sent_ = false;
 };
 
-// Reads one answer after the other; false while there are more.
+// Processes one result. Returns true at the Sync or when the connection has ended.
 bool at_end(
     Collected& result, std::size_t& step, PGconn* connection, PgAnswer answer,
     const OnAnswer& on_answer) {
@@ -75,7 +77,8 @@ bool at_end(
     default: break;
     }
     const bool ended = ends_session(*answer);
-    // What the server said last is worth more than libpq's "closed the connection unexpectedly".
+    // Keep the first error: the server's explains more than libpq's "closed the connection
+    // unexpectedly" that follows it.
     if (!result.failure) {
         result.step = step;
         result.failure = std::move(answer);
@@ -89,7 +92,7 @@ Collected collect_answers(
     PGconn* connection, const Awaited& awaited, Deadline deadline, const OnAnswer& on_answer) {
     Collected result;
     Exchange exchange(connection, deadline, awaited.is_blocked);
-    // One end of answers a message and one for the sync: more would mean that we lost count.
+    // Expect one step per message and one for the Sync. With more, the connection counts as broken.
     for (std::size_t step = 0; step <= awaited.steps + 1;) {
         if (!awaited.sync && step == awaited.steps) {
             result.arrival = Arrival::complete;

@@ -1,4 +1,4 @@
-// One round trip with a PostgreSQL server: messages out, answers in, with an end to every wait.
+// Performs one pipelined round trip to a PostgreSQL server, with a deadline.
 #pragma once
 
 #include "db/deadline.hpp"
@@ -16,17 +16,17 @@ enum class Arrival {
 
 struct Collected {
     Arrival arrival = Arrival::broken;
-    bool skipped =
-        false; // an answer says that its message was not run, since one before it had failed
-    std::size_t step = 0; // of the failure: which of the messages it answers
-    PgAnswer failure;     // the first; empty if none came
+    // Whether the server skipped a message because an earlier one had failed.
+    bool skipped = false;
+    std::size_t step = 0; // index of the message that failed
+    PgAnswer failure;     // the first error, or null
 };
 
-// Told of each success as it arrives, and frees it, so that answers do not pile up. What it throws passes through and leaves the session amid the exchange,
-// not to be used again.
+// Takes ownership of each successful result as it arrives, so that results do not accumulate. An
+// exception propagates and leaves results unread; the connection must then not be used again.
 using OnAnswer = std::function<void(std::size_t step, PgAnswer answer)>;
 
-// Reads the answers to so many messages, and to the sync that was queued behind them.
+// What collect_answers() waits for: the results of `steps` messages, and optionally a Sync.
 struct Awaited {
     std::size_t steps = 0;
     bool sync = true;

@@ -1,4 +1,4 @@
-// Tells a proxy by the processes that serve a client.
+// Detects transaction pooling by comparing backend process ids.
 #include "db/postgres/pooling.hpp"
 
 #include "db/postgres/simple_query.hpp"
@@ -13,7 +13,7 @@ namespace {
 
 constexpr int looks = 3;
 
-// For a second client to come through: where sessions are not shared, all of them may be taken.
+// Timeout for the second client's queries. A session pooler may have no server connection left.
 constexpr std::chrono::seconds max_wait{1};
 
 std::string process_of(PGconn* session, Deadline deadline) {
@@ -22,8 +22,9 @@ std::string process_of(PGconn* session, Deadline deadline) {
 
 } // namespace
 
-// A proxy tells its clients a process number of its own making. Behind one, a session is still ours alone where no other client ever meets its process,
-// and it never changes. Where no second client comes through in time, sharing is the guess that does no harm.
+// A proxy announces a made-up process id, which differs from pg_backend_pid(). Behind a proxy, the
+// session is dedicated if its backend never changes and never serves a second client. If the second
+// client gets no response in time, transaction pooling is the safe assumption.
 Pooling pooling_of(
     PGconn* session, const std::function<PgHandle()>& connect_another, Deadline deadline) {
     const std::string ours = process_of(session, deadline);
@@ -34,8 +35,8 @@ Pooling pooling_of(
     Deadline soon = deadline;
     soon.at = std::min(soon.at, std::chrono::steady_clock::now() + max_wait);
     for (int look = 0; look < looks; ++look) {
-        if (look == 1) // a proxy that takes turns among two would go on to give us the same
-            static_cast<void>(process_of(other.get(), soon));
+        // Without an extra query, round robin over two backends would always give us the same one.
+        if (look == 1) static_cast<void>(process_of(other.get(), soon));
         const auto theirs = ask_simply(other.get(), "BEGIN; VALUES (pg_backend_pid())", soon).value;
         if (theirs.empty() || theirs == ours) return Pooling::transactions;
         static_cast<void>(ask_simply(other.get(), "COMMIT", soon));

@@ -1,4 +1,5 @@
-// Finds out whether a proxy lends a client another session of the server for each transaction, as PgBouncer's transaction pooling does.
+// Detects transaction pooling, where a proxy such as PgBouncer may assign a different server
+// session to each transaction.
 #pragma once
 
 #include "db/deadline.hpp"
@@ -11,8 +12,8 @@ namespace rowq::detail::db {
 
 enum class Pooling : std::uint8_t { unknown, none, transactions };
 
-// session: new, idle, and in no pipeline. connect_another: to the same address, or null.
-// Without a proxy this takes one round trip.
+// `session` must be new, idle and not in pipeline mode. `connect_another` opens a second connection
+// to the same host, or returns null. Takes one round trip if there is no proxy.
 [[nodiscard]] Pooling pooling_of(
     PGconn* session, const std::function<PgHandle()>& connect_another, Deadline deadline);
 

@@ -123,7 +123,7 @@ void PgSessionState::read_baseline() {
     suspend_ = suspend_query(std::move(baseline));
 }
 
-// Uses one round trip, unless a call has yet to be prepared under the settings that `first` applies.
+// Uses one round trip, unless a call has yet to be prepared under the settings from `first`.
 Results PgSessionState::run_after(Call first, std::span<const Call> calls, const Frame& frame) {
     std::vector<Call> all;
     all.push_back(std::move(first));

@@ -1,4 +1,4 @@
-// What rowq sets in a session of PostgreSQL.
+// The values of rowq's PostgreSQL session settings.
 #include "db/postgres/settings.hpp"
 
 #include <fmt/format.h>
@@ -15,14 +15,15 @@ struct Setting {
     std::string_view value;
 };
 
-// How values are written and read as text.
+// Settings for the text format of values. Poolers track these for each client.
 constexpr std::array carried{
     Setting{"TimeZone", "UTC"}, Setting{"DateStyle", "ISO"},
     Setting{"standard_conforming_strings", "on"}};
 
-// Plans are made once and kept, often while the table was empty or had never been counted; left to itself, the server would make one for each claim,
-// whose limit it does not know beforehand. A queue's statements always want its indexes, in their order, and look up one row after the other; where there
-// is no index, a penalty on all plans alike changes nothing, but would make the server compile them: no jit.
+// Forces generic plans; otherwise the server would plan every claim again, because its LIMIT is a
+// parameter. A generic plan is often made while the table is empty or has no statistics, so the
+// planner is restricted to what queue statements always need: ordered index scans and nested loops.
+// Without an index, all plans get the same cost penalty, which would trigger JIT compilation.
 constexpr std::array by_transaction{
     Setting{"bytea_output", "hex"},
     Setting{"enable_seqscan", "off"},
@@ -32,12 +33,12 @@ constexpr std::array by_transaction{
     Setting{"enable_mergejoin", "off"},
     Setting{"plan_cache_mode", "force_generic_plan"}};
 
-// The same, for a handler's own statements.
+// PostgreSQL's planner defaults, restored for a handler's statements.
 constexpr std::array as_usual{
     Setting{"enable_seqscan", "on"}, Setting{"enable_sort", "on"}, Setting{"enable_hashjoin", "on"},
     Setting{"enable_mergejoin", "on"}, Setting{"plan_cache_mode", "auto"}};
 
-// Of the session alone.
+// Settings that are omitted behind a transaction pooler.
 constexpr std::array by_session{
     Setting{transaction_marker, marker_outside},
     Setting{"default_transaction_isolation", "read committed"},

@@ -1,4 +1,4 @@
-// What rowq sets in a session of PostgreSQL, and why.
+// The SQL that configures rowq's PostgreSQL sessions.
 #pragma once
 
 #include "db/call.hpp"
@@ -9,16 +9,19 @@
 
 namespace rowq::detail::db {
 
-// For a session of our own. `checked`: the server looks every few seconds whether we are still there while it works for us, so that a
-// statement that was given up does not go on for hours. Servers before 14 and on some systems cannot.
+// Configures a dedicated session. With `checked`, the server checks every few seconds that the
+// client is still connected, so an abandoned statement does not run for hours. That check needs
+// PostgreSQL 14 and is not available on every platform.
 [[nodiscard]] std::string session_settings(bool checked);
 
-// For a session that is shared with others between transactions: the few that a proxy carries along with each client. The rest is set at the
-// beginning of each transaction and ends with it, so that others never meet it.
+// Configure a session behind a transaction pooler. carried_settings() has the few settings that the
+// pooler tracks for each client. transaction_settings() runs at the start of each transaction and
+// is local to it, so other clients are not affected.
 [[nodiscard]] const std::string& carried_settings();
 [[nodiscard]] const std::string& transaction_settings();
 
-// Have what follows in the transaction planned as PostgreSQL does by itself. None is a query, behind which a transaction's isolation could not be set any more.
+// Statements that restore the planner defaults for the rest of the transaction. They take no
+// snapshot, so the handler can still set the isolation level.
 [[nodiscard]] std::vector<Query> usual_planner();
 
 // The settings that session_settings() has in addition to carried_settings().

@@ -10,13 +10,13 @@ namespace rowq::detail::db {
 
 namespace {
 
-// Empty once a part of the answer is there.
+// Waits until a result is available. Returns an error message, or an empty string on success.
 std::string wait_for_part(PGconn* connection, Deadline deadline) {
     const int unsent = PQflush(connection);
     while (PQisBusy(connection) != 0) {
         const auto events = static_cast<short>(unsent > 0 ? POLLIN | POLLOUT : POLLIN);
         if (wait_for(PQsocket(connection), events, deadline) == 0)
-            return "no answer in time after the connection was made";
+            return "connected, but got no answer in time during session setup";
         if (PQconsumeInput(connection) == 0 || PQflush(connection) < 0)
             return PQerrorMessage(connection);
     }

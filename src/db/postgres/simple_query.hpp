@@ -1,4 +1,4 @@
-// Texts on a session that is being set up, before its pipeline begins.
+// Runs SQL during connection setup, before pipeline mode is entered.
 #pragma once
 
 #include "db/deadline.hpp"
@@ -13,10 +13,10 @@ struct PgSimpleAnswer {
     enum class Kind { complete, refused, none };
     Kind kind = Kind::none;
     std::string value;   // the last row's first column
-    std::string failure; // the server's text, or why there is no answer
+    std::string failure; // the server's error message, or why there was no response
 };
 
-// One or more statements. Returns `none` where the session cannot be used any more.
+// Runs one or more statements. Kind::none means that the connection is no longer usable.
 [[nodiscard]] PgSimpleAnswer ask_simply(
     PGconn* connection, const std::string& text, Deadline deadline);
 

@@ -1,4 +1,4 @@
-// The type numbers that every PostgreSQL server has in common.
+// The OIDs of PostgreSQL's built-in types, and its timestamp epoch.
 #pragma once
 
 #include <libpq-fe.h>
@@ -29,7 +29,7 @@ inline constexpr Oid numeric = 1700;
 inline constexpr Oid uuid = 2950;
 inline constexpr Oid jsonb = 3802;
 
-// Between 1970 and 2000, from which the server counts.
+// The offset from the Unix epoch (1970) to PostgreSQL's epoch (2000).
 inline constexpr std::int64_t epoch_days = 10'957;
 inline constexpr std::int64_t day_us = 86'400'000'000;
 inline constexpr std::int64_t epoch_us = epoch_days * day_us;

@@ -1,4 +1,4 @@
-// What an address of a PostgreSQL database says: libpq's options, split into the attempts that connecting makes.
+// Parses a PostgreSQL connection URL into libpq options for each host.
 #include "db/postgres/url.hpp"
 
 #include "db/url.hpp"
@@ -17,10 +17,10 @@ namespace rowq::detail::db {
 namespace {
 
 [[noreturn]] void refuse(std::string_view name, std::string_view why) {
-    throw Error(ErrorCode::connect, fmt::format("{} is not an address: {}", name, why));
+    throw Error(ErrorCode::connect, fmt::format("{} is not a valid connection URL: {}", name, why));
 }
 
-// libpq quotes the address in its complaints; where it has a password, everything quoted goes.
+// libpq quotes the URL in parse errors. If it has a password, cuts the message at the first quote.
 std::string complaint(std::string text, bool has_password) {
     while (!text.empty() && text.back() == '\n') text.pop_back();
     if (!has_password) return text;
@@ -44,9 +44,9 @@ PgOptions parse(const std::string& url, const std::string& name) {
 }
 
 void add_defaults(PgOptions& options, std::chrono::milliseconds statement_timeout) {
-    options["client_encoding"] = "UTF8"; // all text in rowq is
+    options["client_encoding"] = "UTF8"; // rowq uses UTF-8 for all text
     options.try_emplace("fallback_application_name", "rowq");
-    // A host that has gone silent is found in half a minute.
+    // Detect an unreachable host within 30 seconds.
     options.try_emplace("keepalives_idle", "15");
     options.try_emplace("keepalives_interval", "5");
     options.try_emplace("keepalives_count", "3");
@@ -68,7 +68,7 @@ std::vector<std::string> list_of(const PgOptions& options, const std::string& ke
     }
 }
 
-// One set of options a host. Lists of different lengths stay as they are: libpq says what is wrong with them.
+// Returns one set of options per host. Lists of mismatched length are left for libpq to reject.
 std::vector<PgOptions> split_hosts(const PgOptions& options) {
     const auto hosts = list_of(options, "host");
     const auto addresses = list_of(options, "hostaddr");
@@ -90,7 +90,7 @@ std::vector<PgOptions> split_hosts(const PgOptions& options) {
     return attempts;
 }
 
-// "A standby if there is one" needs a look at every host first, as libpq does it.
+// Implements prefer-standby as libpq does: tries all hosts for a standby, then accepts any.
 std::vector<PgOptions> with_preference(std::vector<PgOptions> attempts) {
     constexpr const char* key = "target_session_attrs";
     const auto wanted = attempts.front().find(key);
@@ -111,7 +111,7 @@ std::vector<PgOptions> with_preference(std::vector<PgOptions> attempts) {
 PostgresUrl::PostgresUrl(std::string_view url, std::chrono::milliseconds statement_timeout)
     : name_(redact(url)), passwords_(passwords_in(url)) {
     if (const std::string why = ambiguity_in(url); !why.empty()) refuse(name_, why);
-    if (url.find('\0') != std::string_view::npos) refuse(name_, "it holds a zero byte");
+    if (url.find('\0') != std::string_view::npos) refuse(name_, "it contains a zero byte");
     auto options = parse(std::string(url), name_);
     add_defaults(options, statement_timeout);
     attempts_ = with_preference(split_hosts(options));

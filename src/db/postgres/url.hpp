@@ -1,4 +1,4 @@
-// What an address of a PostgreSQL database says: libpq's options, split into the attempts that connecting makes.
+// A parsed PostgreSQL connection URL.
 #pragma once
 
 #include <chrono>
@@ -14,20 +14,21 @@ using PgOptions = std::map<std::string, std::string>;
 
 class PostgresUrl {
 public:
-    // Throws `connect` naming what is wrong. `statement_timeout` bounds how long sent data may stay unacknowledged.
+    // Throws `connect` if the URL is invalid. `statement_timeout` is the default for
+    // tcp_user_timeout, which limits how long sent data may stay unacknowledged.
     PostgresUrl(std::string_view url, std::chrono::milliseconds statement_timeout);
 
-    // The address without its password.
+    // The URL without its password.
     [[nodiscard]] const std::string& name() const noexcept { return name_; }
 
-    // Options to try one after the other, each for one host: several hosts given at once would leave libpq no time for the second where
-    // the first does not answer.
+    // The libpq options to try in order, each for one host. If libpq got all hosts at once, an
+    // unresponsive first host would use up the whole timeout.
     [[nodiscard]] const std::vector<PgOptions>& attempts() const noexcept { return attempts_; }
 
-    // For each attempt, where the address says so.
+    // The timeout for each attempt, if the URL sets one.
     [[nodiscard]] std::optional<std::chrono::seconds> connect_timeout() const;
 
-    // libpq's words, with passwords hidden.
+    // Returns `text` with the URL's passwords masked.
     [[nodiscard]] std::string scrubbed(std::string text) const;
 
 private:

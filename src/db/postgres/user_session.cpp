@@ -1,4 +1,5 @@
-// A user's own PGconn: two round trips for a call, whatever its rows.
+// Runs rowq's statements on the application's PGconn. Each execute() takes two round trips,
+// regardless of the number of rows.
 #include "db/postgres/user_session.hpp"
 
 #include "db/deadline.hpp"
@@ -20,11 +21,11 @@ namespace rowq::detail::db {
 
 namespace {
 
-// What defaults and triggers of the table see, and how text is read, as in sessions of our own.
+// These must match rowq's own connections: they affect column defaults, triggers and text decoding.
 constexpr std::array<std::pair<const char*, std::string_view>, 2> needed_settings{
     {{"TimeZone", "UTC"}, {"client_encoding", "UTF8"}}};
 
-// Pipeline mode for as long as it lives.
+// Keeps the connection in non-blocking pipeline mode for the lifetime of the object.
 class Pipeline {
 public:
     explicit Pipeline(PGconn* connection)
@@ -39,7 +40,7 @@ public:
     Pipeline(const Pipeline&) = delete;
     Pipeline& operator=(const Pipeline&) = delete;
 
-    // What libpq does not take it has a reason for: the session broke, which reading the answers tells.
+    // Send errors are ignored here. They mean that the connection is lost, which receive() reports.
     void send(const std::string& text) {
         ++steps_;
         PQsendQueryParams(
@@ -61,7 +62,7 @@ public:
     }
     [[nodiscard]] std::size_t steps() const noexcept { return steps_; }
 
-    // commits: by the last step.
+    // Sends a Sync and reads all results. `commits` means that the last statement is a COMMIT.
     void receive(const OnAnswer& on_answer, bool commits);
 
 private:
@@ -74,7 +75,7 @@ private:
 
 void Pipeline::receive(const OnAnswer& on_answer, bool commits) {
     PQpipelineSync(connection_);
-    std::exception_ptr unreadable; // kept until all answers are read
+    std::exception_ptr unreadable; // rethrown after all results have been read
     const auto read = [&](std::size_t step, PgAnswer answer) {
         try {
             if (!unreadable) on_answer(step, std::move(answer));
@@ -93,7 +94,7 @@ void Pipeline::receive(const OnAnswer& on_answer, bool commits) {
         }
         details.connection_lost = details.retryable = true;
         details.outcome_unknown = commits && details.sqlstate.empty();
-        throw Error(ErrorCode::database, "the session broke", std::move(details));
+        throw Error(ErrorCode::database, "the supplied connection was lost", std::move(details));
     }
     if (collected.failure) throw refused(*collected.failure);
     if (unreadable) std::rethrow_exception(unreadable);
@@ -109,10 +110,10 @@ public:
     }
 
 private:
-    // The types that the server expects of a call's parameters. Calls with the same query stand together.
+    // A query and its parameter types. Consecutive calls of the same query share one entry.
     struct Described {
         const Query* query;
-        std::string text; // as the server is to get it
+        std::string text; // after any rewriting by the dialect
         std::vector<Oid> parameters;
     };
 
@@ -123,10 +124,10 @@ private:
 
     PGconn* connection_;
     const PostgresDialect* dialect_;
-    std::vector<std::string> set_back_; // what the settings were, as statements
+    std::vector<std::string> set_back_; // statements that restore the application's settings
 };
 
-// Of the transaction alone, and not for longer than our work in it.
+// Applies needed_settings with SET LOCAL, and records how to restore the previous values.
 void PostgresUserSession::set_up(Pipeline& pipeline) {
     for (const auto& [name, needed] : needed_settings) {
         const char* const now = PQparameterStatus(connection_, name);
@@ -163,7 +164,7 @@ Results PostgresUserSession::execute(
         },
         false);
 
-    // All before the first is sent: one that is refused must not leave the session amid a pipeline.
+    // Encode all parameters first, so that an invalid one cannot leave the pipeline half sent.
     PgParameters parameters;
     auto query = known.begin();
     for (const Call& call : calls) {
@@ -172,7 +173,7 @@ Results PostgresUserSession::execute(
     }
 
     Results results;
-    std::vector<std::size_t> steps; // of the calls
+    std::vector<std::size_t> steps; // the position of each call in the pipeline
     query = known.begin();
     for (std::size_t i = 0, sent = 0; i < calls.size(); ++i) {
         if (i == 0 || calls[i].query != query->query) {
@@ -199,15 +200,16 @@ Results PostgresUserSession::execute(
 }
 
 void PostgresUserSession::command(std::string_view text) {
-    set_back_.clear(); // undone, too
+    set_back_.clear(); // the rollback restores the settings too
     const PgAnswer answer(PQexec(connection_, std::string(text).c_str()));
     if (!answer || PQresultStatus(answer.get()) != PGRES_COMMAND_OK)
-        throw Error(ErrorCode::database, "the session cannot go back");
+        throw Error(ErrorCode::database, "rollback failed on the supplied connection");
 }
 
 [[noreturn]] void refuse(std::string_view why) {
     throw Error(
-        ErrorCode::invalid_config, fmt::format("the session cannot be written through: {}", why));
+        ErrorCode::invalid_config,
+        fmt::format("cannot write through the supplied connection: {}", why));
 }
 
 } // namespace
@@ -218,8 +220,8 @@ std::unique_ptr<UserSession> borrow_postgres(PGconn* connection, const PostgresD
     switch (PQtransactionStatus(connection)) {
     case PQTRANS_IDLE:
     case PQTRANS_INTRANS: break;
-    case PQTRANS_INERROR: refuse("a statement of its transaction has failed before");
-    default: refuse("results of a statement are still to be read");
+    case PQTRANS_INERROR: refuse("its transaction is aborted; roll it back first");
+    default: refuse("it has unread results; read them first");
     }
     return std::make_unique<PostgresUserSession>(connection, dialect);
 }

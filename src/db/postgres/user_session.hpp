@@ -1,4 +1,4 @@
-// A user's own PGconn.
+// Wraps a PGconn that the application owns.
 #pragma once
 
 #include "db/postgres/handle.hpp"
@@ -10,7 +10,8 @@
 
 namespace rowq::detail::db {
 
-// dialect: of the user's, or null. Throws `invalid_config` for one that is broken, in pipeline mode, or amid a command.
+// `dialect` is a custom dialect, or null. Throws `invalid_config` if the connection is broken, in
+// pipeline mode, in an aborted transaction, or has unread results.
 [[nodiscard]] std::unique_ptr<UserSession> borrow_postgres(
     PGconn* connection, const PostgresDialect* dialect);
 

@@ -1,4 +1,4 @@
-// Contents of columns as PostgreSQL sends them.
+// Decodes column values from PostgreSQL's binary and text formats.
 #include "db/postgres/values.hpp"
 
 #include "db/postgres/types.hpp"
@@ -21,12 +21,10 @@ namespace {
 
 [[noreturn]] void unreadable(Oid type) {
     throw Error(
-        ErrorCode::schema,
-        fmt::format(
-            "the server sent a content that the type with the number {} cannot have", type));
+        ErrorCode::schema, fmt::format("the server sent an invalid value for type OID {}", type));
 }
 
-// Reads big-endian numbers from the front.
+// Reads consecutive big-endian integers from a buffer.
 class Reader {
 public:
     Reader(Oid type, std::string_view content) : type_(type), rest_(content) {}
@@ -41,7 +39,7 @@ public:
         return static_cast<Unsigned>(number);
     }
 
-    // The whole content as one number.
+    // Like take(), but throws if any bytes remain.
     template <class Unsigned>
     Unsigned only() {
         const auto number = take<Unsigned>();
@@ -54,7 +52,7 @@ private:
     std::string_view rest_;
 };
 
-// `microseconds` since 2000; the server's infinities are the ends of its range.
+// Converts microseconds since 2000. PostgreSQL encodes -infinity and infinity as the int64 limits.
 Timestamp from_server_epoch(std::int64_t microseconds) {
     constexpr auto last = std::numeric_limits<std::int64_t>::max();
     constexpr auto first = std::numeric_limits<std::int64_t>::min();
@@ -81,7 +79,8 @@ std::string uuid_text(std::string_view content) {
     return text;
 }
 
-// Base 10,000 digits; `weight` is the power of the first.
+// Converts a binary `numeric` to text. Its digits are in base 10,000, and `weight` is the exponent
+// of the first one.
 std::string numeric_text(std::string_view content) {
     Reader reader(pg::numeric, content);
     const auto count = reader.take<std::uint16_t>();
@@ -122,10 +121,11 @@ Number number_of(Oid type, std::string_view content) {
     return number;
 }
 
-// ISO, in UTC. Years with more than four digits, years before our era and infinities are beyond parse_timestamp().
+// Parses an ISO date or timestamp in UTC. Years after 9999, BC dates and infinities, which
+// parse_timestamp() rejects, become Timestamp::min() or max().
 Timestamp time_of(std::string_view content) {
     if (const auto time = parse_timestamp(content)) return *time;
-    if (content.size() == 10) // a date alone
+    if (content.size() == 10) // a date without a time
         if (const auto time = parse_timestamp(std::string(content) + " 00:00:00")) return *time;
     const bool early = content.starts_with('-') || content.ends_with("BC");
     return early ? Timestamp::min() : Timestamp::max();
@@ -133,7 +133,7 @@ Timestamp time_of(std::string_view content) {
 
 Bytes bytes_of_text(std::string_view content) {
     std::size_t size = 0;
-    const std::string text(content); // ends with a zero, as libpq wants it
+    const std::string text(content); // libpq needs a NUL terminator
     const std::unique_ptr<unsigned char, decltype(&PQfreemem)> bytes(
         PQunescapeBytea(reinterpret_cast<const unsigned char*>(text.c_str()), &size), &PQfreemem);
     if (!bytes) unreadable(pg::bytea);
@@ -142,7 +142,7 @@ Bytes bytes_of_text(std::string_view content) {
 
 std::int64_t changed_rows(PGresult* answer) {
     const std::string_view text = PQcmdTuples(answer);
-    std::int64_t count = 0; // stays where the command counts nothing
+    std::int64_t count = 0; // stays 0 if the command reports no row count
     std::from_chars(text.data(), text.data() + text.size(), count);
     return count;
 }
@@ -194,7 +194,7 @@ Value read_binary(Oid type, std::string_view content) {
     case pg::numeric: return numeric_text(content);
     case pg::uuid: return uuid_text(content);
     case pg::jsonb:
-        if (reader.take<std::uint8_t>() != 1) unreadable(type); // the version of the binary form
+        if (reader.take<std::uint8_t>() != 1) unreadable(type); // format version
         return std::string(content.substr(1));
     default: return std::string(content);
     }

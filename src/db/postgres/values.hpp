@@ -1,4 +1,4 @@
-// Contents of columns and parameters as PostgreSQL sends and takes them.
+// Converts between rowq values and PostgreSQL's wire formats.
 #pragma once
 
 #include "db/call.hpp"
@@ -15,37 +15,38 @@
 
 namespace rowq::detail::db {
 
-// True for the types whose binary form is read here. A statement that returns any other is asked for text: the server writes enums,
-// arrays, intervals and extensions' types better than a client could.
+// Whether read_binary() supports the type. A statement that returns any other type, such as an
+// enum, array or interval, requests its results as text so that the server formats them.
 [[nodiscard]] bool reads_binary(Oid type) noexcept;
 
-// One content, not NULL, in binary or text form. Integers, booleans, floating-point numbers, bytes and times become values of their kind,
-// all else text. Times before or beyond what Timestamp holds, and both infinities, become its ends. Throws `schema` for a content that
-// its type cannot have.
+// Decode one non-NULL value. Integers, booleans, floats, bytes and timestamps keep their type;
+// everything else becomes text. Infinite and out-of-range timestamps are clamped to the range of
+// Timestamp. Both functions throw `schema` if the value is invalid for its type.
 [[nodiscard]] Value read_binary(Oid type, std::string_view content);
 [[nodiscard]] Value read_text(Oid type, std::string_view content);
 
-// All of an answer, each column in the form in which it came.
+// Decodes all rows and the affected row count into `result`.
 void read_result(PGresult* answer, Result& result);
 
-// What libpq takes for an execution.
+// The parameter arrays that libpq needs to execute one statement.
 struct PgLaidOut {
     const char* const* values;
     const int* lengths;
     const int* formats;
 };
 
-// The parameters of a run's calls, one after the other, laid out for libpq. Points into the values, which are not copied: keep them until they are sent.
+// Encodes the parameters of all calls of a run for libpq. Values are not copied, so they must stay
+// alive until they are sent.
 class PgParameters {
 public:
-    // Those of the next call. `types` are what the server inferred. Throws `database` if the number differs, or for text with a zero byte where the server
-    // could not take it.
+    // Appends the parameters of one call. `types` are the types that the server inferred. Throws
+    // `database` if the counts differ, or if a value to be sent as text contains a NUL byte.
     void add(const Parameters& values, const std::vector<Oid>& types);
 
-    // Begins the next run. Keeps the memory, unless it was for many calls.
+    // Removes all parameters. Keeps the capacity for reuse unless it is large.
     void clear() noexcept;
 
-    // For the call whose first parameter has this number; until the next add().
+    // Returns the arrays from index `first` on. They are valid until the next add().
     [[nodiscard]] PgLaidOut from(std::size_t first) const noexcept {
         return {pointers_.data() + first, lengths_.data() + first, formats_.data() + first};
     }
@@ -57,8 +58,8 @@ private:
     void add_own_text(std::string text);
     void add_raw(std::string_view content);
 
-    std::deque<std::string>
-        texts_; // where the value has none that can be sent; pointers into it stay
+    // Stores values that had to be converted. A deque keeps pointers to its elements valid.
+    std::deque<std::string> texts_;
     std::vector<const char*> pointers_;
     std::vector<int> lengths_;
     std::vector<int> formats_;

@@ -1,4 +1,4 @@
-// Notifications of the kernel, and what they mean.
+// Detects external commits to an SQLite file with inotify.
 #include "db/sqlite/changes.hpp"
 
 #include "db/values.hpp"
@@ -19,7 +19,8 @@ namespace rowq::detail::db {
 
 namespace {
 
-// Longer than a commit takes as a rule, and than a busy writer of another process goes without a gap.
+// How long any() waits for the write lock. Exceeds both a typical commit and the interval at which
+// another process's busy SqliteWriter yields the lock.
 constexpr std::chrono::milliseconds max_wait{250};
 
 } // namespace
@@ -33,8 +34,8 @@ SqliteChanges::SqliteChanges(Database& database, const std::string& log)
     throw Error(
         ErrorCode::listen,
         fmt::format(
-            "{} cannot be watched ({}; the system's limits are fs.inotify.max_user_instances and "
-            "max_user_watches): rows that other processes write are found by polling",
+            "{} cannot be watched ({}; check fs.inotify.max_user_instances and "
+            "max_user_watches): jobs from other processes will be found by polling",
             log, why));
 }
 
@@ -51,11 +52,12 @@ bool SqliteChanges::any() noexcept {
         unsure_ = false;
         return std::exchange(version_, version) != version;
     } catch (...) {
-        return false; // the lock was not to be had
+        return false; // the write lock was unavailable; the next call checks again
     }
 }
 
-// The kernel puts equal notifications together: there are few to read.
+// Drains the inotify events and returns whether there were any. There are few, because the kernel
+// coalesces identical events.
 bool SqliteChanges::written() const noexcept {
     alignas(inotify_event) std::array<char, 1024> events;
     bool any = false;

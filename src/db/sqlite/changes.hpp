@@ -1,4 +1,4 @@
-// What others commit to a database file.
+// Detects external commits to an SQLite file with inotify.
 #pragma once
 
 #include "db/database.hpp"
@@ -8,12 +8,15 @@
 
 namespace rowq::detail::db {
 
-// The kernel tells of writes to the write-ahead log, which stays where it is for as long as this process has the database open. It tells of this
-// process's own, too, and before a commit can be seen: SQLite marks it in shared memory, of which nobody is told. So the writer's session is asked, in
-// a transaction, which begins when the other's has ended: its `data_version` changes by others' commits alone.
+// Watches the write-ahead log, which exists for as long as this process has the database open. An
+// inotify event alone is not enough: it also fires for rowq's own writes, and it arrives before
+// SQLite makes the commit visible in shared memory. any() therefore takes the write lock, which
+// waits for the other transaction to end, and reads the writer's `data_version`, which only other
+// connections' commits change.
 class SqliteChanges final : public Changes {
 public:
-    // log: the database's. Throws `listen` where the kernel watches no more.
+    // `log` is the path of the write-ahead log. Throws `listen` if it cannot be watched, for
+    // example because of an inotify limit.
     SqliteChanges(Database& database, const std::string& log);
     ~SqliteChanges() override;
 
@@ -25,7 +28,7 @@ private:
 
     Database& database_;
     int notifications_ = -1;
-    bool unsure_ = true; // whether there is anything since the session was asked
+    bool unsure_ = true; // the log may have changed since `data_version` was last read
     std::int64_t version_ = -1;
 };
 

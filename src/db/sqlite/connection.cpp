@@ -1,4 +1,4 @@
-// Opening a session with an SQLite database, and its transactions. Statements: statement.cpp.
+// An SQLite connection: setup, transactions and statement execution.
 #include "db/sqlite/connection.hpp"
 
 #include "db/sqlite/error.hpp"
@@ -16,15 +16,18 @@ namespace rowq::detail::db {
 
 namespace {
 
-// 32 MiB: rows that many groups claim in turns lie far apart, and SQLite's own 2 MiB then read and write each page many times.
+// A 32 MiB page cache. Round-robin claims over many FIFO groups touch scattered pages, which the
+// default 2 MiB cache would read and write repeatedly.
 constexpr const char* writer_cache = "PRAGMA cache_size = -32768";
 
-// Each with a mark: SQLite asks whether a text is allowed when it is compiled, and a borrower of the session must not find ours ready.
+// The /* rowq */ tag keeps a handler's BEGIN or COMMIT from matching these in the statement cache.
+// A cache hit would bypass the authorizer, which runs only when a statement is compiled.
 const Query& begin_read() {
     static const Query query{"BEGIN /* rowq */"};
     return query;
 }
-// Takes the write lock at once: a transaction that reads first and then writes fails without waiting.
+// Takes the write lock up front, because upgrading a read transaction fails instead of waiting for
+// the lock.
 const Query& begin_write() {
     static const Query query{"BEGIN IMMEDIATE /* rowq */"};
     return query;
@@ -61,7 +64,7 @@ void SqliteConnection::CloseDatabase::operator()(sqlite3* db) const noexcept {
 SqliteConnection::SqliteConnection(const SqliteUrl& address, Use use, SqliteLimits limits)
     : shown_(address.shown()), limits_(limits), in_memory_(address.in_memory()), use_(use) {
     if (sqlite3_threadsafe() == 0)
-        throw cannot_open(shown_, "this machine's SQLite library was built without threads");
+        throw cannot_open(shown_, "the SQLite library was built without thread safety");
     open(address, use);
     if (use_ == Use::writer) {
         sqlite3_commit_hook(
@@ -85,7 +88,7 @@ void SqliteConnection::open(const SqliteUrl& address, Use use) {
     if (code != SQLITE_OK) throw sqlite_open_error(raw, code, shown_, limits_.lock);
     prepare_sqlite_for_fork(file());
     sqlite3_extended_result_codes(raw, 1);
-    // A column that is not there must be an error, not a text that holds its name.
+    // Make an unknown double-quoted column an error instead of a string literal.
     sqlite3_db_config(raw, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);
     sqlite3_set_authorizer(
         raw,
@@ -100,7 +103,7 @@ void SqliteConnection::open(const SqliteUrl& address, Use use) {
     if (added != SQLITE_OK) throw sqlite_open_error(raw, added, shown_, limits_.lock);
     wait_.attach(raw);
     if (use == Use::reader || in_memory_) {
-        // The first look at the file: whether it is a database, and one that can be read.
+        // SQLite opens files lazily, so check now that this is a readable database.
         start_clock();
         const int read =
             pragma(use == Use::reader ? "PRAGMA query_only = 1" : "PRAGMA user_version");
@@ -108,7 +111,10 @@ void SqliteConnection::open(const SqliteUrl& address, Use use) {
         if (look != SQLITE_OK) throw sqlite_open_error(raw, look, shown_, limits_.lock);
     } else {
         if (sqlite3_db_readonly(raw, "main") != 0)
-            throw cannot_open(shown_, "this user may read but not write it; mode=ro only reads");
+            throw cannot_open(
+                shown_,
+                "this user may read but not write it; grant write permission or add mode=ro to "
+                "the URL");
         set_write_ahead_log();
         pragma(writer_cache);
     }
@@ -120,7 +126,8 @@ void SqliteConnection::open(const SqliteUrl& address, Use use) {
     enforce_foreign_keys(address.foreign_keys);
 }
 
-// SQLite does not ask the busy handler in all the places where others switch the log on or recover it, so we ask again ourselves.
+// Enables WAL mode. Needs its own retry loop, because SQLite does not always call the busy handler
+// while another connection is enabling or recovering the log.
 void SqliteConnection::set_write_ahead_log() {
     const clock::time_point until = clock::now() + limits_.lock;
     wait_.set(until, clock::time_point::max());
@@ -133,8 +140,7 @@ void SqliteConnection::set_write_ahead_log() {
         if (busy && wait_.pause(tries)) continue;
         if (code != SQLITE_OK) throw sqlite_open_error(db_.get(), code, shown_, limits_.lock);
         throw cannot_open(
-            shown_,
-            fmt::format("SQLite keeps journal_mode={} there and cannot switch it to WAL", mode));
+            shown_, fmt::format("SQLite cannot switch it from journal_mode={} to WAL", mode));
     }
 }
 
@@ -216,7 +222,7 @@ void SqliteConnection::lend(bool on) {
 }
 
 Results SqliteConnection::read(std::span<const Call> calls) {
-    if (usable()) check_in_place(); // or rows of a file that is gone would go on being handed out
+    if (usable()) check_in_place(); // never deliver jobs from a deleted or replaced file
     only_reading_ = true;
     try {
         Results results = run(calls);
@@ -251,8 +257,8 @@ void SqliteConnection::check_in_place() const {
         throw Error(
             ErrorCode::database,
             fmt::format(
-                "{} was removed or replaced while in use; what is written now would be lost, so "
-                "nothing is: start this program again",
+                "{} was removed or replaced while in use; further writes would be lost and are "
+                "rejected; restart this process",
                 shown_));
 }
 
@@ -294,7 +300,8 @@ NativeSession SqliteConnection::native() {
     return {library(), db_.get()};
 }
 
-// Waits for nobody, and must not be stopped because the time of the statements before it is over.
+// Runs a savepoint command without a deadline. It never blocks, and must not be interrupted because
+// earlier statements used up the timeout.
 void SqliteConnection::execute_unhurried(const Query& verb) {
     wait_.set(clock::time_point::max(), clock::time_point::max());
     execute_verb(verb);
@@ -311,7 +318,7 @@ std::string SqliteConnection::file() const {
 
 namespace {
 
-// A statement that is not reset keeps its snapshot and its parameters' memory.
+// Resets a statement on scope exit, to release its read snapshot and bound parameters.
 class ResetAtEnd {
 public:
     explicit ResetAtEnd(sqlite3_stmt* statement) noexcept : statement_(statement) {}
@@ -337,7 +344,7 @@ SqliteConnection::StatementPtr SqliteConnection::compile(const Query& query) {
     const char* const text = query.text().c_str();
     const char* tail = nullptr;
     sqlite3_stmt* raw = nullptr;
-    // With the zero byte counted, SQLite need not copy the text.
+    // Including the terminating NUL in the size saves SQLite a copy of the text.
     const int size = static_cast<int>(query.text().size()) + 1;
     int code = sqlite3_prepare_v3(db_.get(), text, size, SQLITE_PREPARE_PERSISTENT, &raw, &tail);
     StatementPtr statement{raw};
@@ -346,7 +353,7 @@ SqliteConnection::StatementPtr SqliteConnection::compile(const Query& query) {
     code = sqlite3_prepare_v3(db_.get(), tail, -1, 0, &more, nullptr);
     const StatementPtr rest{more};
     if (raw == nullptr || more != nullptr || code != SQLITE_OK)
-        throw Error(ErrorCode::schema, "a text to run holds exactly one statement");
+        throw Error(ErrorCode::schema, "the SQL text must contain exactly one statement");
     return statement;
 }
 
@@ -368,7 +375,7 @@ Result SqliteConnection::execute(const Call& call) {
     if (call.query == nullptr) throw Error(ErrorCode::database, "a call has no statement");
     sqlite3_stmt* const prepared = statement(*call.query);
     if (only_reading_ && sqlite3_stmt_readonly(prepared) == 0)
-        throw Error(ErrorCode::database, "a statement that writes was sent as one that reads");
+        throw Error(ErrorCode::database, "cannot run a statement that writes in a read-only call");
     Result result;
     const std::int64_t before = sqlite3_total_changes64(db_.get());
     int code = SQLITE_OK;
@@ -379,7 +386,8 @@ Result SqliteConnection::execute(const Call& call) {
         while ((code = sqlite3_step(prepared)) == SQLITE_ROW) collect(prepared, result);
         if (code != SQLITE_DONE) fail_step(code, *call.query);
     }
-    // SQLite's count is that of the last statement that could change rows, so it is asked only when this one did.
+    // sqlite3_changes64() may report an earlier statement's count, so use it only if this statement
+    // changed rows.
     if (result.columns > 0)
         result.affected = static_cast<std::int64_t>(result.rows());
     else if (sqlite3_total_changes64(db_.get()) != before)
@@ -388,7 +396,7 @@ Result SqliteConnection::execute(const Call& call) {
 }
 
 void SqliteConnection::collect(sqlite3_stmt* prepared, Result& result) {
-    // A table that has gained a column since is compiled anew by the first step.
+    // Read the column count again: the first step recompiles the statement after a schema change.
     result.columns = static_cast<std::size_t>(sqlite3_column_count(prepared));
     const std::size_t first = result.values.size();
     result.values.resize(first + result.columns);
@@ -427,8 +435,8 @@ void SqliteConnection::fail(int code) const {
     throw sqlite_error(db_.get(), code, shown_, ran_out ? limits_.statement : limits_.lock);
 }
 
-// SQLite compiles a statement anew when the schema has changed. If that fails, the text is at fault, not the data: ask once more by
-// itself, and let the compiler's own error come out.
+// Throws the error of a failed step. The cause may be a failed recompilation after a schema change,
+// so compile the statement again to report that case as a `schema` error.
 void SqliteConnection::fail_step(int code, const Query& query) {
     const bool ran_out = (code & 0xff) == SQLITE_INTERRUPT;
     Error error = sqlite_error(db_.get(), code, shown_, ran_out ? limits_.statement : limits_.lock);

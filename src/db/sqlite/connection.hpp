@@ -1,4 +1,4 @@
-// One session with an SQLite database.
+// The Connection implementation for SQLite.
 #pragma once
 
 #include "db/connection.hpp"
@@ -25,11 +25,11 @@ struct sqlite3_stmt;
 
 namespace rowq::detail::db {
 
-// How long a session may wait for another process's lock, and how long one of its runs may take.
+// Per-request settings: the timeouts for another process's lock and for one run().
 struct SqliteLimits {
     std::chrono::milliseconds lock{30'000};
     std::chrono::milliseconds statement{30'000};
-    bool foreign_keys = true; // per job, because brokers with different URLs share one writer
+    bool foreign_keys = true; // per request, because brokers with different URLs share one writer
 };
 
 class SqliteConnection final : public Connection {
@@ -37,16 +37,17 @@ public:
     using clock = SqliteWait::clock;
     enum class Use { reader, writer };
 
-    // A writer creates the file where the address says so and sets its write-ahead log, waiting for others who do the same; a reader
-    // can change nothing. Throws `connect` naming path and reason.
+    // A writer creates the file if the URL's mode allows it and enables WAL mode, waiting for other
+    // connections that are doing the same. A reader cannot write. Throws `connect`.
     SqliteConnection(const SqliteUrl& address, Use use, SqliteLimits limits);
     ~SqliteConnection() override;
 
-    // As Connection says, but a failed call inside a transaction leaves what went before in place: what becomes of it is up to the
-    // caller, unless in_transaction() tells that SQLite has rolled everything back itself.
+    // Like Connection::run(), except that a failed call does not abort an open transaction. The
+    // caller decides whether to keep the earlier writes, unless SQLite has rolled them back itself
+    // (check in_transaction()).
     Results run(std::span<const Call> calls, Frame frame = {}) override;
 
-    // Calls that only read, in one snapshot; one that would write fails.
+    // Runs the calls in one read snapshot. Throws if a call would write.
     Results read(std::span<const Call> calls);
 
     Result run_user(std::span<const Call> calls) override;
@@ -59,8 +60,8 @@ public:
     }
     [[nodiscard]] NativeSession native() override;
 
-    // While somebody else has the session, the transaction is not his to end.
-    // Taking it back discards the session state that the borrower has changed.
+    // lend(true) hands the connection to a handler and forbids it to end the transaction.
+    // lend(false) discards the session state that the handler has changed.
     void lend(bool on);
     void prepare(const Query& query) override;
     [[nodiscard]] bool in_transaction() const noexcept override;
@@ -68,8 +69,9 @@ public:
     [[nodiscard]] int socket() const noexcept override { return -1; }
     void close() noexcept override;
 
-    // The steps of a transaction that gathers several runs. try_begin and try_commit: false if the lock was not to be had until then.
-    // try_commit throws if the commit failed; the transaction is then rolled back.
+    // Transaction control for SqliteWriter's group commit. try_begin() and try_commit() return
+    // false if the lock is still unavailable at `until`. On other errors try_commit() rolls back
+    // and throws.
     void set_limits(SqliteLimits limits) noexcept { limits_ = limits; }
     [[nodiscard]] bool try_begin(clock::time_point until);
     [[nodiscard]] bool try_commit(clock::time_point until);
@@ -79,16 +81,16 @@ public:
     // Throws if a deferred foreign key would make the open transaction fail to commit.
     void check_deferred_foreign_keys() const;
 
-    // The error for a lock that was waited for so long.
+    // Builds the error for a lock wait that timed out after `waited`.
     [[nodiscard]] Error locked(std::chrono::milliseconds waited) const;
 
-    // Commits that wrote something, counted by SQLite itself. Safe from any thread.
+    // The number of write transactions committed, counted by the commit hook. Thread safe.
     [[nodiscard]] std::int64_t commits() const noexcept { return commits_.load(); }
 
-    // The file's absolute path with symbolic links resolved; empty in memory.
+    // The file's absolute path with symbolic links resolved. Empty for an in-memory database.
     [[nodiscard]] std::string file() const;
 
-    // How hard a commit is pressed to the disk, by SQLite's numbers: 0 off, 1 normal, 2 full, 3 extra.
+    // The durability level of PRAGMA synchronous: 0 off, 1 normal, 2 full, 3 extra.
     void set_synchronous(int level);
     [[nodiscard]] int synchronous() const noexcept { return synchronous_; }
     [[nodiscard]] int default_synchronous() const noexcept { return default_synchronous_; }
@@ -120,7 +122,7 @@ private:
     [[noreturn]] void fail(int code) const;
     [[noreturn]] void fail_step(int code, const Query& query);
 
-    SqliteWait wait_; // before db_: SQLite calls it until it is closed
+    SqliteWait wait_; // must outlive db_, whose callbacks use it
     std::unique_ptr<sqlite3, CloseDatabase> db_;
     PreparedStatements<StatementPtr> prepared_;
     SqliteSessionState session_state_{*this};

@@ -1,4 +1,4 @@
-// An SQLite database as the rooms above see it.
+// The Database implementation for SQLite.
 #include "db/sqlite/database.hpp"
 
 #include "db/sqlite/changes.hpp"
@@ -115,7 +115,7 @@ SqliteFile& SqliteDatabase::file() {
     return *file_;
 }
 
-// By the path that the writer uses, so that both see the same write-ahead log.
+// Opens a reader with the writer's path, so that both use the same write-ahead log.
 std::unique_ptr<SqliteConnection> SqliteDatabase::open_reader() {
     SqliteUrl address = address_;
     if (address_.mode != SqliteMode::read_only)
@@ -152,7 +152,7 @@ void SqliteDatabase::check_writable() const {
         throw Error(
             ErrorCode::database,
             fmt::format(
-                "{} was opened to be read only: its address says mode=ro", address_.shown()));
+                "{} is read-only because its connection URL has mode=ro", address_.shown()));
 }
 
 } // namespace rowq::detail::db

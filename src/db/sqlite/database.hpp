@@ -1,4 +1,4 @@
-// An SQLite database as the rooms above see it.
+// The Database implementation for SQLite.
 #pragma once
 
 #include "db/database.hpp"
@@ -18,10 +18,12 @@
 
 namespace rowq::detail::db {
 
-// Reads go to sessions of this object, writes to the writer of the file, which all objects of the process share.
+// Reads use this object's own connections. Writes go to the file's SqliteWriter, which the whole
+// process shares.
 //
-// In memory there is one session, and reads take their turn with the writes on the writer's thread: each further session would be a
-// database of its own, and SQLite's way to share one (a shared cache) locks whole tables and answers "table is locked" without waiting.
+// An in-memory database has a single connection, so its reads also run on the writer thread. A
+// second connection would open a separate database, and SQLite's shared-cache mode locks whole
+// tables and fails with "table is locked" instead of waiting.
 class SqliteDatabase final : public Database {
 public:
     SqliteDatabase(SqliteUrl address, const Options& options);
@@ -47,18 +49,19 @@ public:
     void end_waits_at(std::chrono::steady_clock::time_point at) noexcept override { ends_ = at; }
     void close() noexcept override;
 
-    // The writer that this object shares.
+    // The writer shared by all users of this file in the process.
     [[nodiscard]] SqliteWriter& writer() { return file().writer(); }
 
 private:
-    // Which file it is shows only when it is opened; until then, nobody can hold anything.
+    // Forwards to the locks of the SqliteFile, which is opened on first use.
     class FileHolds final : public FileLocks {
     public:
         explicit FileHolds(SqliteDatabase& database) noexcept : database_(database) {}
         [[nodiscard]] std::optional<FileLock> try_lock(std::uint64_t number) override;
 
     private:
-        void release(std::uint64_t) noexcept override {} // holds go back to the file's own
+        // Never called: each FileLock refers directly to the SqliteFile's locks.
+        void release(std::uint64_t) noexcept override {}
         SqliteDatabase& database_;
     };
 
@@ -72,8 +75,9 @@ private:
     const SqliteLimits limits_;
     FileHolds holds_{*this};
     std::atomic<bool> closed_{false};
+    // The deadline for lock waits, set by end_waits_at().
     std::atomic<std::chrono::steady_clock::time_point> ends_{
-        std::chrono::steady_clock::time_point::max()}; // of waits for the lock
+        std::chrono::steady_clock::time_point::max()};
     std::mutex mutex_;
     std::shared_ptr<SqliteFile> file_; // set once, under mutex_
     SqliteReaders readers_;

@@ -1,4 +1,4 @@
-// The SQLite driver, as open.cpp sees it.
+// The entry point of the SQLite driver.
 #pragma once
 
 #include "db/database.hpp"
@@ -8,7 +8,7 @@
 
 namespace rowq::detail::db {
 
-// Takes an address that starts with "sqlite:". Touches no file; throws `connect` for an address that cannot be one.
+// Parses a "sqlite:" URL without opening the file. Throws `connect` if the URL is invalid.
 [[nodiscard]] std::unique_ptr<Database> open_sqlite(std::string_view url, const Options& options);
 
 } // namespace rowq::detail::db

@@ -1,4 +1,4 @@
-// SQLite's failures in rowq's words.
+// Translates SQLite result codes to rowq errors.
 #include "db/sqlite/error.hpp"
 
 #include "db/sqlite/lock_holder.hpp"
@@ -17,7 +17,7 @@ namespace rowq::detail::db {
 
 namespace {
 
-// Of conflicts there are none: writers take turns.
+// No code maps to ErrorCause::conflict, because SQLite serializes writers.
 ErrorCause meaning_of(int code) {
     switch (code) {
     case SQLITE_CONSTRAINT_PRIMARYKEY:
@@ -47,7 +47,7 @@ Error::Details details_of(sqlite3* db, int code) {
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
     case SQLITE_PROTOCOL:
-    case SQLITE_FULL: // room may come back
+    case SQLITE_FULL: // disk space may be freed
         details.retryable = true;
         break;
     default: break;
@@ -72,18 +72,19 @@ std::string text_of(int code, std::string_view shown, std::chrono::milliseconds 
     case SQLITE_FULL: return fmt::format("disk full: {} cannot grow", shown);
     case SQLITE_READONLY: return fmt::format("{} cannot be written", shown);
     case SQLITE_IOERR: return fmt::format("reading or writing {} failed", shown);
-    case SQLITE_CANTOPEN: return fmt::format("{} or a file beside it cannot be opened", shown);
+    case SQLITE_CANTOPEN:
+        return fmt::format("{} or one of its auxiliary files cannot be opened", shown);
     case SQLITE_CORRUPT: return fmt::format("{} is damaged", shown);
     case SQLITE_NOTADB: return fmt::format("{} is not an SQLite database", shown);
     case SQLITE_NOMEM: return fmt::format("no memory left for {}", shown);
     case SQLITE_INTERRUPT:
         return fmt::format(
             "a statement on {} ran longer than {} ms and was stopped", shown, waited.count());
-    default: return fmt::format("{} failed a statement", shown);
+    default: return fmt::format("a statement failed on {}", shown);
     }
 }
 
-// What the file system knows about a path that did not open; empty if nothing is wrong with it.
+// Inspects the file system to explain why a path could not be opened. Empty if no cause is found.
 std::string path_problem(const std::string& path, int system_error) {
     struct stat status {};
     if (::stat(path.c_str(), &status) == 0) {
@@ -94,7 +95,8 @@ std::string path_problem(const std::string& path, int system_error) {
         if (::stat(folder.c_str(), &status) != 0)
             return fmt::format("the folder {} does not exist", folder);
         if (!S_ISDIR(status.st_mode)) return fmt::format("{} is not a folder", folder);
-        // SQLite tries once more without creating it, so its own reason would be that there is no file.
+        // After failing to create a file, SQLite retries without creating it, so its errno would
+        // hide a permission problem behind ENOENT.
         if (::faccessat(AT_FDCWD, folder.c_str(), W_OK | X_OK, AT_EACCESS) != 0)
             return fmt::format(
                 "there is no such file, and none can be created in {}: {}", folder,
@@ -117,7 +119,7 @@ Error sqlite_prepare_error(
     sqlite3* db, int code, std::string_view shown, std::chrono::milliseconds waited) {
     if ((code & 0xff) != SQLITE_ERROR) return sqlite_error(db, code, shown, waited);
     return {
-        ErrorCode::schema, fmt::format("{} does not accept a statement", shown),
+        ErrorCode::schema, fmt::format("cannot prepare a statement on {}", shown),
         details_of(db, code)};
 }
 
@@ -135,7 +137,7 @@ Error sqlite_open_error(
     case SQLITE_NOTADB: why = "it is not an SQLite database"; break;
     default: why = text_of(code, path, waited); break;
     }
-    if (why.empty()) why = "its write-ahead log beside it cannot be set up";
+    if (why.empty()) why = "its write-ahead log cannot be set up";
     return {
         ErrorCode::connect, fmt::format("{} cannot be opened: {}", path, why), std::move(details)};
 }

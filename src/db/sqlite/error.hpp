@@ -1,4 +1,4 @@
-// SQLite's failures in rowq's words.
+// Translates SQLite result codes to rowq errors.
 #pragma once
 
 #include <rowq/error.hpp>
@@ -11,19 +11,21 @@ struct sqlite3;
 
 namespace rowq::detail::db {
 
-// Of the last failure of a session. `shown` is the database's path; `waited` is how long a lock or a statement was given.
+// Builds the error for the connection's last failure. `shown` is the database path for the message;
+// `waited` is the lock or statement timeout that applied.
 [[nodiscard]] Error sqlite_error(
     sqlite3* db, int code, std::string_view shown, std::chrono::milliseconds waited);
 
-// For a text that does not compile, which is `schema` where it is the text's fault.
+// Builds the error for a failed prepare. Its code is `schema` if the SQL is at fault.
 [[nodiscard]] Error sqlite_prepare_error(
     sqlite3* db, int code, std::string_view shown, std::chrono::milliseconds waited);
 
-// Why the file could not be opened or set up: the folder, the permissions, the content.
+// Builds a `connect` error that explains why the file could not be opened or set up, such as a
+// missing directory, permissions or invalid content.
 [[nodiscard]] Error sqlite_open_error(
     sqlite3* db, int code, const std::string& path, std::chrono::milliseconds waited);
 
-// A `connect` error about a path, without SQLite's part.
+// Builds a `connect` error for a failure that has no SQLite result code.
 [[nodiscard]] Error cannot_open(std::string_view path, std::string_view why);
 
 } // namespace rowq::detail::db

@@ -1,4 +1,4 @@
-// A database as all its users in this process share it.
+// Process-wide shared state of an SQLite database file.
 #include "db/sqlite/file.hpp"
 
 #include "db/fork.hpp"
@@ -18,7 +18,7 @@ namespace {
 
 using Identity = std::pair<dev_t, ino_t>;
 
-// Empties itself: an entry goes with its file.
+// The files open in this process. ~SqliteFile() removes its entry.
 struct Registry {
     std::mutex mutex;
     std::map<Identity, std::weak_ptr<SqliteFile>> files;
@@ -32,8 +32,8 @@ std::optional<struct stat> look_at(const std::string& path) {
     return status;
 }
 
-// SQLite keeps the log beside the name it was given. Two processes with two names for one file would not see each other's log and
-// damage the database.
+// Rejects a file with several hard links. SQLite names the write-ahead log after the path, so
+// processes that use different links would have separate logs and corrupt the database.
 void refuse_second_name(const std::string& path, const struct stat& status) {
     if (status.st_nlink > 1)
         throw cannot_open(
@@ -74,7 +74,8 @@ std::shared_ptr<SqliteFile> SqliteFile::open(const SqliteUrl& address, const Opt
 
     std::shared_ptr<SqliteFile> file = find(address.path);
     if (file == nullptr) {
-        // Outside the registry's lock: this can wait for other processes. Who comes second lets go of their own again.
+        // Connect outside the registry lock, because this can wait for other processes. If another
+        // thread registers the file first, use its instance and discard this one.
         std::unique_ptr<SqliteConnection> connection = connect();
         const std::string path = connection->file();
         const std::optional<struct stat> status = look_at(path);
@@ -99,7 +100,8 @@ std::size_t SqliteFile::count() {
 SqliteFile::SqliteFile(std::unique_ptr<SqliteConnection> connection, std::string path)
     : path_(std::move(path)), holds_(path_), writer_(std::move(connection), !path_.empty()) {}
 
-// Before the members end: whoever opens the file meanwhile finds an entry without a file and makes their own.
+// Unregisters the file before the members are destroyed. A concurrent open() finds an expired entry
+// or none, and creates a new SqliteFile.
 SqliteFile::~SqliteFile() {
     Registry& all = registry();
     const std::lock_guard lock(all.mutex);

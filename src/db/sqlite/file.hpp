@@ -1,4 +1,4 @@
-// A database as all its users in this process share it.
+// Process-wide shared state of an SQLite database file.
 #pragma once
 
 #include "db/database.hpp"
@@ -15,24 +15,26 @@
 
 namespace rowq::detail::db {
 
-// The waits that an address and the options ask for.
+// Combines the settings from the connection URL with the timeouts in `options`.
 [[nodiscard]] SqliteLimits sqlite_limits(const SqliteUrl& address, const Options& options);
 
-// One writer and one set of holds for each database file of the process, whatever the spelling of its path: the file is known by its
-// device and inode. A database in memory is always one of its own. Given up when the last user lets go.
+// The writer and file locks that all users of a database file in this process share. Files are
+// identified by device and inode, so the spelling of the path does not matter. In-memory databases
+// are never shared.
 //
-// Only stat() looks at the file, never open() and close(): closing any descriptor of a file drops all locks that the process has on it,
-// those of SQLite too.
+// Inspect the file only with stat(), never with open() and close(): closing any descriptor of a
+// file releases all of the process's POSIX locks on it, including SQLite's.
 class SqliteFile {
 public:
-    // Opens the file or finds it open. Throws `connect`.
+    // Opens the file, or returns the existing instance. Throws `connect`.
     [[nodiscard]] static std::shared_ptr<SqliteFile> open(
         const SqliteUrl& address, const Options& options);
 
-    // The file under this path if this process has it open. Throws `connect` for a file with a second name that it has not.
+    // Returns the instance for `path`, or null if this process does not have the file open. Throws
+    // `connect` if the file is not open and has several hard links.
     [[nodiscard]] static std::shared_ptr<SqliteFile> find(const std::string& path);
 
-    // Files open in this process.
+    // The number of database files open in this process.
     [[nodiscard]] static std::size_t count();
 
     SqliteFile(std::unique_ptr<SqliteConnection> connection, std::string path);
@@ -40,7 +42,8 @@ public:
     SqliteFile(const SqliteFile&) = delete;
     SqliteFile& operator=(const SqliteFile&) = delete;
 
-    // Absolute, symbolic links resolved: the name beside which SQLite keeps the write-ahead log. Empty in memory.
+    // The absolute path with symbolic links resolved, after which SQLite names the write-ahead log.
+    // Empty for an in-memory database.
     [[nodiscard]] const std::string& path() const noexcept { return path_; }
     [[nodiscard]] SqliteWriter& writer() noexcept { return writer_; }
     [[nodiscard]] OfdFileLocks& file_locks() noexcept { return holds_; }

@@ -5,7 +5,8 @@
 
 namespace rowq::detail::db {
 
-// Call after opening a connection and before its first statement. The path is empty in memory.
+// Call after opening a connection and before its first statement. `path` is empty for an in-memory
+// database.
 void prepare_sqlite_for_fork(const std::string& path);
 
 } // namespace rowq::detail::db

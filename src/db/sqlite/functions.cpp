@@ -1,4 +1,4 @@
-// SQLite checks neither a column's type nor the encoding of its text.
+// Implements rowq_is_id(), needed because SQLite enforces neither column types nor text encoding.
 #include "db/sqlite/functions.hpp"
 
 #include "db/values.hpp"

@@ -1,11 +1,12 @@
-// What statements ask of SQLite that it cannot answer itself.
+// Custom SQL functions that rowq's SQLite statements use.
 #pragma once
 
 struct sqlite3;
 
 namespace rowq::detail::db {
 
-// rowq_is_id(value): 1 if as_id() can read it, else 0. Returns SQLite's code.
+// Registers rowq_is_id(value), which is 1 if as_id() accepts the value and otherwise 0. Returns the
+// SQLite result code.
 [[nodiscard]] int add_sqlite_functions(sqlite3* db) noexcept;
 
 } // namespace rowq::detail::db

@@ -1,4 +1,4 @@
-// Who keeps a database locked.
+// Identifies the process that holds SQLite's write lock, for error messages.
 #include "db/sqlite/lock_holder.hpp"
 
 #include <fmt/format.h>
@@ -14,7 +14,7 @@ namespace rowq::detail::db {
 
 namespace {
 
-// Of SQLite's file format: the byte of the -shm file that a writer locks.
+// The byte of the -shm file that a writer locks, as defined by SQLite's file format.
 constexpr long write_lock_byte = 120;
 
 std::string process(long id) {
@@ -26,8 +26,9 @@ std::string process(long id) {
 
 } // namespace
 
-// From the kernel's list, not by asking the file: opening and closing it here would drop this process's own locks on it. A line reads
-// "1: POSIX  ADVISORY  WRITE 4711 fe:00:1234567 120 120"; one that waits has "->" behind the number.
+// Reads /proc/locks, because opening and closing the -shm file would release this process's own
+// locks on it. Waiters have "->" after the line number; a holder's line looks like this:
+//   1: POSIX  ADVISORY  WRITE 4711 fe:00:1234567 120 120
 std::string sqlite_lock_holder(const std::string& database_path) {
     struct stat status {};
     if (::stat((database_path + "-shm").c_str(), &status) != 0) return "";

@@ -1,12 +1,13 @@
-// Who keeps a database locked.
+// Identifies the process that holds SQLite's write lock, for error messages.
 #pragma once
 
 #include <string>
 
 namespace rowq::detail::db {
 
-// The process that holds the write lock of a database with a write-ahead log, as "process 4711 (sqlite3)"; empty if the kernel's list
-// of locks does not tell (another container, a file system with device numbers of its own).
+// Describes the holder of a WAL database's write lock, such as "process 4711 (sqlite3)". Empty if
+// /proc/locks has no match, for example because the holder is in another container or the file
+// system reports different device numbers.
 [[nodiscard]] std::string sqlite_lock_holder(const std::string& database_path);
 
 } // namespace rowq::detail::db

@@ -1,4 +1,4 @@
-// The sessions that read.
+// The pool of read-only SQLite connections.
 #include "db/sqlite/readers.hpp"
 
 #include <rowq/error.hpp>
@@ -14,7 +14,7 @@ SqliteReaders::SqliteReaders(
     : connect_(std::move(connect)),
       acquire_timeout_(acquire_timeout),
       size_(std::max<std::size_t>(size, 1)) {
-    free_.reserve(size_); // so that giving back needs no memory
+    free_.reserve(size_); // so that take_back() never allocates
 }
 
 void SqliteReaders::reserve(std::size_t size) {
@@ -43,10 +43,11 @@ std::unique_ptr<SqliteConnection> SqliteReaders::acquire() {
             throw Error(
                 ErrorCode::database,
                 fmt::format(
-                    "none of {} read sessions was free for {} ms", size_, acquire_timeout_.count()),
+                    "all {} read connections stayed busy for {} ms; increase pool_size", size_,
+                    acquire_timeout_.count()),
                 details);
         }
-        if (!free_.empty()) { // the last used: its pages are the warmest
+        if (!free_.empty()) { // the most recently used connection has the warmest cache
             std::unique_ptr<SqliteConnection> session = std::move(free_.back());
             free_.pop_back();
             return session;
@@ -67,7 +68,7 @@ void SqliteReaders::take_back(std::unique_ptr<SqliteConnection> session) noexcep
         free_.push_back(std::move(session));
     else
         --made_;
-    freed_.notify_all(); // of one, glibc before 2.41 may lose it
+    freed_.notify_all(); // glibc before 2.41 can lose a notify_one() wakeup
 }
 
 } // namespace rowq::detail::db

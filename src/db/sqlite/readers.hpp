@@ -1,4 +1,4 @@
-// The sessions that read.
+// The pool of read-only SQLite connections.
 #pragma once
 
 #include "db/sqlite/connection.hpp"
@@ -14,15 +14,16 @@
 
 namespace rowq::detail::db {
 
-// Read sessions, opened when first needed and kept. A read transaction in the write-ahead log neither waits for the writer nor makes it
-// wait. Safe to use from any thread.
+// Connections are opened on demand and reused. In WAL mode, readers and the writer do not block
+// each other. Thread safe.
 class SqliteReaders {
 public:
     using Connect = std::function<std::unique_ptr<SqliteConnection>()>;
 
     SqliteReaders(Connect connect, std::size_t size, std::chrono::milliseconds acquire_timeout);
 
-    // Runs the work on a free session. Throws `database` (retryable) when none was free in time, `connect`, `closed`.
+    // Runs `work` on a free connection. Throws `database` (retryable) after acquire_timeout,
+    // `connect` or `closed`.
     template <class Work>
     auto with_session(const Work& work) {
         PooledTransaction loan{*this, acquire()};
@@ -51,7 +52,7 @@ private:
     std::mutex mutex_;
     std::condition_variable freed_;
     std::size_t size_;
-    std::size_t made_ = 0; // lent or free
+    std::size_t made_ = 0; // connections in use or idle
     std::vector<std::unique_ptr<SqliteConnection>> free_;
     bool closed_ = false;
 };

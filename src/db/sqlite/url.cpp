@@ -1,4 +1,4 @@
-// What an address of an SQLite database says.
+// Parsing of SQLite connection URLs.
 #include "db/sqlite/url.hpp"
 
 #include <rowq/error.hpp>
@@ -17,7 +17,7 @@ namespace rowq::detail::db {
 namespace {
 
 [[noreturn]] void refuse(std::string_view url, std::string_view why) {
-    throw Error(ErrorCode::connect, fmt::format("the address \"{}\" {}", url, why));
+    throw Error(ErrorCode::connect, fmt::format("the connection URL \"{}\" {}", url, why));
 }
 
 int hex_digit(char c) noexcept {
@@ -51,7 +51,7 @@ void set_synchronous(SqliteUrl& address, std::string_view value) {
     if (found == levels.end())
         refuse(
             address.text,
-            fmt::format("has synchronous={}; known are off, normal, full, extra", value));
+            fmt::format("has synchronous={}; valid values are off, normal, full, extra", value));
     address.synchronous = static_cast<int>(found - levels.begin());
 }
 
@@ -69,7 +69,10 @@ void set_busy_timeout(SqliteUrl& address, std::string_view value) {
 
 void set_mode(SqliteUrl& address, std::string_view value) {
     if (address.in_memory())
-        refuse(address.text, "has a mode; a database in memory is always new and writable");
+        refuse(
+            address.text,
+            "sets mode, but an in-memory database is always new and writable; remove the "
+            "option");
     if (value == "ro")
         address.mode = SqliteMode::read_only;
     else if (value == "rw")
@@ -80,8 +83,8 @@ void set_mode(SqliteUrl& address, std::string_view value) {
         refuse(
             address.text,
             fmt::format(
-                "has mode={}; known are ro (read only), rw (the file must exist), rwc (it is "
-                "created)",
+                "has mode={}; valid values are ro (read only), rw (the file must exist), rwc "
+                "(create if missing)",
                 value));
 }
 
@@ -100,7 +103,7 @@ void set_options(SqliteUrl& address, std::string_view query) {
         const std::string_view name = option.substr(0, equals);
         const std::string_view value = option.substr(std::min(equals + 1, option.size()));
         if (std::find(seen.begin(), seen.end(), name) != seen.end())
-            refuse(address.text, fmt::format("gives {} twice", name));
+            refuse(address.text, fmt::format("sets {} twice", name));
         seen.push_back(name);
         if (name == "synchronous")
             set_synchronous(address, value);
@@ -114,8 +117,8 @@ void set_options(SqliteUrl& address, std::string_view query) {
             refuse(
                 address.text,
                 fmt::format(
-                    "has an unknown option \"{}\"; known are synchronous, busy_timeout, mode, "
-                    "foreign_keys",
+                    "has an unknown option \"{}\"; valid options are synchronous, busy_timeout, "
+                    "mode, foreign_keys",
                     name));
     }
 }

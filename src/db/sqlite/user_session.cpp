@@ -1,4 +1,4 @@
-// A user's own sqlite3.
+// The UserSession for an sqlite3 handle that the application owns.
 #include "db/sqlite/user_session.hpp"
 
 #include "db/sqlite/error.hpp"
@@ -54,12 +54,12 @@ Results SqliteUserSession::execute(
         compiled = call.query;
         results.push_back(step(statement.get(), call));
     }
-    statement.reset(); // or SQLite would not commit
+    statement.reset(); // an unfinished statement would prevent the commit
     if (!after.empty()) command(after);
     return results;
 }
 
-// A column that is not there must be an error, not a text that holds its name.
+// Compiles with double-quoted string literals disabled, so that an unknown column is an error.
 SqliteUserSession::Statement SqliteUserSession::compile(const Query& query) {
     int were_texts = 0;
     sqlite3_db_config(db_, SQLITE_DBCONFIG_DQS_DML, -1, &were_texts);
@@ -106,8 +106,8 @@ void SqliteUserSession::fail(int code) const {
     throw Error(
         error.code(),
         fmt::format(
-            "{} is locked by {}, and the session waits no longer: give it a busy timeout, and begin "
-            "transactions that write with BEGIN IMMEDIATE",
+            "{} is locked by {}; set or increase your connection's busy timeout, and start "
+            "write transactions with BEGIN IMMEDIATE",
             shown, holder.empty() ? "another session" : holder),
         error.details());
 }

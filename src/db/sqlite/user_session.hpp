@@ -1,4 +1,4 @@
-// A user's own sqlite3.
+// The UserSession for an sqlite3 handle that the application owns.
 #pragma once
 
 #include "db/user_session.hpp"

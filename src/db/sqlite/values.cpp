@@ -1,4 +1,4 @@
-// Parameters and columns as SQLite takes and gives them.
+// Binds SQLite parameters and reads result columns.
 #include "db/sqlite/values.hpp"
 
 #include "db/values.hpp"
@@ -54,7 +54,7 @@ int bind_value(sqlite3_stmt* prepared, int index, const Value& value) {
                 return sqlite3_bind_text64(
                     prepared, index, content.data(), content.size(), SQLITE_STATIC, SQLITE_UTF8);
             } else if constexpr (std::is_same_v<Content, Bytes>) {
-                // A null pointer would be NULL; an empty value is not.
+                // An empty vector's data() may be null, which SQLite would bind as NULL.
                 if (content.empty()) return sqlite3_bind_zeroblob(prepared, index, 0);
                 return sqlite3_bind_blob64(
                     prepared, index, content.data(), content.size(), SQLITE_STATIC);

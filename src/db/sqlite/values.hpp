@@ -1,4 +1,4 @@
-// Parameters and columns as SQLite takes and gives them.
+// Binds SQLite parameters and reads result columns.
 #pragma once
 
 #include <rowq/value.hpp>
@@ -7,10 +7,11 @@ struct sqlite3_stmt;
 
 namespace rowq::detail::db {
 
-// By storage class, not by the column's declared type: that is what SQLite knows of a value.
+// Converts by the value's storage class, because SQLite does not enforce declared column types.
 [[nodiscard]] Value read_value(sqlite3_stmt* statement, int column);
 
-// Returns SQLite's code. Nothing is copied but times: the value must outlive the statement's steps.
+// Returns the SQLite result code. Text and bytes are not copied, so `value` must stay alive while
+// the statement executes.
 [[nodiscard]] int bind_value(sqlite3_stmt* statement, int index, const Value& value);
 
 } // namespace rowq::detail::db

@@ -1,4 +1,4 @@
-// How long SQLite may wait for a lock, and how long a statement may run.
+// Lock and statement timeouts for SQLite.
 #include "db/sqlite/wait.hpp"
 
 #include <sqlite3.h>
@@ -14,7 +14,8 @@ void SqliteWait::attach(sqlite3* db) noexcept {
         db,
         [](void* self, int tries) { return static_cast<SqliteWait*>(self)->pause(tries) ? 1 : 0; },
         this);
-    // Every 10,000 steps of a statement, about once a millisecond: too rare to cost anything.
+    // Check the statement timeout every 10,000 VM instructions. That is about once a millisecond,
+    // so the cost is negligible.
     sqlite3_progress_handler(
         db, 10'000,
         [](void* self) {
@@ -35,7 +36,7 @@ bool SqliteWait::pause(int tries) noexcept {
     return true;
 }
 
-// splitmix64: eight bytes of state are enough to keep two processes out of step.
+// splitmix64: a small generator that is good enough for retry jitter.
 std::uint64_t SqliteWait::random() noexcept {
     std::uint64_t mixed = random_state_ += 0x9e3779b97f4a7c15;
     mixed = (mixed ^ (mixed >> 30)) * 0xbf58476d1ce4e5b9;

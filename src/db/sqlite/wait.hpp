@@ -1,4 +1,4 @@
-// How long SQLite may wait for a lock, and how long a statement may run.
+// Lock and statement timeouts for SQLite.
 #pragma once
 
 #include <chrono>
@@ -8,17 +8,17 @@ struct sqlite3;
 
 namespace rowq::detail::db {
 
-// SQLite does not queue those who wait for its lock: each asks again and again. So waiters ask at least once a millisecond, at random
-// moments, and a writer that has been busy for long leaves a gap wider than that (SqliteWriter). One for each session; used by its
-// thread.
+// The busy handler and progress handler of one connection. SQLite's write lock has no wait queue,
+// so waiters poll it with jitter at least once a millisecond. A busy SqliteWriter periodically
+// pauses for longer than that to let them in. Not thread safe.
 class SqliteWait {
 public:
     using clock = std::chrono::steady_clock;
 
-    // No wait between two tries is longer.
+    // The maximum sleep between two attempts to take the lock.
     static constexpr std::chrono::microseconds max_pause{1'000};
 
-    // Makes the session ask this object. It must outlive the session.
+    // Installs the handlers on `db`. This object must outlive the connection.
     void attach(sqlite3* db) noexcept;
 
     void set(clock::time_point give_up_lock, clock::time_point stop_statement) noexcept {
@@ -26,7 +26,8 @@ public:
         stop_statement_ = stop_statement;
     }
 
-    // One pause, for locks that SQLite reports without asking first; false when the time has passed.
+    // Sleeps before the next lock attempt, or returns false if the lock deadline has passed. Call
+    // it directly when SQLite reports a lock without calling the busy handler.
     [[nodiscard]] bool pause(int tries) noexcept;
 
 private:

@@ -1,4 +1,4 @@
-// The one writer of a database: commits what has queued up together.
+// The single writer thread of an SQLite database, with group commit.
 #include "db/sqlite/writer.hpp"
 
 #include <rowq/error.hpp>
@@ -20,7 +20,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Waiters of other processes ask at least once in SqliteWait::longest_pause; a writer with no end of jobs lets them in so often.
+// A busy writer leaves the write lock free for `gap` every `between_gaps`. The gap exceeds
+// SqliteWait::max_pause, so waiting processes retry during it.
 constexpr auto between_gaps = 200ms;
 constexpr auto gap = SqliteWait::max_pause + 500us;
 
@@ -73,7 +74,8 @@ void SqliteWriter::check_may_wait() const {
     if (borrower_.load() == std::this_thread::get_id())
         throw Error(
             ErrorCode::invalid_config,
-            "this thread has a transaction open, and SQLite takes one at a time: write through the transaction");
+            "this thread has a transaction open, and SQLite allows only one writer at a "
+            "time; write through the transaction");
 }
 
 void SqliteWriter::post(const JobPtr& job) {
@@ -84,7 +86,8 @@ void SqliteWriter::post(const JobPtr& job) {
     arrived_.notify_one();
 }
 
-// The job lives until both sides are done with it; what it refers to lives with the caller, who waits.
+// Queues the request and waits for its result. The caller and the writer thread share ownership of
+// it; data that it refers to stays valid because the caller blocks.
 Results SqliteWriter::submit(JobPtr job) {
     post(job);
     job->answered.wait(0);
@@ -92,7 +95,7 @@ Results SqliteWriter::submit(JobPtr job) {
     return std::move(job->results);
 }
 
-// The thread answers them: it looks after each try for the lock.
+// Only marks the requests. The writer thread fails them between attempts to take the lock.
 void SqliteWriter::cancel(const void* owner) noexcept {
     const std::lock_guard lock(mutex_);
     for (const JobPtr& job : queue_) job->cancelled |= job->owner == owner;
@@ -126,7 +129,7 @@ void SqliteWriter::Job::fail(const std::exception_ptr& why) {
 }
 
 void SqliteWriter::loop() {
-    Batch batch; // kept for its memory
+    Batch batch; // reused to avoid allocations
     for (wait_for_jobs(batch); !batch.empty(); wait_for_jobs(batch)) {
         serve(batch);
         batch.clear();
@@ -150,7 +153,7 @@ void SqliteWriter::wait_for_jobs(Batch& batch) {
     queue_.erase(queue_.begin(), end);
 }
 
-// Reads first: they see what was committed before, and nothing of what may yet be undone.
+// Runs reads first, so that they see only committed data.
 void SqliteWriter::serve(const Batch& batch) {
     for (const JobPtr& job : batch) {
         if (job->writes)
@@ -188,13 +191,14 @@ void SqliteWriter::commit_together(Batch& batch, bool may_grow) {
             return;
         }
         commit(batch);
-    } catch (...) { // no memory, a savepoint that failed
+    } catch (...) { // out of memory, or a savepoint command failed
         connection_->rollback();
         fail_all(batch, std::current_exception());
     }
 }
 
-// True with the write lock in hand and at least one job left in the batch. Those who come while another process has the lock join.
+// Takes the write lock. Returns false if every request failed, timed out or was cancelled first.
+// With `may_grow`, requests that arrive during the wait join the batch.
 bool SqliteWriter::begin(Batch& batch, bool may_grow) {
     apply_synchronous();
     const bool foreign_keys = batch.front()->limits.foreign_keys;
@@ -238,7 +242,8 @@ void SqliteWriter::apply_synchronous() {
 
 void SqliteWriter::take_more(Batch& batch, bool loans, bool foreign_keys) {
     const std::lock_guard lock(mutex_);
-    // Reads wait for the end: they are there only where no other process can have the lock.
+    // Stop at a read, which waits for the next batch. Reads are normally queued only for in-memory
+    // databases, which no other process can lock.
     while (batch.size() < most_jobs && !queue_.empty() && queue_.front()->writes &&
            queue_.front()->lends == loans && queue_.front()->limits.foreign_keys == foreign_keys) {
         batch.push_back(std::move(queue_.front()));
@@ -262,7 +267,8 @@ void SqliteWriter::drop_cancelled(Batch& batch) {
     fail_all(dropped, std::make_exception_ptr(Error(ErrorCode::closed, "the database was closed")));
 }
 
-// After a try, so that a job that waited long for its turn in our own queue has had its chance.
+// Fails requests whose lock timeout has passed. Called after a lock attempt, so that even a request
+// that expired in the queue gets one attempt.
 void SqliteWriter::drop_expired(Batch& batch) {
     const clock::time_point now = clock::now();
     Batch expired;
@@ -281,7 +287,8 @@ void SqliteWriter::fail_locked(const Batch& expired) {
         job->fail(std::make_exception_ptr(connection_->locked(job->limits.lock)));
 }
 
-// Other loans wait until their owner stops: their borrowers are handlers, too.
+// Fails cancelled and timed-out requests while the connection is lent. Other lend() requests come
+// from handlers too, so they wait until their shutdown deadline instead of timing out.
 void SqliteWriter::answer_while_lent() {
     Batch none;
     drop_cancelled(none);
@@ -300,16 +307,18 @@ void SqliteWriter::answer_while_lent() {
     fail_locked(expired);
 }
 
-// Its error is kept until the commit: it may come from a row that another job has written and that is then undone.
+// Runs one request. Its error is not reported until the commit, because the cause may be another
+// request's write that is later rolled back.
 SqliteWriter::Ran SqliteWriter::run_job(Job& job, bool alone) {
-    if (job.answered == Job::done) return Ran::in_place; // it waited too long for another loan
+    // Skip a request that timed out while the connection was lent.
+    if (job.answered == Job::done) return Ran::in_place;
     connection_->set_limits(job.limits);
     job.error = nullptr;
     job.results.clear();
     if (!alone) connection_->savepoint();
     try {
         job.results = job.work(*connection_);
-        // At the commit, a violation would also fail the other jobs of the batch.
+        // At the commit, a violation would also fail the other requests of the batch.
         connection_->check_deferred_foreign_keys();
     } catch (...) {
         job.error = std::current_exception();
@@ -326,7 +335,7 @@ SqliteWriter::Ran SqliteWriter::run_job(Job& job, bool alone) {
 void SqliteWriter::run_each_alone(const Batch& batch) {
     for (const JobPtr& job : batch) {
         if (job->error != nullptr && ran_out_of_time(job->error)) {
-            job->fail(job->error); // once is enough to stop everyone for so long
+            job->fail(job->error); // a rerun would block all writes for another timeout
             continue;
         }
         Batch single{job};
@@ -337,7 +346,7 @@ void SqliteWriter::run_each_alone(const Batch& batch) {
 void SqliteWriter::commit(const Batch& batch) {
     const bool failed = std::all_of(
         batch.begin(), batch.end(), [](const JobPtr& job) { return job->error != nullptr; });
-    if (failed) { // nothing to keep
+    if (failed) { // nothing to commit
         connection_->rollback();
         for (const JobPtr& job : batch) job->fail(job->error);
         return;
@@ -364,7 +373,8 @@ void SqliteWriter::fail_all(const Batch& batch, const std::exception_ptr& why) {
     for (const JobPtr& job : batch) job->fail(why);
 }
 
-// Without it, a writer that never runs out of jobs could keep other processes waiting until they give up: SQLite's lock has no queue.
+// Pauses periodically so that a busy writer cannot starve other processes. SQLite's write lock has
+// no wait queue.
 void SqliteWriter::leave_gap() {
     const clock::time_point now = clock::now();
     if (!shared_ || now - last_gap_ < between_gaps) return;
@@ -403,7 +413,8 @@ public:
 
 private:
     struct Desk {
-        // On the writer's thread. Asked a second time where SQLite has undone the whole transaction: what was written is gone.
+        // Runs on the writer thread and blocks until the borrower returns the connection. A second
+        // call means that SQLite rolled back the whole batch and the borrower's writes are lost.
         Results lend(SqliteWriter& writer, SqliteConnection& writers) {
             if (session != nullptr) {
                 Error::Details details;
@@ -411,7 +422,8 @@ private:
                 details.cause = ErrorCause::conflict;
                 throw Error(
                     ErrorCode::database,
-                    "SQLite undid the transaction together with others that failed", details);
+                    "SQLite rolled back the transaction after a failure in the same group commit",
+                    details);
             }
             session = &writers;
             session->lend(true);
@@ -421,13 +433,14 @@ private:
             while (!back.try_acquire_for(between_looks)) writer.answer_while_lent();
             writer.lent_until_ = clock::now();
             session->lend(false);
-            if (!keeps) throw Error(ErrorCode::database, "undone by its borrower");
+            if (!keeps)
+                throw Error(ErrorCode::database, "the transaction was rolled back by its caller");
             return {};
         }
 
         Job job;
         SqliteConnection* session = nullptr;
-        bool keeps = false; // what was written; set before it is back
+        bool keeps = false; // commit the writes; set before `back` is released
         std::binary_semaphore back{0};
     };
 
@@ -439,8 +452,8 @@ private:
     }
 
     SqliteWriter& writer_;
-    std::shared_ptr<Desk> desk_ =
-        std::make_shared<Desk>(); // the writer's, too, until it is done with the job
+    // Shared with the writer thread, which may use the request after this object is destroyed.
+    std::shared_ptr<Desk> desk_ = std::make_shared<Desk>();
     bool returned_ = false;
 };
 

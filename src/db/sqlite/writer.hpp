@@ -1,4 +1,4 @@
-// The one writer of a database: commits what has queued up together.
+// The single writer thread of an SQLite database, with group commit.
 #pragma once
 
 #include "db/pooled_transaction.hpp"
@@ -20,55 +20,64 @@
 
 namespace rowq::detail::db {
 
-// SQLite lets one session write at a time and makes each commit wait for the disk. So all writes of a process go to one thread, which
-// takes whatever waits, runs each job in a savepoint of one transaction, commits once and answers all: the disk is waited for once, and
-// no thread of the process ever meets another's lock. The more callers, the more jobs a commit.
+// SQLite allows one writer at a time, and each commit waits for the disk. All writes of a process
+// therefore go to one thread, which runs each queued request in a savepoint of one transaction and
+// commits once. This amortizes the disk sync and avoids lock contention between threads. `Job` in
+// this class is such a request, not a job in a queue.
 //
-// A job that fails is undone alone. When SQLite has rolled back the whole transaction (disk full, a trigger that says so, a statement
-// that ran too long), each job runs again in a transaction of its own: a job is answered with success only after the commit that holds
-// it. Safe to use from any thread.
+// A failed request is rolled back without affecting the others. If SQLite rolls back the whole
+// transaction (disk full, RAISE(ROLLBACK), statement timeout), each request is rerun in its own
+// transaction. Success is reported only after the commit.
+//
+// Thread safe.
 class SqliteWriter {
 public:
     using clock = SqliteWait::clock;
     using Work = std::function<Results(SqliteConnection&)>;
-    using End = std::atomic<clock::time_point>; // max(): none
+    using End = std::atomic<clock::time_point>; // a deadline; max() means none
 
-    // Keeps latency bounded: what comes later waits for the next commit.
+    // The maximum number of requests per commit, to bound latency.
     static constexpr std::size_t most_jobs = 256;
 
-    // While the lock or the session is in other hands, the queue and those who gave up are looked at so often.
+    // How often to check for cancelled and timed-out requests while another process has the write
+    // lock or the connection is lent.
     static constexpr std::chrono::milliseconds between_looks{100};
 
     explicit SqliteWriter(std::unique_ptr<SqliteConnection> connection, bool shared_with_processes);
-    ~SqliteWriter(); // runs what is still queued
+    ~SqliteWriter(); // finishes the queued requests
     SqliteWriter(const SqliteWriter&) = delete;
     SqliteWriter& operator=(const SqliteWriter&) = delete;
 
-    // Waits until the work is committed; it may run more than once. `owner` is whoever may give up with cancel().
+    // Blocks until `work` is committed. It may run more than once. `owner` identifies the caller
+    // for cancel().
     Results write(const void* owner, Work work, SqliteLimits limits);
 
-    // Work that changes nothing, on the writer's session between two commits: for databases that have no other session.
+    // Runs read-only work on the writer's connection between transactions. For in-memory databases,
+    // which have no other connection.
     Results read(const void* owner, const Work& work, SqliteLimits limits);
 
-    // The session within its transaction, for whoever calls: a job whose work is done by another thread. Committed with other loans, and after all
-    // other jobs: how long it takes is its borrower's affair. Those who come meanwhile wait no longer than for any lock, other borrowers until `end`,
-    // which may change and lives as long as the owner.
+    // Lends the writer's connection, inside a transaction, to the calling thread. Such a loan can
+    // last arbitrarily long, so a batch commits its ordinary writes first and then its loans
+    // together. During a loan, ordinary writes wait up to their lock timeout, and other lend()
+    // calls until their `end`. `end` may change and must live as long as `owner`.
     [[nodiscard]] std::unique_ptr<PooledTransaction> lend(
         const void* owner, SqliteLimits limits, const End& end);
 
-    // Answers the owner's jobs that have not begun with `closed`.
+    // Fails the requests of `owner` that have not started with `closed`.
     void cancel(const void* owner) noexcept;
 
-    // Durability is that of the strictest of all who share the writer. Empty: SQLite's own default.
-    // Throws `invalid_config` to who has borrowed the session.
+    // Throws `invalid_config` if this thread has the connection from lend(), because waiting for
+    // the writer would deadlock.
     void check_may_wait() const;
 
+    // Raises PRAGMA synchronous to at least `level` (empty: SQLite's default), so the strictest
+    // setting among the writer's users applies.
     void require_synchronous(std::optional<int> level);
 
-    // When the last loan ended; max() during a loan.
+    // When the connection was last returned after lend(); max() while it is lent.
     [[nodiscard]] clock::time_point lent_until() const noexcept { return lent_until_; }
 
-    // Jobs that have not begun.
+    // The number of requests that have not started.
     [[nodiscard]] std::size_t waiting();
 
     [[nodiscard]] std::int64_t commits() const noexcept { return connection_->commits(); }
@@ -81,16 +90,17 @@ private:
         bool lends = false;
         SqliteLimits limits;
         clock::time_point give_up;
-        const End* end = nullptr; // of a loan's wait for others
-        bool cancelled = false;   // under the writer's mutex
+        const End* end = nullptr; // for lend(): deadline for waiting behind another loan
+        bool cancelled = false;   // guarded by the writer's mutex
         Results results;          // kept until the commit
-        std::exception_ptr error; // its own, kept until the commit
+        std::exception_ptr error; // this request's failure, kept until the commit
         static constexpr int done = 1, lent = 2;
-        std::atomic<int> answered{
-            0}; // done: all is the caller's. An int is what the kernel can wait for
+        // 0 while pending. Once it is `done`, the caller may read `results` and `error`. An int, so
+        // that wait() can use a futex directly.
+        std::atomic<int> answered{0};
 
         void succeed();
-        void fail(const std::exception_ptr& why); // unless it is answered
+        void fail(const std::exception_ptr& why); // does nothing if already done
     };
     using JobPtr = std::shared_ptr<Job>;
     using Batch = std::vector<JobPtr>;
@@ -119,22 +129,25 @@ private:
     void answer_while_lent();
     void leave_gap();
 
-    std::unique_ptr<SqliteConnection> connection_; // the thread's; commits() apart
+    // Runs statements only on the writer thread, or on the borrower's thread while lent.
+    std::unique_ptr<SqliteConnection> connection_;
     const bool shared_;
-    std::atomic<std::thread::id> borrower_{}; // of the session
+    std::atomic<std::thread::id> borrower_{}; // the thread that has the connection from lend()
     std::atomic<clock::time_point> lent_until_{clock::time_point::min()};
     std::mutex mutex_;
     std::condition_variable arrived_;
     std::deque<JobPtr> queue_;
-    Batch writes_; // both the thread's, kept for their memory
+    // The current batch's ordinary writes and lend() requests. Writer thread only; reused to avoid
+    // allocations.
+    Batch writes_;
     Batch loans_;
-    Batch* beginning_ =
-        nullptr; // what waits for another process's lock; changed and read under mutex_
+    // The batch that is waiting for the write lock. Guarded by mutex_.
+    Batch* beginning_ = nullptr;
     bool stopping_ = false;
-    int synchronous_;              // the strictest so far; under mutex_
-    bool new_synchronous_ = false; // not yet applied; under mutex_
+    int synchronous_;              // the strictest level requested; guarded by mutex_
+    bool new_synchronous_ = false; // synchronous_ is not yet applied; guarded by mutex_
     clock::time_point last_gap_ = clock::now();
-    std::jthread thread_; // last: it uses all of the above
+    std::jthread thread_; // declared last, because it uses the other members
 };
 
 } // namespace rowq::detail::db

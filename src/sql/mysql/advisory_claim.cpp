@@ -1,4 +1,4 @@
-// MySQL and MariaDB: the statements of the advisory lock form.
+// MySQL and MariaDB: statements of the advisory lock strategy.
 #include "sql/mysql/advisory_claim.hpp"
 
 #include "sql/custom_sql.hpp"
@@ -9,17 +9,19 @@ namespace rowq::detail::sql {
 
 namespace {
 
-// GET_LOCK takes 64 characters, and MySQL minds neither their case nor all that Unicode has: other names go by their hash. Short, since the
-// server plans every copy of it anew for each claim.
+// MySQL's lock names have at most 64 characters, ignore case and do not support all of Unicode, so
+// any name that is not short, lower-case ASCII is hashed. Keep this expression small: the server
+// plans every copy of it again for each claim.
 std::string lock_name(const Table& table, const SqlBuilder& builder) {
-    // The database's name may come in another character set than the key.
+    // The database name and the key may have different character sets.
     const std::string name = "CONVERT(CONCAT(" + mysql_database(table) + ", '.', " +
                              builder.lock_key() + ") USING utf8mb4)";
     return "CASE WHEN CAST(" + name + " AS binary) = LEFT(LOWER(CONVERT(" + name +
            " USING ascii)), 64) THEN " + name + " ELSE SHA2(" + name + ", 256) END";
 }
 
-// Due rows with their locks, those that nobody holds. Few: all are read before the first is tried.
+// Selects due rows whose advisory lock is free, with their lock names. The limit should be small,
+// because the server reads all of these rows before it tries the first lock.
 void free_keys(Writer& text, const Table& table, const SqlBuilder& builder) {
     text << "SELECT " << builder.column(Role::id) << " AS rowq_id, " << builder.lock_key()
          << " AS rowq_key, " << lock_name(table, builder) << " AS rowq_lock FROM "
@@ -29,15 +31,16 @@ void free_keys(Writer& text, const Table& table, const SqlBuilder& builder) {
          << " LIMIT " << Parameter::limit;
 }
 
-// The session has these of the claim before.
+// Clears the session variable left by the previous claim.
 Statement forget_found(const Dialect& dialect) {
     Writer text(dialect);
     text << "SET @rowq_id = NULL";
     return text.done();
 }
 
-// The first row whose key is free and, with it in hand, the row is too: still due under the same key by now, and locked by nobody. A key whose row is
-// not to be had is let go of at once. Not by SET, which would lock all that it reads.
+// Finds the first row whose advisory lock and row lock can both be taken, and that is then still
+// due under the same key. If the row is unavailable, its advisory lock is released immediately.
+// Uses SELECT .. INTO because SET would lock every row that it reads.
 Statement find_free(const Dialect& dialect, const Table& table, const SqlBuilder& builder) {
     const auto& own = table.key_lock();
     Writer text(dialect);
@@ -62,7 +65,8 @@ Statement count_attempt(const Dialect& dialect, const SqlBuilder& builder) {
     return text.done();
 }
 
-// Always a row: one that the update took out of a view's sight leaves its lock to be released.
+// Always returns one row. Even if the update made the job disappear from a view, the caller needs
+// the lock name to release it.
 Statement found_row(const Dialect& dialect, const SqlBuilder& builder, bool counted) {
     const auto columns = builder.results(counted ? 1 : 0);
     Writer text(dialect);
@@ -74,7 +78,8 @@ Statement found_row(const Dialect& dialect, const SqlBuilder& builder, bool coun
     return text.returns(std::move(meanings)).done();
 }
 
-// Where others were faster with all that were looked at, as many are told as may be looked at, so that the claim tries again.
+// If free keys remain, the claim lost all its candidates to other workers; the statement then
+// returns `limit` so that the claim is retried. Otherwise it returns 1 if any row is due, or 0.
 Statement passed_over(const Dialect& dialect, const Table& table, const SqlBuilder& builder) {
     Writer text(dialect);
     text << "SELECT CASE WHEN EXISTS (";

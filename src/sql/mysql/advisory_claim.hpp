@@ -1,4 +1,4 @@
-// MySQL and MariaDB: the statements of the advisory lock form.
+// MySQL and MariaDB: statements of the advisory lock strategy.
 #pragma once
 
 #include "sql/sql_builder.hpp"

@@ -1,4 +1,4 @@
-// MySQL and MariaDB: asking for a table's columns and indexes, and judging the columns' types.
+// MySQL and MariaDB: catalog queries for columns and indexes, and column type checks.
 #include "sql/mysql/catalog.hpp"
 
 #include "sql/sql_builder.hpp"
@@ -15,10 +15,11 @@ void where_table(Writer& text, const Table& table) {
          << (table.schema().empty() ? "DATABASE()" : literal(table.schema()));
 }
 
-// Only InnoDB has row locks, and undoes the first half of a move if the second fails.
+// Reports a table that does not use InnoDB. rowq needs row locks, and transactions to roll back a
+// partial dead-letter move.
 void other_engine(Writer& text, const Dialect& dialect, const Table& table) {
     const std::string name = dialect.quote_table(table.name());
-    text << "SELECT CONCAT(" << literal(name + " is kept by ")
+    text << "SELECT CONCAT(" << literal(name + " uses the storage engine ")
          << ", engine, ', which has no transactions: ', "
          << literal("ALTER TABLE " + name + " ENGINE = InnoDB")
          << ") FROM information_schema.tables";
@@ -37,8 +38,8 @@ Statement mysql_columns(const Dialect& dialect, const Table& table) {
     return text.done();
 }
 
-// An index on the beginning of a column does not order by it. A disabled index cannot be named in
-// a hint; the natural join filters on `is_visible` (MySQL) or `ignored` (MariaDB).
+// A prefix index cannot sort by its column. A disabled index cannot be named in a hint; the natural
+// join filters on `is_visible` (MySQL) or `ignored` (MariaDB).
 Statement mysql_indexes(const Dialect& dialect, const Table& table) {
     Writer text(dialect);
     text << "SELECT index_name, seq_in_index, CASE WHEN sub_part IS NULL THEN column_name END,"
@@ -49,7 +50,7 @@ Statement mysql_indexes(const Dialect& dialect, const Table& table) {
     return text.done();
 }
 
-// Each a SELECT of one text, or of none where all is well.
+// Each branch of the UNION selects a message if its check fails, and no row otherwise.
 Statement mysql_obstacles(
     const Dialect& dialect, const Table& table, std::string_view dead_letter) {
     const std::string alter = "ALTER TABLE " + dialect.quote_table(table.name());
@@ -65,10 +66,11 @@ Statement mysql_obstacles(
         if (table.has(role)) columns.push_back(literal(table.column(role)));
     }
     if (columns.empty()) return text.done();
-    text << " UNION ALL SELECT CONCAT('column \"', column_name, '\" sets itself whenever its row "
-            "changes: ', "
-         << literal(alter + " MODIFY ")
-         << ", column_name, ' datetime(6)') FROM information_schema.columns";
+    text
+        << " UNION ALL SELECT CONCAT('column \"', column_name, '\" is overwritten whenever its row "
+           "changes: ', "
+        << literal(alter + " MODIFY ")
+        << ", column_name, ' datetime(6)') FROM information_schema.columns";
     where_table(text, table);
     text << " AND extra LIKE '%on update%' AND column_name IN (" << joined(columns, ", ") << ")";
     return text.done();
@@ -85,12 +87,12 @@ std::vector<std::string> mysql_type_problems(const Table& table, const Catalog& 
     check.need_not_null(Role::id);
     check.need(Role::queue, {"varchar", "char"}, "varchar");
     check.need(Role::priority, {"smallint", "int", "bigint"}, "an integer type");
-    // A row that is retried at once reaches the end of smallint within minutes, and no claim gets past it.
+    // Immediate retries could overflow a smallint within minutes, and the row would block claims.
     check.need(
         Role::attempt, {"int", "bigint", "int unsigned", "bigint unsigned"}, "int or bigint");
     for (const Role role : {Role::retry_after, Role::processed_at})
         check.need(role, {"datetime", "timestamp"}, "datetime(6)");
-    // A token is what the claim has written, to the microsecond.
+    // The lease expiry is the fencing token, so the column must store it to the microsecond.
     check.need_exactly(Role::locked_until, {"datetime(6)", "timestamp(6)"}, "datetime(6)");
     for (const Role role : {Role::locked_until, Role::processed_at}) check.need_nullable(role);
     check.need(

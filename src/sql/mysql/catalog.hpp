@@ -1,4 +1,4 @@
-// MySQL and MariaDB: asking for a table's columns and indexes, and judging the columns' types.
+// MySQL and MariaDB: catalog queries for columns and indexes, and column type checks.
 #pragma once
 
 #include "sql/dialect.hpp"
@@ -14,7 +14,7 @@ namespace rowq::detail::sql {
 [[nodiscard]] std::vector<std::string> mysql_type_problems(
     const Table& table, const Catalog& catalog);
 
-// The name of the table's database as an expression, in whatever case the server keeps it.
+// Returns an SQL expression for the name of the table's database, in lower case.
 [[nodiscard]] std::string mysql_database(const Table& table);
 
 } // namespace rowq::detail::sql

@@ -1,4 +1,5 @@
-// MySQL and MariaDB: the statements that take rows and keep them. A list of ids stands as ?1... in the text.
+// MySQL and MariaDB: statements that claim jobs, renew leases and ack in bulk. The placeholder for
+// a list of ids is written "?1...".
 #include "sql/mysql/claim.hpp"
 
 #include "sql/mysql/advisory_claim.hpp"
@@ -12,20 +13,21 @@ namespace rowq::detail::sql {
 
 namespace {
 
-// What finds groups among all takes them, too.
+// The condition that the FIFO group's lock is held. A subscription to all groups needs none,
+// because Statements::free_groups has already locked the group.
 std::string_view group_taken(const Table& table) {
     return table.all_groups() ? "" : " AND @rowq_group_taken = 1";
 }
 
-// With all that a handler needs. counted: the attempt was, since the claim.
+// The columns that a handler needs. `counted`: the claim has already incremented the attempt.
 std::vector<ResultColumn> content(const Table& table, const SqlBuilder& builder, bool counted) {
     auto columns = builder.results(counted && table.has(Role::attempt) ? 1 : 0);
     std::erase_if(columns, [](const auto& c) { return c.output == Output::token; });
     return columns;
 }
 
-// And with the row's place in the claim order. Leases: with nothing but that. All is locked while it is read, which takes seconds where rows are large,
-// and settlements would wait.
+// The columns of the locking read: the job data and the sort key. Lease claims read the job data
+// later, because large rows can take seconds to read and the locks would block settlements.
 std::vector<ResultColumn> claimed_columns(const Table& table, const SqlBuilder& builder) {
     auto columns = content(table, builder, false);
     if (table.strategy() == ClaimStrategy::lease)
@@ -38,8 +40,8 @@ std::vector<ResultColumn> claimed_columns(const Table& table, const SqlBuilder& 
     return columns;
 }
 
-// The table as statements read it that name their rows. Left to itself, the server may read the whole of a small table, and would wait for every row
-// that others have locked.
+// Returns the table with an index hint for lookups by id. Without the hint, the server may scan a
+// small table in full and wait for every row that other sessions have locked.
 std::string rows_by_id(const Table& table, const Catalog& catalog, const SqlBuilder& builder) {
     const CatalogIndex* best = nullptr;
     for (const auto& index : catalog.indexes) {
@@ -51,7 +53,8 @@ std::string rows_by_id(const Table& table, const Catalog& catalog, const SqlBuil
 
 enum class From : std::uint8_t { head, place };
 
-// Not as a comparison of rows, for which neither server uses an index.
+// Writes the condition "after the cursor" column by column, because neither server uses an index
+// for a row comparison.
 void behind_place(Writer& text, const Table& table, const SqlBuilder& builder) {
     std::string end;
     text << " WHERE ";
@@ -66,8 +69,8 @@ void behind_place(Writer& text, const Table& table, const SqlBuilder& builder) {
     text << builder.column(Role::id) << " > " << Parameter::behind_id << end;
 }
 
-// Whether rows can be read from a place on: no column of the claim order is NULL.
-// The answer must not depend on indexes, which can change while the subscription runs.
+// True if claims can resume after a cursor, which requires that no sort column is nullable. The
+// answer must not depend on indexes, which can change while the subscription runs.
 bool has_places(const Table& table, const Catalog& catalog, const SqlBuilder& builder) {
     if (table.fifo() || builder.undated()) return false;
     if (!table.has(Role::priority)) return true;
@@ -75,14 +78,15 @@ bool has_places(const Table& table, const Catalog& catalog, const SqlBuilder& bu
     return priority != nullptr && !priority->nullable;
 }
 
-// Found without a lock, then locked one by one: a locking read in claim order would keep, on MariaDB, what it has passed over until the transaction ends,
-// and without an index for the order all candidates on both. Left to itself, the server may read and sort all due rows.
+// Finds due rows without locks, then locks each by id. A locking read in claim order would keep
+// skipped rows locked until the transaction ends on MariaDB, and would lock all candidates on both
+// servers if no index serves the order. The index hint avoids reading and sorting all due rows.
 Statement due_rows(
     const Dialect& dialect, const Table& table, const Catalog& catalog, const SqlBuilder& builder,
     From from = From::head) {
     const auto columns = claimed_columns(table, builder);
     const auto ordering = builder.ordering();
-    std::vector<std::string> order; // in the inner select's names; the id comes last
+    std::vector<std::string> order; // the subquery's aliases for the sort columns; id is last
     std::vector<std::string> found;
     for (const auto& column : ordering) {
         order.push_back("rowq_" + std::to_string(order.size() + 1));
@@ -120,7 +124,8 @@ Statement lock_found(const Dialect& dialect, const Table& table, const SqlBuilde
     return text.returns(outputs(columns)).done();
 }
 
-// Fifo: takes the group `rowq_group`, however it is spelled where the column's collation holds spellings equal.
+// Returns an expression that tries to lock the FIFO group `rowq_group`. WEIGHT_STRING maps names
+// that are equal under the column's collation to the same lock.
 std::string lock_group(const Table& table) {
     return "GET_LOCK(SHA2(CONCAT('rowq group ', " + mysql_database(table) + ", " +
            literal("." + lower(table.relation()) + " ") +
@@ -128,8 +133,9 @@ std::string lock_group(const Table& table) {
            ", HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0)";
 }
 
-// Takes the group for the transaction, as all who claim from it do, in whatever form. A statement of its own: the next one then sees what the group's last
-// holder has committed. Some row lends its collation; without any there is nothing to claim, and MAX says so.
+// Tries to lock the FIFO group for the transaction, as every claim on the group does. This is a
+// separate statement so that the claim sees what the previous lock holder committed. COALESCE with
+// an arbitrary row gives the name the column's collation. For an empty table, MAX yields NULL.
 Statement take_group(const Dialect& dialect, const Table& table, const SqlBuilder& builder) {
     Writer text(dialect);
     text << "SELECT MAX(" << lock_group(table) << ") INTO @rowq_group_taken FROM (SELECT COALESCE("
@@ -143,7 +149,8 @@ Statement take_group(const Dialect& dialect, const Table& table, const SqlBuilde
     return statement;
 }
 
-// The next so many groups behind a place, by a look into the index each; few, for all are found before the first is tried.
+// Selects the next page of FIFO groups after Parameter::group, with one index lookup each. Pages
+// are small because the server reads the whole page before it tries the first group.
 void next_groups(
     Writer& text, const Dialect& dialect, const Table& table, const SqlBuilder& builder) {
     const std::string group = builder.column(Role::queue);
@@ -160,13 +167,14 @@ void next_groups(
     if (by_rows)
         text << " AND " << builder.unfinished() << " AND " << group << " IS NOT NULL ORDER BY "
              << group << " LIMIT 200) AS rowq_page";
-    const bool many = table.strategy() == ClaimStrategy::lease; // else a claim takes one
+    const bool many = table.strategy() == ClaimStrategy::lease; // a row lock claim takes one group
     text << " ORDER BY " << (by_rows ? "rowq_group" : group) << " LIMIT " << (many ? "100" : "20")
          << ") AS rowq_groups";
 }
 
-// That the group `rowq_group` has no row in work, or none whose lease has not been cleared. By its latest lease, the last of its index entries: for a
-// condition on them all would be read. Where rows stay when they are finished, they would be in the way.
+// Writes the condition that the group `rowq_group` has no active lease or, with `ended_too`, no
+// lease at all. It reads only the latest lease, the group's last index entry, because a filter
+// would scan every entry. Falls back to NOT EXISTS if finished rows could be in the way.
 void no_lease(Writer& text, const SqlBuilder& own, bool ended_too) {
     if (own.leases_among_finished())
         return ended_too ? own.none_leased(text, " AND ") : own.none_in_flight(text, " AND ");
@@ -181,7 +189,8 @@ void no_lease(Writer& text, const SqlBuilder& own, bool ended_too) {
         text << " <= " << Parameter::lease_cutoff << ", true)";
 }
 
-// Of groups that `free_groups` has found, behind the same place. Locked by id, like all candidates.
+// Locks by id the heads of the groups that `free_groups` found. Must be given the same
+// Parameter::group cursor as `free_groups`.
 Statement due_heads(
     const Dialect& dialect, const Table& table, const Catalog& catalog, const SqlBuilder& builder) {
     const auto own = builder.of_group("rowq_group");
@@ -227,7 +236,8 @@ void add_groups(
     statements.last_group = last.returns({Output::group}).done();
 }
 
-// A row that is locked keeps its lease, and the claim finds nothing then: its holder may stand still in the middle of a renewal. The limit has the server find the rows before it changes any.
+// Clears expired leases. A locked row keeps its lease, so the claim finds nothing: its holder may
+// be stalled in a renewal. LIMIT makes the server select the rows before it updates any.
 Statement clear_ended(
     const Dialect& dialect, const Table& table, const Catalog& catalog, const SqlBuilder& builder) {
     Writer text(dialect);
@@ -246,7 +256,7 @@ void where_listed(Writer& text, const SqlBuilder& builder) {
          << builder.id_list_suffix() << "...)";
 }
 
-// Pairs of id and token stand as ?1(...).
+// Matches rows by id and token. The placeholder for a list of such pairs is written "?1(...)".
 void where_in_place(Writer& text, const SqlBuilder& builder) {
     where_listed(text, builder);
     text << " AND (" << builder.column(Role::id) << ", " << builder.column(Role::locked_until)
@@ -297,7 +307,7 @@ Statement ack_found(
     if (table.has(Role::processed_at))
         text << "UPDATE " << rows << " SET " << builder.column(Role::processed_at) << " = "
              << Parameter::now << ", " << builder.column(Role::locked_until) << " = NULL";
-    else // the form that takes an index
+    else // only the multi-table DELETE syntax accepts an index hint
         text << "DELETE " << builder.table() << " FROM " << rows;
     where_in_place(text, builder);
     return text.done();

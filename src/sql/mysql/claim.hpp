@@ -1,4 +1,4 @@
-// MySQL and MariaDB: the statements that take rows and keep them.
+// MySQL and MariaDB: statements that claim jobs, renew leases and ack in bulk.
 #pragma once
 
 #include "sql/dialect.hpp"
@@ -9,8 +9,8 @@ namespace rowq::detail::sql {
 
 constexpr std::string_view mysql_skipping = " FOR UPDATE SKIP LOCKED";
 
-// from_a_place: row lock claims may start behind the row that was found last. MariaDB is slow to pass over rows that others hold; MySQL takes as long to
-// plan the ranges.
+// `from_a_place` lets row lock claims resume after the last row found. This helps MariaDB, which is
+// slow to skip locked rows. On MySQL, planning the ranges costs as much as it saves.
 void add_mysql_claims(
     Statements& statements, const Dialect& dialect, const Table& table, const Catalog& catalog,
     std::string_view dead_letter, bool from_a_place);

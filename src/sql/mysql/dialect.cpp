@@ -1,4 +1,5 @@
-// MySQL and MariaDB. The statements are the same for both; sessions read || as concatenation and a backslash in a string as one.
+// The MySQL and MariaDB dialect. The SQL assumes a session in which || concatenates and a backslash
+// in a string is an ordinary character.
 #include "db/mysql_literal.hpp"
 #include "db/values.hpp"
 #include "sql/mysql/catalog.hpp"
@@ -12,7 +13,7 @@ namespace rowq::detail::sql {
 namespace {
 
 class Mysql final : public Dialect {
-    // Characters; bytes are counted, so that names beyond ASCII have to be shorter.
+    // The server allows 64 characters. rowq counts bytes, so non-ASCII names must be shorter.
     static constexpr std::size_t max_name = 64;
 
 public:
@@ -36,7 +37,8 @@ public:
     std::string_view text_type() const noexcept override { return "char"; }
     bool returns_rows() const noexcept override { return false; }
     Statement id_step() const override { return {"SELECT @@auto_increment_increment", {}, {}}; }
-    // Not by a list: for one, the server may read the whole of a table, and waits for all that others have locked.
+    // Bulk changes use one statement per id. With a list, the server may scan the whole table and
+    // wait for every row that other sessions have locked.
     BulkWords bulk_words() const noexcept override {
         return {" = ", Parameter::id, "", " FOR UPDATE SKIP LOCKED", ""};
     }
@@ -51,7 +53,7 @@ public:
     Statement catalog_indexes(const Table& table) const override {
         return mysql_indexes(*this, table);
     }
-    // Parameters have numbers in our texts alone. Theirs is behind the columns' names.
+    // Turns rowq's numbered placeholders (?1) into "?". Starts at VALUES to leave names untouched.
     std::string plain(std::string statement) const override {
         auto at = statement.rfind("VALUES (");
         while ((at = statement.find('?', at)) != std::string::npos) {
@@ -110,7 +112,7 @@ void append_id(std::string& list, const Id& id) {
         db::append_mysql_text(list, std::get<std::string>(id));
 }
 
-// Each list as SQL writes it; none can be empty.
+// Formats the ids as SQL literals. An empty list becomes NULL, because "IN ()" is invalid.
 std::string Mysql::list_of(std::span<const Id> ids) const {
     std::string list;
     for (const auto& id : ids) {
@@ -120,7 +122,7 @@ std::string Mysql::list_of(std::span<const Id> ids) const {
     return list.empty() ? "NULL" : list;
 }
 
-// (7,'2026-01-01 00:00:00.000000'),..
+// Formats (id, token) pairs: (7,'2026-01-01 00:00:00.000000'),..
 std::string Mysql::list_of(std::span<const Id> ids, std::span<const Timestamp> tokens) const {
     std::string list;
     for (std::size_t i = 0; i < ids.size(); ++i) {
@@ -190,13 +192,14 @@ std::vector<std::string> Mysql::advice(const Table& table, const Catalog& catalo
     return texts;
 }
 
-// Partial indexes are unknown here.
+// Ignores the predicate, because MySQL and MariaDB have no partial indexes.
 std::string Mysql::index_ddl(const Table& table, const IndexParts& index) const {
     return "CREATE INDEX " + quote(index_name(table.relation(), index.ending, max_name)) + " ON " +
            quote_table(table.name()) + " " + index.columns;
 }
 
-// Groups that differ in case or accents are different, as on other databases. The index comes with the table: it cannot be made "if not there" later.
+// The binary collation makes queue names sensitive to case and accents, as on other databases. The
+// index is declared inline because MySQL has no CREATE INDEX IF NOT EXISTS.
 std::vector<std::string> Mysql::init_ddl(const InitOptions& options) const {
     const Table table(init_description(options));
     const auto index = SqlBuilder(*this, table).claim_index();

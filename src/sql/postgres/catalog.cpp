@@ -1,4 +1,4 @@
-// PostgreSQL: asking for a table's columns and indexes, and judging the columns' types.
+// PostgreSQL: catalog queries for columns and indexes, and column type checks.
 #include "sql/postgres/catalog.hpp"
 
 #include "sql/sql_builder.hpp"
@@ -9,7 +9,7 @@
 
 namespace rowq::detail::sql {
 
-// The type of a domain is the type it is made of. A table that is not found gives no rows.
+// Reports a domain as its base type. Returns no rows if the table does not exist.
 Statement postgres_columns(const Dialect& dialect, const Table& table) {
     Writer text(dialect);
     text << "SELECT CAST(a.attname AS text), CASE WHEN t.typtype = 'd'"
@@ -23,7 +23,7 @@ Statement postgres_columns(const Dialect& dialect, const Table& table) {
     return text.done();
 }
 
-// Any order of a column but the plain one (ascending, NULL last) makes the server sort, as if it were descending.
+// Reports any column order other than ASC NULLS LAST as descending, because it too forces a sort.
 Statement postgres_indexes(const Dialect& dialect, const Table& table) {
     Writer text(dialect);
     text << "SELECT CAST(c.relname AS text), k.position, CAST(a.attname AS text),"
@@ -54,7 +54,7 @@ std::vector<std::string> postgres_type_problems(const Table& table, const Catalo
         {"text", "character varying", "character", "uuid", "smallint", "integer", "bigint"},
         "text, uuid or an integer type");
     check.need(Role::priority, {"smallint", "integer", "bigint"}, "an integer type");
-    // A row that is retried at once reaches the end of smallint within minutes, and no claim gets past it.
+    // Immediate retries could overflow a smallint within minutes, and the row would block claims.
     check.need(Role::attempt, {"integer", "bigint"}, "integer or bigint");
     for (const Role role : {Role::retry_after, Role::locked_until, Role::processed_at})
         check.need(

@@ -1,4 +1,4 @@
-// PostgreSQL: asking for a table's columns and indexes, and judging the columns' types.
+// PostgreSQL: catalog queries for columns and indexes, and column type checks.
 #pragma once
 
 #include "sql/dialect.hpp"

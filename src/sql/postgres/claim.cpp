@@ -1,4 +1,5 @@
-// PostgreSQL: the statements that take rows and keep them. Names that start with rowq_ are ours: a user's table may be called "due".
+// PostgreSQL: statements that claim jobs, renew leases and ack in bulk. Aliases start with rowq_ to
+// avoid collisions with the user's table and column names.
 #include "sql/postgres/claim.hpp"
 
 #include "sql/custom_sql.hpp"
@@ -14,7 +15,7 @@ namespace rowq::detail::sql {
 
 namespace {
 
-// Aliases c0, c1, .. for the columns of an inner query: a row may hold the id twice.
+// Aliases a subquery's columns as c0, c1, .., because a column such as the id may appear twice.
 std::string aliased(const std::vector<std::string>& expressions, std::string_view letter) {
     std::vector<std::string> items;
     for (std::size_t i = 0; i < expressions.size(); ++i)
@@ -36,10 +37,10 @@ std::string aliased(const std::vector<ResultColumn>& columns) {
     return aliased(texts, "c");
 }
 
-// Writes the rows that a claim looks at: from the head, or behind a place.
+// Writes the SELECT of a claim's candidates, from the start of the queue or after a cursor.
 using Select = std::function<void(Writer&, std::string_view columns, std::string_view locking)>;
 
-// A row's place in the claim order, for the claim that starts behind it.
+// Adds the row's sort key to the result, so that a later claim can resume after it.
 void add_place(std::vector<ResultColumn>& columns, const Table& table, const SqlBuilder& builder) {
     if (table.has(Role::priority))
         columns.push_back({builder.column(Role::priority), Output::priority});
@@ -54,7 +55,7 @@ std::vector<ResultColumn> row_and_place(const Table& table, const SqlBuilder& bu
     return columns;
 }
 
-// By its place, too, which the settlement finds in the transaction's settings.
+// Locks a previously found row by id and ctid, and saves the ctid in a setting for the settlement.
 Statement claim_found(const Dialect& dialect, const Table& table, const SqlBuilder& builder) {
     auto columns = row_and_place(table, builder);
     columns.back() = postgres_keep_row;
@@ -76,7 +77,7 @@ Statement claim_rows(
     return text.returns(outputs(columns)).done();
 }
 
-// Where rows stand that a claim may have to pass over.
+// Selects only the sort keys of due rows, so that a claim can skip past a row that it cannot take.
 Statement due_places(
     const Dialect& dialect, const Table& table, const SqlBuilder& builder,
     const Select& select_due) {
@@ -87,7 +88,8 @@ Statement due_places(
     return text.returns(outputs(columns)).done();
 }
 
-// The due rows are materialised before they are updated: a plan that walked them once per row would take more than were asked for.
+// The due rows are materialised before the update. A plan that ran the subquery once per row would
+// claim more rows than the limit.
 Statement claim_leases(
     const Dialect& dialect, const Table& table, const SqlBuilder& builder,
     const Select& select_due) {
@@ -115,9 +117,10 @@ std::string key_hash(const SqlBuilder& builder) {
     return "hashtextextended(" + builder.lock_key() + ", 0)";
 }
 
-// Whether the key is free and, with it in hand, the row is too: still due under the same key in its newest version (the statement's
-// snapshot may be older than the commit of the key's last holder), and locked by nobody. A key whose row is not to be had is let go of
-// at once. CASE keeps the order, and IS TRUE keeps the server from looking for the row by anything but its id.
+// Writes a condition that tries the advisory lock and then locks the row. The row's latest version
+// must still be due and have the same key, because the snapshot may predate the commit of the key's
+// previous holder. If the row is unavailable, the advisory lock is released immediately.
+// CASE fixes the evaluation order. IS TRUE makes the planner look the row up by id only.
 void try_key(Writer& text, const Dialect& dialect, const Table& table, const SqlBuilder& builder) {
     const auto& [lock, unlock] = table.key_lock();
     text << "CASE WHEN "
@@ -129,7 +132,8 @@ void try_key(Writer& text, const Dialect& dialect, const Table& table, const Sql
          << unlock_in_claim(dialect, unlock, "pg_advisory_unlock(rowq_lock)") << ") END";
 }
 
-// UPDATE and FOR UPDATE read the newest version; a plain read would not.
+// take_row() and read_row() use UPDATE and FOR UPDATE to see the row's latest version. A plain
+// SELECT would see the statement's snapshot.
 void take_row(Writer& text, const SqlBuilder& builder, const std::vector<ResultColumn>& columns) {
     text << "UPDATE " << builder.table() << " SET " << builder.next_attempt()
          << " FROM rowq_tried WHERE " << builder.column(Role::id) << " = rowq_id RETURNING "
@@ -142,7 +146,7 @@ void read_row(Writer& text, const SqlBuilder& builder, const std::vector<ResultC
          << " = rowq_id FOR UPDATE OF rowq_row";
 }
 
-// A list's type: that of the column, else of what it holds anyway.
+// Returns " AS type[])" to end a list's CAST. Uses the column's type, or `otherwise` if unknown.
 std::string list_type(
     const Table& table, const Catalog& catalog, Role role, std::string_view otherwise) {
     const auto* column = catalog.find(table.column(role));
@@ -150,7 +154,7 @@ std::string list_type(
            "[])";
 }
 
-// Locks in work here whose further rows the claim has passed over.
+// Writes Output::awaited: the locks held by this subscription for which the claim skipped jobs.
 void awaited(Writer& text, const Table& table, const Catalog& catalog) {
     text << "(SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,"
             " rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), "
@@ -159,8 +163,9 @@ void awaited(Writer& text, const Table& table, const Catalog& catalog) {
          << list_type(table, catalog, Role::id, "text") << "))";
 }
 
-// Reads no further than to the first row that it can have: only where there is none, all are counted.
-// Its commit does not wait for the disk: a server that crashes frees the key anyway, and may forget the attempt.
+// The advisory claim. It stops at the first row that it can take, and counts the candidates only if
+// it takes none. It commits asynchronously: a server crash releases the lock anyway, and losing the
+// attempt increment is acceptable.
 Statement claim_key(
     const Dialect& dialect, const Table& table, const Catalog& catalog, const SqlBuilder& builder,
     const Select& select_due, bool lock_only = false) {
@@ -202,7 +207,7 @@ void add_postgres_claims(
         case ClaimStrategy::advisory:
             return claim_key(dialect, table, catalog, builder, select_due);
         }
-        throw Error(ErrorCode::invalid_config, "no claim for this form");
+        throw Error(ErrorCode::invalid_config, "internal error: unknown claim strategy");
     };
     if (table.all_groups()) {
         const PostgresFoundGroups found(table, catalog);
@@ -251,7 +256,7 @@ Statement postgres_due_groups(
 
 namespace {
 
-// "unnest(..) AS rowq_asked(rowq_id, rowq_token)": the rows of a list of ids and one of their tokens.
+// Writes "unnest(..) AS rowq_asked(rowq_id, rowq_token)", which pairs each id with its token.
 void asked(Writer& text, const Table& table, const Catalog& catalog) {
     text << "unnest(CAST(" << Parameter::ids << list_type(table, catalog, Role::id, "text")
          << ", CAST(" << Parameter::tokens
@@ -271,7 +276,8 @@ Statement postgres_renewable(const Dialect& dialect, const Table& table, const C
     return text.returns({Output::id, Output::token}).done();
 }
 
-// A row that somebody has locked must not keep the others from being renewed: it is passed over and answered with its old token.
+// Skips rows locked by other sessions so that they do not delay the other renewals. Skipped rows
+// are returned with their old token.
 Statement postgres_renew(const Dialect& dialect, const Table& table, const Catalog& catalog) {
     const SqlBuilder builder(dialect, table);
     const std::string id = builder.column(Role::id), lease = builder.column(Role::locked_until);
@@ -293,7 +299,7 @@ Statement postgres_renew(const Dialect& dialect, const Table& table, const Catal
     return text.returns({Output::id, Output::token}).done();
 }
 
-// Returns rows only where one was not in its place: else a single one of NULLs.
+// Returns one row of NULLs if every token matched, otherwise the id and token of each acked job.
 Statement postgres_ack_many(const Dialect& dialect, const Table& table, const Catalog& catalog) {
     const SqlBuilder builder(dialect, table);
     const std::string lease = builder.column(Role::locked_until);

@@ -1,4 +1,4 @@
-// PostgreSQL: the statements that take rows and keep them.
+// PostgreSQL: statements that claim jobs, renew leases and ack in bulk.
 #pragma once
 
 #include "sql/dialect.hpp"
@@ -6,11 +6,12 @@
 
 namespace rowq::detail::sql {
 
-// Behind a condition on the id. At SERIALIZABLE a look into an index meets conflicts with every change beside the row; one at its place does not.
+// Appended to an id condition to address the claimed row by ctid. At SERIALIZABLE, an index lookup
+// conflicts with changes to neighbouring rows; a ctid lookup does not.
 inline constexpr std::string_view postgres_kept_row =
     " AND ctid = CAST(NULLIF(current_setting('rowq.row'), '') AS tid)";
 
-// Marks the row that a statement reads as the one that is kept.
+// Saves the selected row's ctid in a transaction-local setting, for postgres_kept_row.
 inline const ResultColumn postgres_keep_row{
     "set_config('rowq.row', CAST(ctid AS text), true)", Output::version};
 

@@ -1,4 +1,4 @@
-// PostgreSQL. Advisory locks need hashtextextended (11), materialised WITH needs 12.
+// The PostgreSQL dialect. Needs version 12 for MATERIALIZED (and 11 for hashtextextended).
 #include "sql/custom_sql.hpp"
 #include "sql/postgres/catalog.hpp"
 #include "sql/postgres/claim.hpp"
@@ -15,7 +15,7 @@ namespace rowq::detail::sql {
 namespace {
 
 class Postgres final : public Dialect {
-    // NAMEDATALEN of a stock server, less its zero byte; longer names would be cut silently.
+    // The default NAMEDATALEN minus the terminator. The server silently truncates longer names.
     static constexpr std::size_t max_name = 63;
 
 public:
@@ -32,14 +32,15 @@ public:
                    ? "PostgreSQL has three isolation levels: read_committed, repeatable_read and serializable"
                    : "";
     }
-    // As it was before the session was set up.
+    // reset_val is the value from before rowq configured the session.
     Statement default_isolation() const override {
         return {
             "SELECT reset_val FROM pg_settings WHERE name = 'default_transaction_isolation'",
             {},
             {}};
     }
-    // An index of the rows in work would serve "=": it is empty by the server's count, and full of rows that have left it.
+    // With "=", the planner could choose the index of leased rows, which looks empty in the
+    // statistics but is full of dead tuples.
     std::string_view token_equals() const noexcept override { return " IS NOT DISTINCT FROM "; }
     std::string_view kept_row() const noexcept override { return postgres_kept_row; }
     std::string placeholder(std::size_t number) const override {
@@ -110,7 +111,8 @@ private:
     Statement unlock() const;
 };
 
-// A row lock is held in an idle transaction, a key by an idle session. Servers that do not know a setting have no row for it.
+// Row locks are held by an idle transaction, advisory locks by an idle session. Older servers
+// return no row for settings that they lack.
 Statement Postgres::time_limits(ClaimStrategy strategy) const {
     if (strategy == ClaimStrategy::lease) return {};
     const std::string names = strategy == ClaimStrategy::advisory
@@ -123,7 +125,8 @@ Statement Postgres::time_limits(ClaimStrategy strategy) const {
         {}};
 }
 
-// What would be lost ends in an error, which undoes the rest: a number that is none, since SQL has no other way to fail.
+// If the move would lose data, the statement fails, which rolls back the delete. Plain SQL cannot
+// raise an error, so the statement casts the error message to integer.
 Statement Postgres::dead_letter_to_table(
     const Table& table, const Catalog& catalog, std::string_view destination) const {
     const SqlBuilder builder(*this, table);
@@ -139,7 +142,7 @@ Statement Postgres::dead_letter_to_table(
          << ", ' changed its columns during the move') AS integer)"
             " WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', "
          << literal(quote_table(destination))
-         << ", ' keeps no row that it is given: see to its triggers and rules') AS integer) END"
+         << ", ' did not store the moved row; check its triggers and rules') AS integer) END"
             " FROM rowq_gone";
     return text.done();
 }
@@ -188,8 +191,9 @@ std::string Postgres::index_ddl(const Table& table, const IndexParts& index) con
            (index.predicate.empty() ? "" : " WHERE " + index.predicate);
 }
 
-// Room on each page keeps the updates of a claim and a retry beside their row, out of the indexes. Leases are taken by hundreds, so a page's rows all at
-// once: that halves what they cost, in no more space. Vacuum comes often, since every row of a queue dies.
+// A low fillfactor leaves room for HOT updates, which avoid index writes. Lease claims update all
+// rows of a page at once, so they use 50: that halves their cost without using more space overall.
+// Autovacuum runs often because every job leaves dead tuples.
 std::vector<std::string> Postgres::init_ddl(const InitOptions& options) const {
     const Table table(init_description(options));
     std::string text = "CREATE TABLE IF NOT EXISTS " + quote_table(options.table) +

@@ -1,4 +1,4 @@
-// Ranges of due rows: a priority each, or what lies behind a place.
+// PostgreSQL: builds the index range scans for due rows, per priority or after a cursor.
 #include "sql/postgres/due_rows.hpp"
 
 #include "sql/postgres/fifo.hpp"
@@ -10,17 +10,17 @@ namespace rowq::detail::sql {
 
 namespace {
 
-// Priorities that are looked into one by one. Where more are without a due row, the rest is read as one range.
+// The number of priorities that get their own index scan. Any further ones are read as one range.
 constexpr std::string_view max_priorities = "100";
 
 using Condition = std::function<void(Writer&)>;
 
 struct DueRange {
-    Condition condition; // the first after WHERE; never empty
+    Condition condition; // writes the first condition after WHERE; required
     Instants instants;
 };
 
-// One select for each range.
+// Writes one SELECT per range, combined with UNION ALL.
 void select(
     Writer& text, const SqlBuilder& builder, std::string_view columns, std::string_view locking,
     const std::vector<DueRange>& ranges) {
@@ -50,7 +50,7 @@ PostgresDueRows::PostgresDueRows(const Dialect& dialect, const Table& table, con
                    serves_claim_order(dialect, table, catalog);
 }
 
-// The queue's priorities, each by one look into the index, as far as they are asked for.
+// Writes a recursive CTE that lazily lists the queue's priorities, with one index lookup each.
 void PostgresDueRows::all_priorities(Writer& text) const {
     const std::string priority = builder_.column(Role::priority);
     text << "WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT " << priority
@@ -99,7 +99,8 @@ void PostgresDueRows::behind(
     select(text, builder_, columns, locking, {{row, Instants::given}});
 }
 
-// NULL comes last, and nothing is greater: rows without an instant are ranges of their own, one for places among them and one for those before.
+// A NULL retry_after sorts last but never compares as greater, so such rows need their own ranges:
+// one for a cursor that is among them, and one for a cursor that is before them.
 void PostgresDueRows::behind_undated(
     Writer& text, std::string_view columns, std::string_view locking) const {
     const std::string priority =

@@ -1,4 +1,4 @@
-// PostgreSQL: due rows in claim order, read as ranges of the index that serves it.
+// PostgreSQL: selects due rows in claim order through range scans of the claim index.
 #pragma once
 
 #include "sql/sql_builder.hpp"
@@ -8,15 +8,17 @@
 
 namespace rowq::detail::sql {
 
-// Writes "SELECT .." of the first `limit` due rows, each locked as `locking` says. Ranges are read one after the other, as far as it takes.
+// Writes a SELECT of the first `limit` due rows with the `locking` clause. The query reads index
+// ranges in order and stops when it has enough rows.
 class PostgresDueRows {
 public:
     PostgresDueRows(const Dialect& dialect, const Table& table, const Catalog& catalog);
 
-    // Rows that are not due yet at a better priority are not passed over.
+    // Selects from the start of the queue. If the index allows it, the query avoids scanning
+    // delayed rows of more urgent priorities.
     void first(Writer& text, std::string_view columns, std::string_view locking) const;
 
-    // Those behind a place in the claim order. Not where priority may be NULL.
+    // Selects the rows after a cursor. Requires has_places(): priority must not be nullable.
     void behind(Writer& text, std::string_view columns, std::string_view locking) const;
     [[nodiscard]] bool has_places() const noexcept { return !loose_priority_; }
 
@@ -27,7 +29,7 @@ private:
     const Table& table_;
     const Catalog& catalog_;
     SqlBuilder builder_;
-    bool loose_priority_ = false; // it may be NULL
+    bool loose_priority_ = false; // the priority column is nullable
     bool by_priority_ = false;
 };
 

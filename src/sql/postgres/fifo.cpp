@@ -1,4 +1,5 @@
-// A group is a transaction-level advisory lock on its name and the table's number.
+// PostgreSQL: FIFO claims. A group's lock is a transaction-level advisory lock on a hash of the
+// group name and the table's OID.
 #include "sql/postgres/fifo.hpp"
 
 namespace rowq::detail::sql {
@@ -7,7 +8,7 @@ namespace {
 
 constexpr std::string_view group_taken = " AND current_setting('rowq.group_taken') = 'true'";
 
-// group: a parameter or an expression.
+// Writes a call that tries to lock `group`, which is a Parameter or an SQL expression.
 template <class Group>
 void try_group(Writer& text, const SqlBuilder& builder, Group group) {
     text << "pg_try_advisory_xact_lock(hashtextextended(";
@@ -16,7 +17,8 @@ void try_group(Writer& text, const SqlBuilder& builder, Group group) {
          << " AS regclass) AS bigint)))";
 }
 
-// The first group that compares so: `comparison` and `to` may be empty.
+// Writes a subquery for the first group that has unfinished jobs and, if `comparison` is given,
+// satisfies "group <comparison> <to>".
 template <class Group>
 void first_group(
     Writer& text, const SqlBuilder& builder, std::string_view comparison = "", Group to = {}) {
@@ -29,7 +31,7 @@ void first_group(
 
 enum class Look : std::uint8_t { from_the_first, behind_one, at_one };
 
-// Each group by one look into the index, as far as they are asked for.
+// Visits the groups with one index lookup each, until it has locked `limit` with a claimable head.
 Statement free_groups(
     const Dialect& dialect, const SqlBuilder& builder, std::string_view dead_letter, Look look) {
     Writer text(dialect);
@@ -57,7 +59,7 @@ Statement free_groups(
     return text.returns({Output::group}).done();
 }
 
-// A row that is locked is being settled: its handler has returned.
+// Clears expired leases. Skips locked rows, because their holder is settling or renewing them.
 Statement clear_ended(
     const Dialect& dialect, const SqlBuilder& builder, std::string_view further_condition) {
     const std::string id = builder.column(Role::id);
@@ -69,13 +71,14 @@ Statement clear_ended(
     return text.done();
 }
 
-// "SELECT .." of the head, if it may be claimed.
+// Writes a SELECT that returns the group's head if it is claimable.
 void due_head(Writer& text, const SqlBuilder& builder, std::string_view columns) {
     text << "SELECT " << columns << " FROM " << builder.table() << " WHERE "
          << builder.column(Role::id) << " = ";
     builder.head(text, "");
     builder.due(text, " AND ");
-    builder.none_leased(text, " AND "); // an ended lease that could not be cleared is being renewed
+    // An expired lease blocks the group too: if it could not be cleared, it is being renewed.
+    builder.none_leased(text, " AND ");
 }
 
 } // namespace
@@ -117,7 +120,7 @@ std::string postgres_any_length(const CatalogColumn* column) {
     return type == "smallint" || type == "integer" ? "bigint" : type;
 }
 
-// The setting is empty, not NULL, once another transaction has had one.
+// NULLIF is needed because the setting reads as '' once an earlier transaction has set it.
 PostgresFoundGroups::PostgresFoundGroups(const Table& table, const Catalog& catalog) {
     list_ = "CAST(NULLIF(current_setting('rowq.groups', true), '') AS " +
             postgres_any_length(catalog.find(table.column(Role::queue))) + "[])";

@@ -1,4 +1,4 @@
-// PostgreSQL: claims from groups in strict order.
+// PostgreSQL: claims from FIFO groups.
 #pragma once
 
 #include "sql/sql_builder.hpp"
@@ -8,26 +8,29 @@
 
 namespace rowq::detail::sql {
 
-// Takes the group for the transaction, as all who claim from it do, in whatever form. Told through a setting, for the claim must be a statement of its own:
-// only then does it see what the group's last holder has committed.
+// Tries to lock the FIFO group for the transaction, as every claim on the group does. The result is
+// passed in a setting, because the claim must be a separate statement: it needs a new snapshot to
+// see what the previous lock holder committed.
 [[nodiscard]] Statement postgres_take_group(const Dialect& dialect, const SqlBuilder& builder);
 
-// Lease: clears those of the group that have ended.
+// Clears the FIFO group's expired leases.
 [[nodiscard]] Statement postgres_clear_ended(const Dialect& dialect, const SqlBuilder& builder);
 
-// "SELECT .." of the head, if it may be claimed and the group was taken.
+// Writes a SELECT that returns the group's head if it is claimable and the group lock is held.
 void postgres_due_head(
     Writer& text, const SqlBuilder& builder, std::string_view columns, std::string_view locking);
 
-// Statements::free_groups and free_groups_behind, which leave what they have found in a setting.
+// Adds Statements::free_groups and its variants. They save the groups that they lock in the
+// `rowq.groups` setting.
 void add_postgres_groups(
     Statements& statements, const Dialect& dialect, const Table& table, const Catalog& catalog,
     std::string_view dead_letter);
 
-// The type of a list's elements that loses none of a column's values, however long the column is made later. Null: text.
+// Returns an array element type that holds every value of the column, even if the column is widened
+// later. Returns "text" if `column` is null.
 [[nodiscard]] std::string postgres_any_length(const CatalogColumn* column);
 
-// For the claim behind them.
+// Builds the claim for the FIFO groups that Statements::free_groups saved in `rowq.groups`.
 class PostgresFoundGroups {
 public:
     PostgresFoundGroups(const Table& table, const Catalog& catalog);
@@ -37,7 +40,7 @@ public:
         std::string_view locking) const;
 
 private:
-    std::string list_; // an expression
+    std::string list_; // SQL expression for the array of groups
 };
 
 } // namespace rowq::detail::sql

@@ -1,4 +1,4 @@
-// {1,2} or {"a","b"}.
+// Formats PostgreSQL array literals such as {1,2} and {"a","b"}.
 #include "sql/postgres/lists.hpp"
 
 #include "db/values.hpp"
@@ -29,7 +29,7 @@ std::string postgres_list(std::span<const Id> ids) {
 }
 
 std::string postgres_list(std::span<const Timestamp> tokens) {
-    // All rows of a claim have the same.
+    // Jobs from one claim share a token, so the formatted text is reused.
     std::string list = "{", element;
     std::optional<Timestamp> last;
     for (const Timestamp token : tokens) {

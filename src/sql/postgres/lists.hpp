@@ -1,4 +1,4 @@
-// PostgreSQL: many values as one parameter, an array.
+// PostgreSQL: encodes a list of values as one array parameter.
 #pragma once
 
 #include <rowq/value.hpp>

@@ -1,11 +1,13 @@
-// A trigger a table, and one function for all of a schema.
+// DDL for insert notifications: one trigger per table and one shared function per schema.
 #include "sql/postgres/notify_trigger.hpp"
 
 #include "sql/sql_builder.hpp"
 
 namespace rowq::detail::sql {
 
-// The function stays as whoever made it first has left it: others may not replace it. Once a statement, however many rows it writes; each group once, and all at once where they are many. A payload that is too long would fail the insert.
+// An existing function is kept, because only its owner may replace it. The trigger fires once per
+// statement and notifies each queue once. It sends an empty payload, meaning all queues, if there
+// are many queues or a name is long: an oversized payload would fail the insert.
 std::string postgres_announcing_ddl(const Dialect& dialect, std::string_view table) {
     const auto dot = table.rfind('.');
     const std::string schema(dot == std::string_view::npos ? "" : table.substr(0, dot + 1));

@@ -1,4 +1,4 @@
-// Rows that plain SQL writes announce themselves.
+// PostgreSQL: a trigger that sends NOTIFY for jobs inserted with plain SQL.
 #pragma once
 
 #include "sql/dialect.hpp"
@@ -8,7 +8,8 @@
 
 namespace rowq::detail::sql {
 
-// For a table with a group column `queue`. Safe to repeat, and to run twice at once.
+// Returns the trigger's DDL, which is idempotent and safe to run concurrently. The table must have
+// a column named `queue`.
 [[nodiscard]] std::string postgres_announcing_ddl(const Dialect& dialect, std::string_view table);
 
 } // namespace rowq::detail::sql

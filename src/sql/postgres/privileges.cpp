@@ -1,4 +1,4 @@
-// PostgreSQL: the rights that a subscription's statements need, and the GRANTs for those that the user lacks.
+// PostgreSQL: lists the privileges that a subscription needs, and builds GRANTs for missing ones.
 #include "sql/postgres/privileges.hpp"
 
 #include "sql/sql_builder.hpp"
@@ -7,7 +7,8 @@ namespace rowq::detail::sql {
 
 namespace {
 
-// VALUES of table, privilege and column; without a column the privilege on the table, or on any of its columns.
+// Collects VALUES rows of (table, privilege, column). A NULL column means that the privilege on the
+// table or on any of its columns is enough.
 class Needed {
 public:
     Needed(const Dialect& dialect, std::string_view table)
@@ -41,13 +42,13 @@ std::vector<std::string> rights_on_queue(
          {Role::retry_after, Role::attempt, Role::locked_until, Role::processed_at})
         update(role);
     if (!dead_letter.empty()) update(Role::queue);
-    if (!updates) needed.add("UPDATE"); // FOR UPDATE asks for it
+    if (!updates) needed.add("UPDATE"); // required by FOR UPDATE
     const bool moves = !dead_letter.empty() && !table.has(Role::queue);
     if (moves || !table.has(Role::processed_at)) needed.add("DELETE");
     return std::move(needed.rows);
 }
 
-// Rows are moved with all their columns.
+// A dead-letter move copies every writable column, so it needs privileges on all of them.
 std::vector<std::string> rights_to_move(
     const Dialect& dialect, const Table& table, const Catalog& catalog,
     std::string_view destination) {
@@ -64,7 +65,7 @@ std::vector<std::string> rights_to_move(
 
 } // namespace
 
-// Columns are named only where the user has the privilege on others of the table.
+// A GRANT lists columns only if the user already has that privilege on other columns of the table.
 Statement postgres_missing_privileges(
     const Dialect& dialect, const Table& table, const Catalog& catalog,
     std::string_view dead_letter) {

@@ -1,4 +1,4 @@
-// PostgreSQL: the rights that a subscription's statements need.
+// PostgreSQL: checks the privileges that a subscription needs.
 #pragma once
 
 #include "sql/dialect.hpp"

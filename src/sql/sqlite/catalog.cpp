@@ -1,4 +1,4 @@
-// SQLite: asking for a table's columns and indexes, and judging the columns' declared types.
+// SQLite: catalog queries for columns and indexes, and checks of declared column types.
 #include "sql/sqlite/catalog.hpp"
 
 #include "sql/sql_builder.hpp"
@@ -17,7 +17,8 @@ std::string pragma(std::string_view function, const Table& table) {
     return text + ")";
 }
 
-// True for the column that is the rowid under another name: it is never NULL and read in order, whatever its declaration says.
+// Returns the SQL condition that a column is an alias of the rowid. Such a column is implicitly NOT
+// NULL and indexed.
 std::string is_rowid(const Table& table) {
     return "(pk = 1 AND upper(type) = 'INTEGER' AND (SELECT count(*) FROM " +
            pragma("pragma_table_xinfo", table) + " WHERE pk > 0) = 1)";
@@ -62,7 +63,7 @@ bool holds(const CatalogColumn& column, std::initializer_list<std::string_view> 
     return false;
 }
 
-// Whether a column keeps text as it was written: others turn '007' into 7.
+// True if the column's affinity stores text unchanged. Numeric affinities turn '007' into 7.
 bool keeps_text(const CatalogColumn& column) {
     if (column.type.empty()) return true;
     if (holds(column, {"int"})) return false;
@@ -76,11 +77,11 @@ std::string problem(const CatalogColumn& column, Role role, std::string_view wor
     return text.append("; the role ").append(to_string(role)).append(" needs ").append(words);
 }
 
-// Empty: no problem.
+// Returns why the column cannot store this role's timestamps, or an empty string if it can.
 std::string time_problem(const CatalogColumn& column, Role role) {
     if (!holds(column, {"text", "char", "datetime", "timestamp"}))
         return problem(
-            column, role, "a TEXT column with instants in UTC as 'YYYY-MM-DD HH:MM:SS.ffffff'");
+            column, role, "a TEXT column with timestamps in UTC as 'YYYY-MM-DD HH:MM:SS.ffffff'");
     if (role != Role::retry_after && !column.nullable)
         return problem(column, role, "a column that may be NULL");
     return {};
@@ -98,7 +99,7 @@ std::string type_problem(const CatalogColumn& column, Role role) {
     case Role::retry_after:
     case Role::locked_until:
     case Role::processed_at: return time_problem(column, role);
-    case Role::headers: // JSON is one of those others, but an object is no number
+    case Role::headers: // JSON has numeric affinity, but an object never looks like a number
         return keeps_text(column) || holds(column, {"json"})
                    ? ""
                    : problem(column, role, "a TEXT column");
@@ -108,7 +109,7 @@ std::string type_problem(const CatalogColumn& column, Role role) {
     case Role::partition_key:
     case Role::data: return {};
     }
-    throw Error(ErrorCode::invalid_config, "no type is known for a column of this role");
+    throw Error(ErrorCode::invalid_config, "internal error: unknown column role in a type check");
 }
 
 } // namespace

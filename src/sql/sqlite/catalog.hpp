@@ -1,4 +1,4 @@
-// SQLite: asking for a table's columns and indexes, and judging the columns' declared types.
+// SQLite: catalog queries for columns and indexes, and checks of declared column types.
 #pragma once
 
 #include "sql/dialect.hpp"

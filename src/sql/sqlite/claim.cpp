@@ -1,5 +1,5 @@
-// Due rows are read as ranges of the index that serves the claim order: a row that is not due yet, or that lies before the place where a
-// claim starts, is not even passed over.
+// SQLite: claim statements. They read due rows as ranges of the claim index, to avoid scanning
+// delayed rows and rows before the cursor.
 #include "sql/sqlite/claim.hpp"
 
 #include "sql/sql_builder.hpp"
@@ -20,10 +20,10 @@ constexpr std::array order_columns{
     OrderColumn{Role::retry_after, Parameter::behind_retry_after},
     OrderColumn{Role::id, Parameter::behind_id}};
 
-// Rows that share the first `equal` columns of the claim order with the place where a claim starts, and lie behind it by the next column.
+// An index range: the rows that match the cursor in the first `equal` sort columns.
 struct Range {
     std::size_t equal = 0;
-    bool behind = false; // false: by no further column
+    bool behind = false; // also require the next sort column to be greater than the cursor's
     Instants instants = Instants::given;
 };
 
@@ -34,7 +34,7 @@ public:
         std::string_view readable);
 
     [[nodiscard]] Statement first() const;
-    [[nodiscard]] Statement head() const; // fifo
+    [[nodiscard]] Statement head() const; // the head of a FIFO group
     [[nodiscard]] Statement behind() const;
     [[nodiscard]] Statement next_priority() const;
 
@@ -49,8 +49,8 @@ private:
     SqlBuilder builder_;
     std::string_view readable_;
     std::vector<OrderColumn> order_;
-    bool by_priority_ =
-        false; // a statement reads one priority, or rows not yet due would lie between
+    // True if each query reads one priority, to avoid scanning the delayed rows between priorities.
+    bool by_priority_ = false;
 };
 
 DueRows::DueRows(
@@ -68,7 +68,7 @@ DueRows::DueRows(
         priority != nullptr && !priority->nullable && serves_claim_order(dialect, table, catalog);
 }
 
-// Leases are taken without a second look, so all that a handler needs is read at once.
+// Lease claims do not reread their candidates, so they select the job data here.
 std::vector<ResultColumn> DueRows::columns() const {
     std::vector<ResultColumn> columns{{builder_.column(Role::id), Output::id}};
     if (table_.strategy() == ClaimStrategy::lease) {
@@ -87,7 +87,7 @@ std::vector<ResultColumn> DueRows::columns() const {
     return columns;
 }
 
-// NULL comes before everything, and so does -9e999, whatever the column's type.
+// -9e999 replaces a NULL cursor value: like NULL, it sorts before values of every type.
 void DueRows::select(Writer& text, const Range& range) const {
     std::string_view glue = " WHERE ";
     text << "SELECT " << expressions(columns()) << " FROM " << builder_.table();
@@ -141,7 +141,7 @@ Statement DueRows::head() const {
     return text.returns(outputs(columns())).done();
 }
 
-// What is asked of retry_after beside its place in the order.
+// Chooses the retry_after filter for a range that fixes the first `equal` sort columns.
 Instants DueRows::instants(std::size_t equal) const {
     const auto& column = order_[equal];
     if (column.role == Role::id) return Instants::unasked;
@@ -167,7 +167,7 @@ Statement DueRows::next_priority() const {
     return text.returns({Output::priority}).done();
 }
 
-// The join keeps its order: a look by id for each element of the list.
+// CROSS JOIN fixes the join order, so SQLite does one lookup by id per list element.
 Statement still_due(
     const Dialect& dialect, const Table& table, const SqlBuilder& builder,
     std::string_view readable) {
@@ -212,7 +212,8 @@ Statement clear_ended(const Dialect& dialect, const SqlBuilder& builder) {
     return text.done();
 }
 
-// Each group by one look into the index, as far as they are asked for. Nothing is taken: whoever writes does so alone, and holds come later.
+// Visits the FIFO groups with one index lookup each, until `limit` have a claimable head. Takes no
+// locks: SQLite has a single writer, and file locks are acquired later.
 Statement free_groups(
     const Dialect& dialect, const SqlBuilder& builder, std::string_view readable,
     std::string_view dead_letter, bool behind) {

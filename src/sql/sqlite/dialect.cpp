@@ -1,4 +1,5 @@
-// SQLite. Updates return rows since 3.35, changes are counted in 64 bits since 3.37. Instants are text, as db/values.hpp writes them.
+// The SQLite dialect. Needs version 3.37 for 64-bit change counts (and 3.35 for RETURNING).
+// Timestamps are stored as text in the format of db/values.hpp.
 #include "sql/sql_builder.hpp"
 #include "sql/sqlite/catalog.hpp"
 #include "sql/sqlite/claim.hpp"
@@ -11,7 +12,7 @@ namespace rowq::detail::sql {
 
 namespace {
 
-// The table itself, ordered by rowid: none where it was created WITHOUT ROWID.
+// Returns the pseudo-index for the table's rowid order, or null for a WITHOUT ROWID table.
 const CatalogIndex* rowid_index(const Catalog& catalog) {
     const auto found =
         std::find_if(catalog.indexes.begin(), catalog.indexes.end(), [](const auto& index) {
@@ -21,7 +22,7 @@ const CatalogIndex* rowid_index(const Catalog& catalog) {
 }
 
 class Sqlite final : public Dialect {
-    // SQLite knows no limit; a description's own holds.
+    // SQLite does not limit name lengths, so the limit of table descriptions applies.
     static constexpr std::size_t max_name = 128;
 
 public:
@@ -88,7 +89,8 @@ private:
     Statement renew(const Table& table) const;
 };
 
-// The condition that leaves out rows whose id names no row; empty where the id is the rowid, which is always an integer.
+// Returns the condition that excludes rows with undecodable ids. Empty if the id is the rowid,
+// which is always an integer.
 std::string Sqlite::readable_id(const Table& table, const Catalog& catalog) const {
     const auto* rowid = rowid_index(catalog);
     if (rowid != nullptr && rowid->columns.front() == table.column(Role::id)) return {};
@@ -158,7 +160,7 @@ std::string Sqlite::index_ddl(const Table& table, const IndexParts& index) const
            (index.predicate.empty() ? "" : " WHERE " + index.predicate);
 }
 
-// AUTOINCREMENT: an id is never used twice, so a late worker cannot settle another's row.
+// AUTOINCREMENT prevents id reuse, so a late worker cannot settle a different job.
 std::vector<std::string> Sqlite::init_ddl(const InitOptions& options) const {
     const std::string now = "(strftime('%Y-%m-%d %H:%M:%f000', 'now'))";
     std::string text = "CREATE TABLE IF NOT EXISTS " + quote_table(options.table) +

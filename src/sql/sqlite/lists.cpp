@@ -1,4 +1,4 @@
-// [1,"a"]: numbers stay numbers, as SQLite tells 1 from '1'.
+// Formats JSON arrays such as [1,"a"]. Integers are unquoted because 1 and '1' differ in SQLite.
 #include "sql/sqlite/lists.hpp"
 
 #include "db/values.hpp"

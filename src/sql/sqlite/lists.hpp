@@ -1,4 +1,4 @@
-// SQLite: many values as one parameter, a JSON array.
+// SQLite: encodes a list of values as one JSON array parameter.
 #pragma once
 
 #include <rowq/value.hpp>

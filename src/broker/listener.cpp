@@ -69,7 +69,7 @@ Listener::Listener(
 }
 
 std::unique_ptr<db::Connection> Listener::listen() const {
-    auto session = database_.connect_apart();
+    auto session = database_.connect_unpooled();
     std::vector<db::Call> calls;
     for (const auto& statement : listen_) calls.push_back(statement.call({}));
     calls.push_back(read_only_.call({}));

@@ -26,7 +26,7 @@ void Claims::settle_batch(std::vector<Finished> batch, bool flush_now) {
 
 namespace {
 
-std::unique_ptr<Claims> claims_of_form(
+std::unique_ptr<Claims> claims_of_strategy(
     const Queue& queue, DisconnectMonitor& monitor, Settler& settler, LeaseRenewer& renewer,
     Reports reports) {
     const bool sessions_lock = queue.database.file_locks() == nullptr;
@@ -50,7 +50,7 @@ std::unique_ptr<Claims> make_claims(
     Reports reports) {
     auto report = reports.error;
     auto claims = schema_tracking_claims(
-        queue, claims_of_form(queue, monitor, settler, renewer, std::move(reports)));
+        queue, claims_of_strategy(queue, monitor, settler, renewer, std::move(reports)));
     return queue.statements.fetch.empty()
                ? std::move(claims)
                : fetching_claims(queue, std::move(claims), std::move(report));

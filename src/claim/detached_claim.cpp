@@ -54,7 +54,7 @@ bool settle_with_writes(
     bool conflict = false;
     const auto refused = failure_of([&] {
         try {
-            held.transaction->check_whole();
+            held.transaction->check_committable();
             LockWaitWarning warning(reports, held.content.id, event_name(Outcome::Kind::ack));
             ack(queue, held.loan->session(), held.content, tokens, warning);
             held.loan->commit();

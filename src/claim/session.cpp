@@ -80,7 +80,7 @@ WatchedSession HeldBySession::take(const Queue& queue, Outcome::Kind settlement)
     if (!wrote()) return session;
     try {
         if (settlement == Outcome::Kind::ack)
-            transaction->check_whole();
+            transaction->check_committable();
         else if (lock)
             session->rollback();
         else if (session->keeps_writes())
@@ -121,7 +121,7 @@ db::Ran ack_with_writes(
     auto acked = session.try_run({ack, {.lock_wait = lock_wait}});
     // If the handler updated its own row, PostgreSQL has moved the row and the ack missed it.
     // look_at() finds the new location for a second try.
-    if (!acked.error && changed_nothing(acked.results) && queue.table.keeps_apart() &&
+    if (!acked.error && changed_nothing(acked.results) && queue.table.locks_separately() &&
         !session.try_run({look_at(queue, id), {}}).error)
         acked = session.try_run({ack, {.lock_wait = lock_wait}});
     if (acked.error || changed_nothing(acked.results)) {

@@ -10,6 +10,16 @@ namespace rowq::detail::consume {
 
 using Feedback = Scheduler::Feedback;
 
+namespace {
+
+Feedback feedback_for(Decision::Reason reason) noexcept {
+    if (reason == Decision::Reason::conflict) return Feedback::conflict;
+    if (reason == Decision::Reason::failover) return Feedback::failover;
+    return reason == Decision::Reason::no_resources ? Feedback::failure : Feedback::none;
+}
+
+} // namespace
+
 Completer::Completer(
     const claim::Queue& queue, const SubscriptionOptions& options, claim::Claims& claims,
     OutcomePolicy& policy, RedeliveryGuard& redeliveries, const Reporter& reporter,
@@ -189,9 +199,7 @@ Feedback Completer::report_success(const Job& job) const {
     reporter_.report(
         {.kind = outcome ? Event::Kind::settled : Event::Kind::released, .outcome = outcome}, &job);
     if (outcome == ack() || outcome == rowq::drop()) return Feedback::acked;
-    if (reason == Decision::Reason::conflict) return Feedback::conflict;
-    if (reason == Decision::Reason::failover) return Feedback::failover;
-    return reason == Decision::Reason::no_resources ? Feedback::failure : Feedback::none;
+    return feedback_for(reason);
 }
 
 Feedback Completer::report_failure(const Job& job, const Error& error) const {
@@ -205,8 +213,8 @@ Feedback Completer::report_failure(const Job& job, const Error& error) const {
 
     if (error.cause() == ErrorCause::read_only) return Feedback::failover;
     if (error.code() == ErrorCode::batch_rolled_back) return Feedback::batch_rolled_back;
-    if (conflict || decision.reason == Decision::Reason::conflict) return Feedback::conflict;
-    return lost || !decision.outcome ? Feedback::none : Feedback::failure;
+    if (conflict) return Feedback::conflict;
+    return lost || !decision.outcome ? feedback_for(decision.reason) : Feedback::failure;
 }
 
 } // namespace rowq::detail::consume

@@ -87,7 +87,9 @@ claim::Reports Consumer::strategy_reports() {
                 reporter_.report(
                     {.kind = Event::Kind::warning,
                      .row = &id,
-                     .text = "a job's lease expired before it could be renewed; it may run twice"});
+                     .text = fmt::format(
+                         "the lease of job {} expired before it could be renewed; it may run twice",
+                         rowq::to_string(id))});
             },
         .error = [this](const Error& error) { reporter_.report_error(error); },
         .warning =
@@ -262,7 +264,9 @@ void Consumer::unlock_and_release(Lock& lock) noexcept {
 Consumer::Advice Consumer::on_settling(Job& job, Completer::Caller caller) {
     const std::lock_guard lock(mutex_);
     const Time now = Time::clock::now();
-    scheduler_.job_settling(job, keeps_place(job.decision(), queue_.table), now);
+    // A handler's writes take effect with the commit, so the next job of its key waits for that.
+    scheduler_.job_settling(
+        job, keeps_place(job.decision(), queue_.table) || job.has_transaction(), now);
     Advice advice;
     advice.flush_now = caller != Completer::Caller::continues &&
                        (config_.options->sync_settle || !scheduler_.pacer().has_backlog());
@@ -284,7 +288,7 @@ void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) n
     }
     Lock lock(mutex_);
     const Time now = Time::clock::now();
-    scheduler_.job_done(job, feedback, now);
+    scheduler_.job_done(job, !committed || keeps_place(decision, queue_.table), feedback, now);
     // A released job that an earlier handler is still running is left to other processes.
     const bool due_again = decision.outcome ? committed && keeps_place(decision, queue_.table)
                                             : !scheduler_.jobs().find_started(job.id());

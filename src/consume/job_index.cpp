@@ -83,12 +83,16 @@ void JobIndex::defer_if_running(ScheduledJob& job) noexcept {
     if (job.state_ == JobState::running) set_state(job, JobState::deferred);
 }
 
-void JobIndex::begin_settling(ScheduledJob& job, bool keeps_place, Time now) {
+void JobIndex::begin_settling(ScheduledJob& job, bool may_return, Time now) {
     set_state(job, JobState::settling);
-    if (auto next = partitions_.leave(job, keeps_place)) enqueue(only(std::move(next)), now);
+    if (!may_return) advance_partition(job, false, now);
 }
 
-bool JobIndex::finish(ScheduledJob& job, Time now) {
+void JobIndex::advance_partition(const ScheduledJob& job, bool returned, Time now) {
+    if (auto next = partitions_.leave(job, returned)) enqueue(only(std::move(next)), now);
+}
+
+bool JobIndex::finish(ScheduledJob& job, bool returned, Time now) {
     set_state(job, JobState::done);
     const auto [first, last] = by_id_.equal_range(job.id());
     const bool redelivered = std::next(first) != last;
@@ -97,6 +101,7 @@ bool JobIndex::finish(ScheduledJob& job, Time now) {
     if (redelivered) {
         for (auto& task : std::exchange(redeliveries_, {})) enqueue(std::move(task.jobs), now);
     }
+    advance_partition(job, returned, now);
     auto followers = partitions_.gone(job);
     for (auto& follower : followers) release(std::move(follower));
     return !followers.empty();

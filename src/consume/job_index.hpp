@@ -29,11 +29,11 @@ public:
 
     [[nodiscard]] JobList start_task(); // requires a ready task
     void defer_if_running(ScheduledJob& job) noexcept;
-    // keeps_place: the job will be due again at once, so later jobs of its key must not start.
-    void begin_settling(ScheduledJob& job, bool keeps_place, Time now);
+    // may_return: later jobs of its key must wait for finish().
+    void begin_settling(ScheduledJob& job, bool may_return, Time now);
     // The caller must hold a reference to the job. Returns whether later jobs of its key now have to
     // be released.
-    bool finish(ScheduledJob& job, Time now);
+    bool finish(ScheduledJob& job, bool returned, Time now);
 
     // These move jobs that have not started to `settling`; take_releases() returns them.
     void release_waiting();
@@ -66,6 +66,7 @@ private:
 
     void insert(const JobPtr& job);
     void set_state(ScheduledJob& job, JobState state) noexcept;
+    void advance_partition(const ScheduledJob& job, bool returned, Time now);
     void enqueue(JobList jobs, Time now);
     void release(JobPtr job);
     template <class Predicate>

@@ -18,7 +18,8 @@ std::optional<int> PoisonPolicy::suspect_threshold(Time now) const noexcept {
     if (!config_.has_crash_marker)
         return now < deadline_ ? std::optional(second_to_last) : std::nullopt;
     // After isolation has timed out, suspects run like other jobs for one window.
-    if (isolating_ && now >= deadline_ && now < deadline_ + config_.window) return std::nullopt;
+    if (phase_ != Phase::none && now >= deadline_ && now < deadline_ + config_.window)
+        return std::nullopt;
     return std::min(3, second_to_last);
 }
 
@@ -28,8 +29,22 @@ bool PoisonPolicy::is_suspect(
 }
 
 void PoisonPolicy::begin_isolation(Time now) noexcept {
-    if (config_.has_crash_marker && !isolating(now)) deadline_ = now + config_.window;
     isolating_ = true;
+    if (!config_.has_crash_marker) return;
+    if (phase_ != Phase::none && now < deadline_ + config_.window) return;
+    phase_ = Phase::suspect_waits;
+    deadline_ = now + max_drain_time;
+}
+
+// If other jobs overtake a waiting suspect, its deadline stays, so that it cannot starve.
+void PoisonPolicy::record_isolated_claim(bool found_job, bool is_suspect, Time now) noexcept {
+    isolating_ = is_suspect;
+    if (is_suspect && phase_ == Phase::suspect_waits) {
+        phase_ = Phase::suspects_run;
+        deadline_ = now + config_.window;
+    } else if (!is_suspect && (!found_job || phase_ == Phase::suspects_run)) {
+        phase_ = Phase::none;
+    }
 }
 
 } // namespace rowq::detail::consume

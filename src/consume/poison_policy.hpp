@@ -26,7 +26,7 @@ public:
     struct Config {
         std::optional<int> max_attempts = {}; // empty: no cap, or claims do not count attempts
         bool has_crash_marker = false;
-        // Also limits one period of isolation, so that a long job cannot stall the subscription.
+        // Also limits one period of isolation, so that suspects cannot stall the subscription.
         std::chrono::milliseconds window{120'000};
     };
 
@@ -44,12 +44,19 @@ public:
         int attempt, bool lease_expired, std::optional<int> threshold) const noexcept;
 
     void begin_isolation(Time now) noexcept;
-    void end_isolation() noexcept { isolating_ = false; }
+    // Isolation continues only while isolated claims find suspects.
+    void record_isolated_claim(bool found_job, bool is_suspect, Time now) noexcept;
     [[nodiscard]] bool isolating(Time now) const noexcept { return isolating_ && now < deadline_; }
     [[nodiscard]] Time isolation_deadline() const noexcept { return deadline_; }
 
 private:
+    // How long a suspect with a crash marker waits for running jobs before it runs beside them.
+    static constexpr std::chrono::seconds max_drain_time{10};
+
+    enum class Phase { none, suspect_waits, suspects_run };
+
     Config config_;
+    Phase phase_ = Phase::none;
     bool isolating_ = false;
     Time deadline_;
 };

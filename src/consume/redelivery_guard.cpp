@@ -82,6 +82,10 @@ bool RedeliveryGuard::record_locked(
     const Kind kind = decision.outcome->kind();
     if (kind == Kind::retry || kind == Kind::retry_after) {
         if (custom_sql || job.attempt_was_raised()) count_attempt(job, false, now);
+        // Custom SQL may change the job's data, so the count must not depend on its fingerprint.
+        if (custom_sql)
+            tracker_.set_min_attempt(
+                job.id(), tracker_.min_attempt(job.id(), job.fingerprint()), now);
         return custom_sql || keeps_place(decision, queue_.table) ||
                decision.outcome->delay() < RedeliveryTracker::first_delay;
     }

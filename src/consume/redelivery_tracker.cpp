@@ -29,8 +29,9 @@ void RedeliveryTracker::set_min_attempt(
 int RedeliveryTracker::min_attempt(const Id& id, std::size_t fingerprint) const {
     for (const auto* generation : {&recent_, &older_}) {
         const auto found = generation->find(id);
-        if (found != generation->end())
-            return found->second.fingerprint == fingerprint ? found->second.min_attempt : 0;
+        if (found == generation->end()) continue;
+        const History& job = found->second;
+        return job.fingerprint == 0 || job.fingerprint == fingerprint ? job.min_attempt : 0;
     }
     return 0;
 }

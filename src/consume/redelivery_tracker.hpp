@@ -44,7 +44,7 @@ public:
     [[nodiscard]] bool record_conflict(const Id& id, Time now);
 
     // Sets the lowest attempt number of the job's next delivery, whatever its row says. It applies
-    // only to a job with the same fingerprint, because a new job may reuse the id.
+    // only to a job with the same fingerprint, because a new job may reuse the id. 0 matches any.
     void set_min_attempt(const Id& id, int attempt, Time now, std::size_t fingerprint = 0);
     [[nodiscard]] int min_attempt(const Id& id, std::size_t fingerprint = 0) const; // 0 if unset
 

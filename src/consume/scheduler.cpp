@@ -40,13 +40,14 @@ Scheduler::Action Scheduler::next(Time now) {
     if (stopping_) return Exit{};
     const Time start_time = next_start_time();
     const bool can_start = start_time <= now;
-    if (!can_start || jobs_.ready_tasks() * 2 < prefetch_target()) {
+    if (!can_start || (!claimed_since_run_ && jobs_.ready_tasks() * 2 < prefetch_target())) {
         const Time claim_time = next_claim_time(now);
         if (claim_time <= now)
             return begin_claim(poison_.isolating(now) ? 1 : claim_budget(), false, now);
         if (!can_start) return Wait{std::min(start_time, claim_time)};
     }
     ++busy_workers_;
+    claimed_since_run_ = false;
     return Run{jobs_.start_task()};
 }
 
@@ -116,6 +117,7 @@ std::size_t Scheduler::claim_budget() const noexcept {
 }
 
 Scheduler::Claim Scheduler::begin_claim(std::size_t limit, bool chained, Time now) {
+    claimed_since_run_ = true;
     ++(chained ? chained_claims_ : claims_);
     return {
         .limit = limit,
@@ -176,7 +178,7 @@ std::size_t Scheduler::count_before_suspect(const Claim& claim, const JobList& j
         return poison_.is_suspect(job->attempt(), job->lease_expired(), claim.suspect_threshold);
     });
     if (claim.isolated) {
-        if (suspect == jobs.end()) poison_.end_isolation();
+        poison_.record_isolated_claim(!jobs.empty(), suspect != jobs.end(), now);
         return jobs.size();
     }
     if (poison_.isolating(now)) return 0; // a concurrent claim has found a suspect
@@ -228,14 +230,14 @@ void Scheduler::claim_failed(const Claim& claim, ClaimFailure failure, Time now)
     }
 }
 
-void Scheduler::job_settling(ScheduledJob& job, bool keeps_place, Time now) {
-    jobs_.begin_settling(job, keeps_place, now);
+void Scheduler::job_settling(ScheduledJob& job, bool may_return, Time now) {
+    jobs_.begin_settling(job, may_return, now);
     last_settlement_ = now;
 }
 
-void Scheduler::job_done(ScheduledJob& job, Feedback feedback, Time now) {
+void Scheduler::job_done(ScheduledJob& job, bool returned, Feedback feedback, Time now) {
     rejected_.erase(&job);
-    if (jobs_.finish(job, now)) prefetch_.reset();
+    if (jobs_.finish(job, returned, now)) prefetch_.reset();
     if (feedback == Feedback::batch_rolled_back) next_batch_size_ = 1;
     switch (feedback) {
     case Feedback::none: break;

@@ -102,11 +102,12 @@ public:
     void claim_succeeded(const Claim& claim, ClaimResult result, Time now);
     void claim_failed(const Claim& claim, ClaimFailure failure, Time now);
 
-    // keeps_place: the job will be due again at once.
-    void job_settling(ScheduledJob& job, bool keeps_place, Time now);
+    // may_return: later jobs of its partition key must wait for the result of the settlement.
+    void job_settling(ScheduledJob& job, bool may_return, Time now);
     // Asks whether a busy worker may send a claim along with the settlement of its job.
     [[nodiscard]] std::optional<Claim> chain_claim(Time now);
-    void job_done(ScheduledJob& job, Feedback feedback, Time now);
+    // returned: the job is back in its old position.
+    void job_done(ScheduledJob& job, bool returned, Feedback feedback, Time now);
     // handler_time: empty if no handler was called.
     void task_finished(const JobList& jobs, std::optional<std::chrono::nanoseconds> handler_time);
 
@@ -169,7 +170,8 @@ private:
     // no job starts until they are released or the deadline has passed.
     std::set<const ScheduledJob*> rejected_;
     Time rejected_deadline_{};
-    Time last_settlement_{}; // when the latest one began
+    Time last_settlement_{};         // when the latest one began
+    bool claimed_since_run_ = false; // a job runs between any two claims that only prefetch
     bool wake_when_job_done_ = false;
     bool drained_ = false;
     bool stopping_ = false;

@@ -101,7 +101,7 @@ public:
     [[nodiscard]] virtual Pool* pool() noexcept = 0;
 
     // Opens a connection outside the pool. Throws `connect`. Returns null on SQLite.
-    [[nodiscard]] virtual std::unique_ptr<Connection> connect_apart() = 0;
+    [[nodiscard]] virtual std::unique_ptr<Connection> connect_unpooled() = 0;
 
     // Starts watching for external commits. Returns null if the database uses LISTEN instead or
     // cannot be watched at all. Throws `listen` if the watch cannot be set up.

@@ -91,7 +91,7 @@ bool OpenTransaction::begun() {
     return session_ != nullptr;
 }
 
-void OpenTransaction::check_whole() {
+void OpenTransaction::check_committable() {
     const std::lock_guard lock(mutex_);
     if (failure_)
         throw Error(

@@ -56,7 +56,7 @@ public:
 
     // Throws if the writes cannot be committed because a statement failed or the transaction ended
     // early.
-    void check_whole();
+    void check_committable();
 
 private:
     template <class Act>

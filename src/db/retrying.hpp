@@ -15,7 +15,7 @@ void rest_before_try(int attempt);
 // Retries `work` on ErrorCause::conflict, up to five attempts in total. Calls `met` before each
 // retry.
 template <class Work, class Met>
-auto retrying_told(Work work, Met met) {
+auto retrying_and_reporting(Work work, Met met) {
     constexpr int tries = 5;
     for (int attempt = 1;; ++attempt) {
         try {
@@ -28,10 +28,10 @@ auto retrying_told(Work work, Met met) {
     }
 }
 
-// Like retrying_told(), and counts the retries in Database::conflicts().
+// Like retrying_and_reporting(), and counts the retries in Database::conflicts().
 template <class Work>
 auto retrying(Database& database, Work work) {
-    return retrying_told(std::move(work), [&] { database.met_conflict(); });
+    return retrying_and_reporting(std::move(work), [&] { database.met_conflict(); });
 }
 
 } // namespace rowq::detail::db

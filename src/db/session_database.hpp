@@ -46,7 +46,7 @@ public:
     [[nodiscard]] std::unique_ptr<PooledTransaction> lend(Limits limits) override;
     void prepare(std::span<const Query> queries) override;
     [[nodiscard]] Pool* pool() noexcept override { return &pool_; }
-    [[nodiscard]] std::unique_ptr<Connection> connect_apart() override {
+    [[nodiscard]] std::unique_ptr<Connection> connect_unpooled() override {
         return driver_->connect().connection;
     }
     [[nodiscard]] FileLocks* file_locks() noexcept override { return nullptr; }

@@ -67,7 +67,7 @@ bool write_through(UserSession& session, const UserWork& work) {
         }
     };
     if (session.in_transaction()) return once(), false;
-    retrying_told(once, [] {});
+    retrying_and_reporting(once, [] {});
     return true;
 }
 

@@ -188,9 +188,9 @@ TimestampText timestamp_text(Timestamp instant) {
     const sys_days date = std::chrono::floor<days>(instant);
     const std::chrono::year_month_day ymd{date};
     const std::chrono::hh_mm_ss<microseconds> time{instant - date};
-    constexpr std::string_view strategy = "0000-00-00 00:00:00.000000";
+    constexpr std::string_view layout = "0000-00-00 00:00:00.000000";
     TimestampText text{};
-    std::copy(strategy.begin(), strategy.end(), text.begin());
+    std::copy(layout.begin(), layout.end(), text.begin());
     put_digits(&text[0], 4, int{ymd.year()});
     put_digits(&text[5], 2, unsigned{ymd.month()});
     put_digits(&text[8], 2, unsigned{ymd.day()});

@@ -86,7 +86,7 @@ struct PublisherCore::State {
     bool row_mode;
     // Set once a push has shown that the server reports ids. Until then, ids are checked before the
     // commit.
-    std::atomic<bool> tells_ids{false};
+    std::atomic<bool> returns_ids{false};
     Inserts inserts{table};
 };
 
@@ -217,12 +217,13 @@ std::vector<Id> PublisherCore::Push::into(
         }
         // Read the ids before the commit if that step can fail: a trigger may suppress some of the
         // rows, and a sink may throw.
-        if (rows_.sink == nullptr && (returns_ids() ? rows_.count == 1 : state_.tells_ids.load())) {
+        if (rows_.sink == nullptr &&
+            (returns_ids() ? rows_.count == 1 : state_.returns_ids.load())) {
             read_ids(transaction.finish(now), now);
         } else {
             read_ids(transaction.run(now), now);
             static_cast<void>(transaction.finish({}));
-            state_.tells_ids = true;
+            state_.returns_ids = true;
         }
         return db::Results{};
     };

@@ -300,7 +300,7 @@ void SqlBuilder::where_row(Writer& text) const {
     if (table_.strategy() == ClaimStrategy::lease)
         text << " AND " << column(Role::locked_until) << dialect_.token_equals()
              << Parameter::token;
-    if (table_.keeps_apart()) text << dialect_.kept_row();
+    if (table_.locks_separately()) text << dialect_.kept_row();
 }
 
 bool SqlBuilder::plays(const std::string& name, Role role) const {

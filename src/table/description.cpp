@@ -80,7 +80,7 @@ const std::string& Table::column(Role role) const {
     return found->name;
 }
 
-void Table::fetch_apart() {
+void Table::use_custom_fetch() {
     const bool payload = has(Role::payload);
     for (const auto& column : columns_) {
         if (payload ? column.role == Role::payload : in_row(column.role))

@@ -50,7 +50,7 @@ public:
     // The declared isolation level, if any.
     [[nodiscard]] std::optional<Isolation> isolation() const noexcept { return isolation_; }
     // True if jobs are claimed with row locks at an isolation level above READ COMMITTED.
-    [[nodiscard]] bool keeps_apart() const noexcept {
+    [[nodiscard]] bool locks_separately() const noexcept {
         return strategy() == ClaimStrategy::row_lock && isolation_ > Isolation::read_committed;
     }
     void isolate(Isolation level) noexcept { isolation_ = level; }
@@ -105,7 +105,7 @@ public:
 
     // Declares that the handler's data comes from a custom `fetch` statement instead of this table.
     // fetched() then lists the columns expected from that statement.
-    void fetch_apart();
+    void use_custom_fetch();
     [[nodiscard]] const std::vector<TableColumn>& fetched() const noexcept { return fetched_; }
 
     [[nodiscard]] const TableColumn* find(Role role) const noexcept;

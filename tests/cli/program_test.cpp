@@ -115,7 +115,7 @@ TEST_P(ProgramTest, dead_letters_are_listed_from_their_own_table_where_there_are
         << "[[table]]\nname = \"flat\"\nid = \"id\"\npayload = \"payload\"\n";
     const auto dead =
         run("rowq ls --config flat.toml --table flat --state dead --dead-letter graveyard --json");
-    EXPECT_EQ(dead.out, "{\"queue\":\"\",\"id\":2,\"state\":\"dead\"}\n") << dead.err;
+    EXPECT_EQ(dead.out, "{\"id\":2,\"queue\":\"\",\"state\":\"dead\"}\n") << dead.err;
 }
 
 TEST_P(ProgramTest, events_are_json_lines_whatever_the_commands_write) {

@@ -77,7 +77,7 @@ TEST_P(SilentLines, are_found_out_and_replaced) {
 
 TEST_P(Announcements, are_few_and_short_however_much_is_published) {
     const auto beside = detail::db::open_database(database().url(), {});
-    const auto listener = beside->connect_apart();
+    const auto listener = beside->connect_unpooled();
     const detail::db::Query listen("LISTEN jobs");
     static_cast<void>(listener->run(std::array{detail::db::Call{&listen, {}}}));
     Broker broker = this->broker();

@@ -38,7 +38,7 @@ TEST_F(RedeliveryTracking, a_skipped_job_is_excluded_but_not_waited_for) {
 }
 
 TEST_F(RedeliveryTracking, history_ends_with_the_job_or_with_time) {
-    tracker.set_min_attempt(job, 3, now);
+    tracker.set_min_attempt(job, 3, now, 41);
     EXPECT_EQ(tracker.min_attempt(job, 42), 0) << "another job with the same id";
     tracker.forget(job);
     EXPECT_TRUE(tracker.empty());

@@ -243,7 +243,7 @@ private:
             row.lease_expired = job->lost();
             ++row.attempt;
             --running_;
-            scheduler_.job_settling(*job, !succeeded, now_);
+            scheduler_.job_settling(*job, !succeeded || below(4) == 0, now_);
         }
     }
 
@@ -257,7 +257,7 @@ private:
         if (!job->lost()) row.claimed = false;
         row.deleted |= deletes;
         const auto trouble = below(10) == 0 ? Feedback::failure : Feedback::none;
-        scheduler_.job_done(*job, deletes ? Feedback::acked : trouble, now_);
+        scheduler_.job_done(*job, !deletes, deletes ? Feedback::acked : trouble, now_);
         if (!deletes) scheduler_.wake();
     }
 

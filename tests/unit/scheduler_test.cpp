@@ -45,11 +45,12 @@ protected:
     void finish(const JobList& task) {
         scheduler->job_settling(*task.front(), false, now);
         scheduler->task_finished(task, 1ms);
-        scheduler->job_done(*task.front(), Scheduler::Feedback::acked, now);
+        scheduler->job_done(*task.front(), false, Scheduler::Feedback::acked, now);
     }
     std::size_t perform_releases() {
         const auto jobs = scheduler->take_releases();
-        for (const auto& job : jobs) scheduler->job_done(*job, Scheduler::Feedback::none, now);
+        for (const auto& job : jobs)
+            scheduler->job_done(*job, true, Scheduler::Feedback::none, now);
         return jobs.size();
     }
 
@@ -71,6 +72,24 @@ TEST_F(SchedulerTest, prefetches_ordinary_retries) {
     EXPECT_EQ(scheduler->jobs().ready_tasks(), 5U);
 }
 
+TEST_F(SchedulerTest, runs_a_ready_job_before_it_prefetches_again) {
+    start(5);
+    claim({{1}});
+    EXPECT_TRUE(std::holds_alternative<Scheduler::Run>(scheduler->next(now)));
+}
+
+TEST_F(SchedulerTest, does_not_starve_a_suspect_that_other_jobs_overtake) {
+    start(3);
+    for (int i = 0; i < 2; ++i, now += 5s) {
+        claim({{2, true}});
+        EXPECT_EQ(perform_releases(), 1U);
+        claim({{1}});
+        finish(run());
+    }
+    claim({{2, true}});
+    EXPECT_EQ(perform_releases(), 0U);
+}
+
 TEST_F(SchedulerTest, never_lets_a_job_on_its_last_attempt_wait_for_a_worker) {
     start(2);
     claim({{1}, {2}, {1}, {2}, {1}});
@@ -86,7 +105,7 @@ TEST_F(SchedulerTest, runs_a_job_with_an_expired_lease_alone) {
     EXPECT_EQ(perform_releases(), 2U);
     for (const Claimed next : {Claimed{2, true}, Claimed{1}}) {
         const auto task = run();
-        EXPECT_EQ(scheduler->next_action_time(now), now + 2min);
+        EXPECT_EQ(scheduler->next_action_time(now), now + (next.lease_expired ? 10s : 120s));
         finish(task);
         EXPECT_EQ(claim({next}).limit, 1U);
     }
@@ -98,7 +117,7 @@ TEST_F(SchedulerTest, gives_up_isolation_behind_a_long_job) {
     claim({{1}, {2, true}});
     perform_releases();
     run();
-    now += 2min;
+    now += 10s;
     claim({{2, true}});
     EXPECT_EQ(perform_releases(), 0U);
 }

@@ -54,7 +54,7 @@ void LeaseRenewer::run() {
     Lock lock(mutex_);
     while (!stopping_) {
         auto next = Timestamp::max();
-        for (const auto task : {Task::renew, Task::tell_ends}) {
+        for (const auto task : {Task::renew, Task::report_expiries}) {
             if (plan(task).visitors == max_visitors) continue; // running threads pick up the work
             if (LeaseSet* line = take_due(task)) {
                 send_visitor(task, line, lock);
@@ -86,7 +86,7 @@ void LeaseRenewer::visit(Task task, LeaseSet* line) {
         if (task == Task::renew)
             line->renew();
         else
-            line->tell_ends();
+            line->report_expiries();
         const std::lock_guard lock(mutex_);
         if (--line->visits_ == 0) left_.notify_all();
         line = take_due(task);

@@ -28,7 +28,7 @@ namespace rowq::detail::claim {
 // not delay other subscriptions. Thread safe.
 class LeaseRenewer {
     // The work to do on a LeaseSet: renew its leases, or report those that have expired.
-    enum class Task : std::uint8_t { renew, tell_ends };
+    enum class Task : std::uint8_t { renew, report_expiries };
 
 public:
     // The leases of one subscription. Each set has its own mutex because it is accessed several
@@ -65,7 +65,7 @@ public:
         using Round = std::vector<LeaseTable::Renewal>;
 
         void expect_visits();
-        void tell_ends();
+        void report_expiries();
         void renew();
         [[nodiscard]] std::map<Id, Timestamp> send(
             const Round& round, Timestamp& expiry, std::chrono::milliseconds extra = {}) const;

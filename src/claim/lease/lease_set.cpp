@@ -112,16 +112,16 @@ void LeaseRenewer::LeaseSet::expect_visits() {
             renewer_.expect(*this, task, *at);
     };
     expect(Task::renew, lease_table_.next_round());
-    expect(Task::tell_ends, lease_table_.next_end());
+    expect(Task::report_expiries, lease_table_.next_end());
 }
 
-void LeaseRenewer::LeaseSet::tell_ends() {
+void LeaseRenewer::LeaseSet::report_expiries() {
     Lock lock(mutex_);
     if (abandoned_) return;
     // While a handler holds the database's only write lock, leases can be neither renewed nor taken
     // over. The renewal that follows finds out whether they are intact.
     if (lease_table_.next_end() && queue_.database.held_write_lock_within(queue_.lease / 2))
-        return renewer_.expect(*this, Task::tell_ends, queue_.clock.now() + queue_.lease / 8);
+        return renewer_.expect(*this, Task::report_expiries, queue_.clock.now() + queue_.lease / 8);
     const auto ended = lease_table_.ended(queue_.clock.now());
     expect_visits();
     lock.unlock();

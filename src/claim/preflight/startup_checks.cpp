@@ -255,7 +255,7 @@ void check_statements(db::Database& database, const Request& request, const Queu
 // levels where the claim's transaction may read only its own row.
 std::size_t batch_of(const Request& request, const Table& table) {
     constexpr std::size_t by_default = 100;
-    const bool several = request.batches && !table.fifo() && !table.keeps_apart();
+    const bool several = request.batches && !table.fifo() && !table.locks_separately();
     return several ? request.options.batch.value_or(by_default) : 1;
 }
 
@@ -372,7 +372,7 @@ Table ordered(const Request& request, const sql::Catalog& catalog) {
 Opened open_queue(
     db::Database& database, const Clock& clock, const sql::Dialect& dialect, Request request) {
     check_config(request);
-    if (!request.options.custom.fetch.empty()) request.table.fetch_apart();
+    if (!request.options.custom.fetch.empty()) request.table.use_custom_fetch();
     request.table.narrow(sql::own_condition(dialect, request.options.custom.where));
     request.table.lock_by({request.options.custom.lock, request.options.custom.unlock});
     for (const auto& column : request.table.columns())

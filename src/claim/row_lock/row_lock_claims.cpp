@@ -67,7 +67,7 @@ std::optional<Claimed> RowLockClaims::settle_and_claim(Finished finished, std::s
     const Id& id = finished.held->content.id;
     const auto kind = finished.settlement.kind;
     const bool looks_first = queue_.table.all_groups() && !queue_.statements.claims_found_groups;
-    if (queue_.database.pool()->waiting() > 0 || looks_first || queue_.table.keeps_apart() ||
+    if (queue_.database.pool()->waiting() > 0 || looks_first || queue_.table.locks_separately() ||
         finished.held->wrote())
         return SettledAtOnce::settle_and_claim(std::move(finished), std::move(stop));
     WatchedSession session;
@@ -111,7 +111,7 @@ void RowLockClaims::settle_now(Held& held, const Settlement& settlement) {
                        ? ack_with_writes(queue_, *session, calls, held.content.id, &warning)
                        : session->try_run({calls, {.commit = true, .lock_wait = &warning}});
     if (settled.error && settled.error->cause() == ErrorCause::conflict &&
-        queue_.table.keeps_apart() && !commits_writes)
+        queue_.table.locks_separately() && !commits_writes)
         settled = settle_again(*session, static_cast<HeldBySession&>(held), calls, warning);
     check_settled(queue_, *session, settled, settlement.kind, held.content.id);
 }

@@ -210,7 +210,7 @@ void Settler::settle_due(std::span<Item> due, Round& round) {
         const auto group = due.first(static_cast<std::size_t>(end - due.begin()));
         due = due.subspan(group.size());
         if (group[0].alone)
-            sync_settle(group, round);
+            settle_one_by_one(group, round);
         else
             settle(group, round);
     }
@@ -227,7 +227,7 @@ void Settler::settle(std::span<Item> items, Round& round) {
         const auto free = pass_locked(items, std::make_shared<const Error>(*refused), round);
         if (free.size() < items.size()) return free.empty() ? void() : settle(free, round);
         // Something other than the jobs' rows is locked. Single attempts show which jobs need it.
-        if (items[0].line->abandoned_) return sync_settle(items, round);
+        if (items[0].line->abandoned_) return settle_one_by_one(items, round);
         for (auto& item : items) {
             item.alone = item.slow = true;
             retry_blocked(item, 0ms, round);
@@ -240,7 +240,7 @@ void Settler::settle(std::span<Item> items, Round& round) {
 
 // Settles each job in its own transaction. Skips jobs whose rows are still locked, unless
 // is_exposed(). A round allows only a few lock waits, so the least recently tried go first.
-void Settler::sync_settle(std::span<Item> items, Round& round) {
+void Settler::settle_one_by_one(std::span<Item> items, Round& round) {
     const auto known = std::stable_partition(items.begin(), items.end(), [](const Item& item) {
         return !item.locked || is_exposed(item);
     });

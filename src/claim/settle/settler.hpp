@@ -138,7 +138,7 @@ private:
     };
     void settle_due(std::span<Item> due, Round& round);
     void settle(std::span<Item> items, Round& round);
-    void sync_settle(std::span<Item> items, Round& round);
+    void settle_one_by_one(std::span<Item> items, Round& round);
     [[nodiscard]] std::optional<Error> commit(std::span<Item> items, Round& round);
     void settle_alone(Item& item, Round& round);
     [[nodiscard]] static std::exception_ptr verdict(const Item& item, const Error& unchanged);

@@ -64,7 +64,8 @@ std::string_view reason(unsigned number) {
     case ER_DBACCESS_DENIED_ERROR:
     case ER_TABLEACCESS_DENIED_ERROR:
     case ER_COLUMNACCESS_DENIED_ERROR: return "the user lacks a required privilege";
-    case ER_OPTION_PREVENTS_STATEMENT: return "the server is read only";
+    case ER_OPTION_PREVENTS_STATEMENT:
+        return "the server is read only, or one of its options forbids this";
     case ER_QUERY_INTERRUPTED:
     case too_long_on_mysql:
     case too_long_on_mariadb: return "it was cancelled or took too long";
@@ -90,8 +91,8 @@ std::string told(const MysqlFailure& failure) {
 // Whether the error is a temporary server condition: read-only, or out of connections or space.
 bool will_pass(unsigned number) {
     constexpr std::array numbers{
-        unsigned{ER_CON_COUNT_ERROR}, unsigned{ER_OPTION_PREVENTS_STATEMENT},
-        unsigned{ER_READ_ONLY_MODE}, unsigned{ER_RECORD_FILE_FULL}, unsigned{ER_DISK_FULL}};
+        unsigned{ER_CON_COUNT_ERROR}, unsigned{ER_READ_ONLY_MODE}, unsigned{ER_RECORD_FILE_FULL},
+        unsigned{ER_DISK_FULL}};
     return is_one_of(number, numbers);
 }
 

@@ -150,17 +150,17 @@ PostgresConnection::Statement PostgresConnection::described(
 void PostgresConnection::send(
     const Statement& statement, const Call& call, const PgLaidOut& parameters) {
     const int count = static_cast<int>(call.parameters.size());
-    const int strategy = statement.reads_binary ? 1 : 0;
+    const int result_format = statement.reads_binary ? 1 : 0;
     std::string changed;
     if (statement.name.empty() || session_state_.distrusts_prepared())
         sent(PQsendQueryParams(
             handle_.get(), shared_.written(*call.query, changed).c_str(), count,
             statement.parameters.data(), parameters.values, parameters.lengths, parameters.formats,
-            strategy));
+            result_format));
     else
         sent(PQsendQueryPrepared(
             handle_.get(), statement.name.c_str(), count, parameters.values, parameters.lengths,
-            parameters.formats, strategy));
+            parameters.formats, result_format));
 }
 
 void PostgresConnection::send_verb(const Query& verb) {

@@ -43,7 +43,7 @@ public:
     [[nodiscard]] Pool* pool() noexcept override { return nullptr; }
     [[nodiscard]] std::unique_ptr<Changes> changes() override;
     [[nodiscard]] std::unique_ptr<UserSession> borrow(void* handle) override;
-    [[nodiscard]] std::unique_ptr<Connection> connect_apart() override { return nullptr; }
+    [[nodiscard]] std::unique_ptr<Connection> connect_unpooled() override { return nullptr; }
     [[nodiscard]] FileLocks* file_locks() noexcept override { return &holds_; }
     void reserve(std::size_t connections) override { readers_.reserve(connections); }
     void end_waits_at(std::chrono::steady_clock::time_point at) noexcept override { ends_ = at; }

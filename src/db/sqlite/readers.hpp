@@ -26,7 +26,7 @@ public:
     // `connect` or `closed`.
     template <class Work>
     auto with_session(const Work& work) {
-        PooledTransaction loan{*this, acquire()};
+        Checkout loan{*this, acquire()};
         return work(*loan.session);
     }
 
@@ -34,14 +34,14 @@ public:
     void close() noexcept;
 
 private:
-    struct PooledTransaction {
+    struct Checkout {
         SqliteReaders& readers;
         std::unique_ptr<SqliteConnection> session;
-        PooledTransaction(SqliteReaders& from, std::unique_ptr<SqliteConnection> lent)
+        Checkout(SqliteReaders& from, std::unique_ptr<SqliteConnection> lent)
             : readers(from), session(std::move(lent)) {}
-        ~PooledTransaction() { readers.take_back(std::move(session)); }
-        PooledTransaction(const PooledTransaction&) = delete;
-        PooledTransaction& operator=(const PooledTransaction&) = delete;
+        ~Checkout() { readers.take_back(std::move(session)); }
+        Checkout(const Checkout&) = delete;
+        Checkout& operator=(const Checkout&) = delete;
     };
 
     [[nodiscard]] std::unique_ptr<SqliteConnection> acquire();

@@ -331,7 +331,7 @@ void add_mysql_claims(
     if (table.strategy() == ClaimStrategy::row_lock && from_a_place &&
         has_places(table, catalog, builder))
         statements.claim_behind = due_rows(dialect, table, catalog, builder, From::place);
-    if (table.keeps_apart()) statements.claim_found = lock_found(dialect, table, builder);
+    if (table.locks_separately()) statements.claim_found = lock_found(dialect, table, builder);
     if (table.strategy() == ClaimStrategy::advisory)
         add_mysql_key_claims(statements, dialect, table, builder);
     if (table.strategy() != ClaimStrategy::lease) return;

@@ -51,7 +51,7 @@ void add_place(std::vector<ResultColumn>& columns, const Table& table, const Sql
 std::vector<ResultColumn> row_and_place(const Table& table, const SqlBuilder& builder) {
     auto columns = builder.results(0);
     add_place(columns, table, builder);
-    if (table.keeps_apart()) columns.push_back({"CAST(ctid AS text)", Output::version});
+    if (table.locks_separately()) columns.push_back({"CAST(ctid AS text)", Output::version});
     return columns;
 }
 
@@ -226,7 +226,7 @@ void add_postgres_claims(
         return;
     }
     statements.claim = claim([&](auto&&... what) { due.first(what...); });
-    if (table.keeps_apart()) statements.claim_found = claim_found(dialect, table, builder);
+    if (table.locks_separately()) statements.claim_found = claim_found(dialect, table, builder);
     if (table.strategy() == ClaimStrategy::advisory && table.has(Role::attempt)) {
         statements.lock_next.push_back(claim_key(
             dialect, table, catalog, builder, [&](auto&&... what) { due.first(what...); }, true));

@@ -163,7 +163,7 @@ Statements Postgres::statements(
     s.retry_after = builder.retry_after();
     s.release = builder.release();
     s.release_later = builder.release_later();
-    s.look = table.keeps_apart() ? builder.look(postgres_keep_row) : builder.look();
+    s.look = table.locks_separately() ? builder.look(postgres_keep_row) : builder.look();
     s.unfinished = builder.of_subscription(dead_letter).unfinished("");
     s.due_groups = postgres_due_groups(*this, table, catalog, dead_letter);
     if (table.all_groups()) add_postgres_groups(s, *this, table, catalog, dead_letter);

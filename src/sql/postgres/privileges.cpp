@@ -25,7 +25,7 @@ private:
     std::string table_;
 };
 
-std::vector<std::string> rights_on_queue(
+std::vector<std::string> privileges_on_queue(
     const Dialect& dialect, const Table& table, std::string_view dead_letter) {
     Needed needed(dialect, table.name());
     for (const auto& column : table.columns()) needed.add("SELECT", column.name);
@@ -49,7 +49,7 @@ std::vector<std::string> rights_on_queue(
 }
 
 // A dead-letter move copies every writable column, so it needs privileges on all of them.
-std::vector<std::string> rights_to_move(
+std::vector<std::string> privileges_to_move(
     const Dialect& dialect, const Table& table, const Catalog& catalog,
     std::string_view destination) {
     Needed from(dialect, table.name());
@@ -69,9 +69,9 @@ std::vector<std::string> rights_to_move(
 Statement postgres_missing_privileges(
     const Dialect& dialect, const Table& table, const Catalog& catalog,
     std::string_view dead_letter) {
-    auto needed = rights_on_queue(dialect, table, dead_letter);
+    auto needed = privileges_on_queue(dialect, table, dead_letter);
     if (!dead_letter.empty() && !table.has(Role::queue)) {
-        const auto more = rights_to_move(dialect, table, catalog, dead_letter);
+        const auto more = privileges_to_move(dialect, table, catalog, dead_letter);
         needed.insert(needed.end(), more.begin(), more.end());
     }
     Writer text(dialect);

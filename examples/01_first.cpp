@@ -1,11 +1,11 @@
-// A table that is one queue: push three jobs, work them off, stop when nothing is left.
+// A minimal queue: push three jobs, run them, and stop when the queue is empty.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
 
 #include <atomic>
 
-// The least a table needs: a key and a payload. Without further columns the form is row lock.
+// A minimal table has an id and a payload. The default claim strategy is row locks.
 constexpr auto jobs = rowq::table("jobs").id("id", rowq::generated).payload("payload");
 
 int main() {

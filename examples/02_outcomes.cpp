@@ -1,4 +1,4 @@
-// What a handler can decide about its row, and what follows when it throws.
+// The outcomes that a handler can return, and what happens when it throws.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
@@ -33,11 +33,11 @@ int main() {
                 if (payload == "throttled" && delivery.attempt() == 1)
                     return rowq::retry_after(100ms);
                 if (payload == "flaky" && delivery.attempt() == 1) return rowq::retry();
-                if (payload == "broken") throw std::runtime_error("the mail server said no");
+                if (payload == "broken") throw std::runtime_error("mail server unavailable");
                 return rowq::ack();
             })
         .max_attempts(3)      // "broken" is tried three times ...
-        .dead_letter("dead")  // ... and then moves to this group
+        .dead_letter("dead")  // ... and then moves to this queue
         .backoff(10ms, 100ms) // the delays after an exception
         .poll_interval(20ms)
         .drain();

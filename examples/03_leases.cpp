@@ -1,4 +1,4 @@
-// The lease form: the row is taken for a while, and the lease is renewed for as long as the handler works.
+// Leases: rowq renews a job's lease for as long as its handler runs.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 constexpr auto jobs = rowq::table("jobs")
                           .id("id", rowq::generated)
                           .attempt("attempt", rowq::generated)
-                          .locked_until("locked_until") // selects the lease form
+                          .locked_until("locked_until") // selects the lease strategy
                           .payload("payload");
 
 std::string lease_end() { return support::sql("SELECT locked_until FROM jobs"); }
@@ -29,21 +29,21 @@ int main() {
             [&](const std::string&, const rowq::Delivery& delivery) {
                 ++runs;
                 const std::string first = lease_end();
-                // Long work looks at its stop token: it stops when the lease is lost, and when the broker stops.
+                // The stop token is triggered by shutdown or by losing the lease.
                 while (lease_end() == first && !delivery.stop_token().stop_requested())
                     std::this_thread::sleep_for(20ms);
                 renewed = lease_end() > first;
-                // Should the lease be lost, this ack would be refused and change nothing.
+                // If the lease were lost, this ack would fail and change nothing.
                 return rowq::ack();
             })
-        .lease(1s) // the least there is; the default is 30 s
+        .lease(1s) // the minimum; the default is 30 s
         .drain();
 
     rowq::Publisher<std::string> publisher{broker, jobs};
     publisher.push("long work");
     broker.run();
 
-    support::expect(renewed, "the lease got a new end while the handler ran");
-    support::expect(runs == 1, "nobody else took the row");
+    support::expect(renewed, "the lease was renewed while the handler ran");
+    support::expect(runs == 1, "the job ran once");
     support::expect(support::sql("SELECT count(*) FROM jobs") == "0", "the job is done");
 }

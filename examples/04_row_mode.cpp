@@ -1,4 +1,4 @@
-// Row mode: the handler takes the row itself, by its columns. Here ack marks the row instead of deleting it.
+// Row mode: the handler takes a struct of columns. The ack marks the row instead of deleting it.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
@@ -18,7 +18,7 @@ constexpr auto transfers = rowq::table<Transfer>("transfers")
                                .column("account", &Transfer::account)
                                .column("cents", &Transfer::cents)
                                .column("note", &Transfer::note)
-                               .processed_at("booked_at"); // ack fills it
+                               .processed_at("booked_at"); // set by the ack
 
 int main() {
     support::sql("CREATE TABLE transfers (id INTEGER PRIMARY KEY, account TEXT NOT NULL,"
@@ -49,5 +49,5 @@ int main() {
     support::expect(booked == 1600, "every transfer was booked once");
     support::expect(
         support::sql("SELECT count(*) FROM transfers WHERE booked_at IS NOT NULL") == "3",
-        "the rows are still there, marked");
+        "the rows are kept and marked as processed");
 }

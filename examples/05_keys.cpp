@@ -1,4 +1,4 @@
-// The advisory lock form: rows with equal keys go into work one at a time, rows with different keys side by side.
+// Advisory locks: jobs with equal keys run one at a time, and different keys run concurrently.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
@@ -17,7 +17,7 @@ struct Payment {
 constexpr auto payments = rowq::table<Payment>("payments")
                               .id("id", &Payment::id, rowq::generated)
                               .column("account", &Payment::account)
-                              .lock_key("account-{account}"); // selects the advisory lock form
+                              .lock_key("account-{account}"); // selects advisory locks
 
 int main() {
     support::sql("CREATE TABLE payments (id INTEGER PRIMARY KEY, account TEXT NOT NULL)");
@@ -52,5 +52,5 @@ int main() {
     broker.run();
 
     support::expect(done == 24, "every payment was made");
-    support::expect(!collided, "no account had two payments in work");
+    support::expect(!collided, "no account had two payments in flight");
 }

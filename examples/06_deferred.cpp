@@ -1,4 +1,4 @@
-// A handler that takes its delivery by value owns it: here another thread settles, some time later.
+// A handler takes its delivery by value, and another thread settles it later.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
@@ -10,7 +10,7 @@
 
 constexpr auto jobs = rowq::table("jobs")
                           .id("id", rowq::generated)
-                          .locked_until("locked_until") // a delivery that waits needs no connection
+                          .locked_until("locked_until") // a leased job holds no connection
                           .payload("payload");
 
 int main() {
@@ -26,15 +26,15 @@ int main() {
     broker
         .subscribe(
             jobs,
-            [&](const std::string&, rowq::Delivery delivery) { // returns void: it settles itself
+            [&](const std::string&, rowq::Delivery delivery) { // takes ownership of the delivery
                 const std::lock_guard lock(mutex);
                 waiting.push_back(std::move(delivery));
                 arrived.notify_one();
             })
-        .workers(3) // a delivery counts as in work until it is settled
+        .workers(3) // a job is in flight until it is settled
         .drain();
 
-    // Finishes jobs three at a time. Ends before the broker: what comes after that is refused.
+    // Settles three jobs at a time. It must finish before the broker is destroyed.
     std::jthread finisher([&](const std::stop_token& stop) {
         while (true) {
             std::vector<rowq::Delivery> three;
@@ -44,7 +44,7 @@ int main() {
                 three.swap(waiting);
             }
             for (auto& delivery : three) {
-                delivery.settle(rowq::ack()); // returns when it is committed; throws if refused
+                delivery.settle(rowq::ack()); // waits for the commit; throws on failure
                 ++settled;
             }
         }

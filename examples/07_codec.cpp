@@ -1,4 +1,4 @@
-// A codec of your own for the payload, and what happens to a row that it cannot read.
+// A custom payload codec, and what happens to a job that it cannot decode.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
@@ -12,17 +12,17 @@ struct Point {
     int y = 0;
 };
 
-// "3;4" and back. Any exception from decode() means: this row does not decode.
+// Stores a point as "3;4". Any exception from decode() is a decode error.
 struct PointCodec {
     [[nodiscard]] Point decode(std::string_view text) const {
         Point point;
         const char* const end = text.data() + text.size();
         const auto x = std::from_chars(text.data(), end, point.x);
         if (x.ec != std::errc{} || x.ptr == end || *x.ptr != ';')
-            throw std::invalid_argument("a point is written x;y");
+            throw std::invalid_argument("expected a point as x;y");
         const auto y = std::from_chars(x.ptr + 1, end, point.y);
         if (y.ec != std::errc{} || y.ptr != end)
-            throw std::invalid_argument("a point is written x;y");
+            throw std::invalid_argument("expected a point as x;y");
         return point;
     }
     [[nodiscard]] std::string encode(const Point& point) const {
@@ -48,7 +48,7 @@ int main() {
         .subscribe(
             jobs, "points", [&](const Point& p) { sum += p.x * p.y; }, PointCodec{})
         .max_attempts(5)
-        .dead_letter("unreadable") // where declared, rows that do not decode go there at once
+        .dead_letter("unreadable") // undecodable jobs move here immediately
         .drain();
 
     rowq::Publisher<Point, PointCodec> publisher{broker, jobs, "points"};
@@ -58,5 +58,5 @@ int main() {
     support::expect(sum == 12, "the point was read back");
     support::expect(
         support::sql("SELECT payload FROM jobs WHERE queue = 'unreadable'") == "nowhere",
-        "the other row was put aside and blocked nobody");
+        "the invalid job moved to the dead letter");
 }

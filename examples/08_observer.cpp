@@ -1,4 +1,4 @@
-// An observer gets every event of a broker: for logs, metrics and alarms of your own.
+// An observer receives every event of a broker, for logging, metrics and alerts.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
@@ -9,14 +9,14 @@
 
 using namespace std::chrono_literals;
 
-// Called from several threads at once, on the thread where the thing happened.
+// Called concurrently, on the thread that caused the event.
 class Counter final : public rowq::Observer {
 public:
     void on(const rowq::Event& event) noexcept override {
         const std::lock_guard lock(mutex_);
         ++counts_[event.kind];
         if (event.kind == rowq::Event::Kind::failed) // the views are valid during the call only
-            std::cout << "row " << rowq::to_string(*event.row) << ", attempt " << event.attempt
+            std::cout << "job " << rowq::to_string(*event.row) << ", attempt " << event.attempt
                       << ": " << event.text << '\n';
     }
 

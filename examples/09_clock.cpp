@@ -1,4 +1,4 @@
-// A clock of your own: test what is due tomorrow without waiting for it.
+// A custom clock lets a test run tomorrow's job without waiting.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
@@ -19,7 +19,7 @@ private:
     std::atomic<std::int64_t> now_ = 1'000'000'000'000'000; // some day in September 2001
 };
 
-// retry_after is not `generated`: the publisher writes it, by the broker's clock.
+// retry_after is not `generated`, so the publisher sets it from the broker's clock.
 constexpr auto jobs =
     rowq::table("jobs").id("id", rowq::generated).retry_after("due").payload("payload");
 
@@ -34,7 +34,7 @@ int main() {
     broker
         .subscribe(
             jobs,
-            [&](const std::string& payload) { // one worker: nobody else touches `order`
+            [&](const std::string& payload) { // one worker, so `order` needs no mutex
                 order += payload + ' ';
                 clock->advance(24h);
             })
@@ -46,5 +46,5 @@ int main() {
     publisher.push("today");
     broker.run();
 
-    support::expect(order == "today tomorrow ", "the delayed job waited for its day");
+    support::expect(order == "today tomorrow ", "the delayed job ran a day later");
 }

@@ -1,4 +1,4 @@
-// An orderly stop: running handlers are told, unfinished rows are due again at once.
+// Graceful shutdown: handlers are asked to stop, and unfinished jobs are released.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
@@ -26,7 +26,7 @@ int main() {
             [&](const std::string&, const rowq::Delivery& delivery) {
                 ++started;
                 while (!delivery.stop_token().stop_requested()) std::this_thread::sleep_for(5ms);
-                return rowq::retry(); // not done: someone else may go on
+                return rowq::retry(); // unfinished: release the job
             })
         .workers(2);
 
@@ -35,12 +35,12 @@ int main() {
 
     broker.start(); // run() does this too, and then waits for SIGINT or SIGTERM
     while (started < 2) std::this_thread::sleep_for(5ms);
-    broker.stop(); // returns when nothing runs any more
+    broker.stop(); // returns when no job is in flight
 
     support::expect(started == 2, "no new handler was started");
     support::expect(
         support::sql("SELECT count(*) FROM jobs WHERE locked_until IS NULL") == "5",
-        "all five rows are due");
+        "all five jobs are due");
     support::expect(
         support::sql("SELECT group_concat(attempt) FROM (SELECT attempt FROM jobs ORDER BY id)") ==
             "1,1,1,1,1",

@@ -1,11 +1,11 @@
-// One exception type with a code: what is wrong is found when the broker starts, and the message says what to mend.
+// Configuration and schema mistakes throw rowq::Error before any handler runs.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
 
 constexpr auto jobs = rowq::table("jobs")
                           .id("id", rowq::generated)
-                          .attempt("attempt", rowq::generated) // the table below has none yet
+                          .attempt("attempt", rowq::generated) // missing from the table below
                           .payload("payload");
 
 int main() {
@@ -24,14 +24,14 @@ int main() {
     support::expect(refused, "the missing column is found before anything runs");
 
     support::sql("ALTER TABLE jobs ADD COLUMN attempt INTEGER NOT NULL DEFAULT 1");
-    broker.run(); // a broker whose start was refused can be started again
+    broker.run(); // a broker can be started again after a failed start
 
-    // A description built at run time throws what the compiler says about a constant.
+    // An invalid description throws at run time. As a constexpr, it would not compile.
     try {
         static_cast<void>(rowq::table("jobs").id("id").attempt("id"));
-        support::expect(false, "a column plays one role");
+        support::expect(false, "one role per column");
     } catch (const rowq::Error& error) {
         std::cout << to_string(error.code()) << ": " << error.what() << '\n';
-        support::expect(error.code() == rowq::ErrorCode::invalid_config, "a column plays one role");
+        support::expect(error.code() == rowq::ErrorCode::invalid_config, "one role per column");
     }
 }

@@ -1,4 +1,4 @@
-// The same work in the three forms: the description alone decides, the handler does not change.
+// One handler with all three claim strategies. The table description selects the strategy.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
@@ -8,14 +8,14 @@
 
 using namespace std::chrono_literals;
 
-// Nothing more: row lock.
+// The default is row locks.
 constexpr auto by_row_lock = rowq::table("a").id("id", rowq::generated).payload("payload");
 
-// A column for the lease's end: lease.
+// A locked_until column selects leases.
 constexpr auto by_lease =
     rowq::table("b").id("id", rowq::generated).locked_until("locked_until").payload("payload");
 
-// A lock key: advisory lock.
+// A lock key selects advisory locks.
 constexpr auto by_key =
     rowq::table("c").id("id", rowq::generated).payload("payload").lock_key("customer-{payload}");
 
@@ -39,5 +39,5 @@ int main() {
     rowq::Publisher<std::string>{broker, by_key}.push_many(names);
     broker.run(); // until all three are empty
 
-    support::expect(done == 12, "each of the twelve rows ran once");
+    support::expect(done == 12, "each of the twelve jobs ran once");
 }

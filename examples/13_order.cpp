@@ -1,4 +1,4 @@
-// A group in strict order: one row at a time, whatever the number of workers and hosts.
+// A FIFO group runs one job at a time, regardless of the number of workers and hosts.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
@@ -17,7 +17,7 @@ int main() {
                  "CREATE INDEX events_in_work ON events (customer, locked_until)"
                  " WHERE locked_until IS NOT NULL");
 
-    std::string ada; // no two handlers of a group run at once, so it needs no lock
+    std::string ada; // jobs of a FIFO group never run concurrently, so no mutex is needed
     rowq::Broker broker{support::url};
     broker.subscribe(events, "ada", [&](const std::string& event) { ada += event + " "; })
         .workers(4)
@@ -27,5 +27,5 @@ int main() {
     publisher.push_many({"order", "pay", "ship", "return"});
     broker.run();
 
-    support::expect(ada == "order pay ship return ", "her events ran in their order");
+    support::expect(ada == "order pay ship return ", "the events ran in order");
 }

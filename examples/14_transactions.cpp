@@ -1,4 +1,4 @@
-// What a handler writes is there exactly once: it is committed together with the row.
+// Writes through rowq::Tx commit with the ack, so they take effect exactly once.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
@@ -33,7 +33,7 @@ int main() {
                 tx.run(
                     "UPDATE accounts SET cents = cents + ?1 WHERE owner = ?2", transfer.cents,
                     transfer.to);
-                receipts.push(tx, transfer.to); // is there if the money is
+                receipts.push(tx, transfer.to); // commits together with the update
                 if (delivery.attempt() == 1) throw std::runtime_error("the power went out");
             })
         .drain();

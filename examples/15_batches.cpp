@@ -1,4 +1,4 @@
-// Many rows in one call: a search index takes a hundred documents as fast as one.
+// A batch handler sends up to a hundred documents to a search index in one call.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
@@ -27,7 +27,7 @@ int main() {
             [&](std::span<const std::string> documents) {
                 ++calls;
                 std::vector<rowq::Outcome> outcomes;
-                for (const auto& document : documents) // one answer for each, in their order
+                for (const auto& document : documents) // one outcome per job, in order
                     outcomes.push_back(document.empty() ? rowq::drop() : rowq::ack());
                 indexed += static_cast<std::size_t>(
                     std::count(outcomes.begin(), outcomes.end(), rowq::ack()));
@@ -42,5 +42,5 @@ int main() {
     broker.run();
 
     support::expect(indexed == 249, "every document with a text was indexed");
-    support::expect(calls == 3, "in three calls");
+    support::expect(calls == 3, "the handler was called three times");
 }

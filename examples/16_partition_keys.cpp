@@ -1,4 +1,4 @@
-// One queue for all customers, with the events of each in their order.
+// Partition keys: one shared queue in which each customer's events run in order.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
@@ -18,7 +18,7 @@ int main() {
                  "CREATE INDEX events_key_in_work ON events (customer, locked_until)"
                  " WHERE locked_until IS NOT NULL");
 
-    // No two handlers of a customer run at once, so their texts need no lock.
+    // A customer's jobs never run concurrently, so these strings need no mutex.
     std::map<std::string, std::string> seen{{"ada", ""}, {"grace", ""}, {"alan", ""}};
     rowq::Broker broker{support::url};
     broker
@@ -28,7 +28,7 @@ int main() {
                 seen.at(delivery.partition_key().value()) += event + " ";
             })
         .workers(4)
-        .ordered_by_key() // among all processes that say so; without it, within this one
+        .ordered_by_key() // order across processes, not only within this broker
         .drain();
 
     rowq::Publisher<std::string> publisher{broker, events};

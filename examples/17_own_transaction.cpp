@@ -1,4 +1,4 @@
-// An application writes its own rows and the job that belongs to them in one transaction, through its own session.
+// Commits a job and application data in one transaction on the application's own connection.
 #include "support/example_db.hpp"
 
 #include <rowq/native/sqlite.hpp>
@@ -17,8 +17,8 @@ int main() {
     rowq::Broker broker{support::url};
     rowq::Publisher<std::string> welcome{broker, jobs, "welcome"};
 
-    sqlite3* db = nullptr; // the application's, not rowq's
-    support::expect(sqlite3_open("example.db", &db) == SQLITE_OK, "the application has a session");
+    sqlite3* db = nullptr; // the application's own connection
+    support::expect(sqlite3_open("example.db", &db) == SQLITE_OK, "the database is open");
     sqlite3_busy_timeout(db, 10'000);
     const auto sign_up = [&](const std::string& name, const char* end) {
         const std::string insert = "INSERT INTO users VALUES ('" + name + "')";
@@ -28,11 +28,11 @@ int main() {
         sqlite3_exec(db, end, nullptr, nullptr, nullptr);
     };
     sign_up("ada", "COMMIT");
-    sign_up("bob", "ROLLBACK"); // neither user nor job
+    sign_up("bob", "ROLLBACK"); // discards both the user and the job
     sqlite3_close(db);
 
     std::string greeted;
     broker.subscribe(jobs, "welcome", [&](const std::string& name) { greeted += name; }).drain();
     broker.run();
-    support::expect(greeted == "ada", "only who signed up is welcomed");
+    support::expect(greeted == "ada", "only the committed job ran");
 }

@@ -1,4 +1,4 @@
-// Members of types of your own: an enumeration, a structure as JSON, a date, an amount of money; and headers that are a structure.
+// Custom member types (an enum, JSON, a date, money) and typed headers.
 #include "support/example_db.hpp"
 
 #include <rowq/json.hpp>
@@ -12,15 +12,15 @@
 
 using namespace std::chrono_literals;
 
-enum class Priority { standard = 1, express = 2 }; // stands as its number
+enum class Priority { standard = 1, express = 2 }; // stored as an integer
 
-struct Address { // stands as JSON, as every type that nlohmann-json converts
+struct Address { // stored as JSON, like any type that nlohmann-json converts
     std::string city;
     std::string street;
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Address, city, street)
 
-struct Money { // stands as its codec says
+struct Money { // stored by the ColumnCodec below
     std::int64_t cents = 0;
 };
 
@@ -32,7 +32,7 @@ struct rowq::ColumnCodec<Money> {
     }
     static Money decode(const std::string& text) {
         const auto point = text.find('.');
-        if (point + 3 != text.size()) throw std::invalid_argument("no amount of money: " + text);
+        if (point + 3 != text.size()) throw std::invalid_argument("invalid amount: " + text);
         return {std::stoll(text.substr(0, point)) * 100 + std::stoll(text.substr(point + 1))};
     }
 };
@@ -76,7 +76,7 @@ int main() {
     support::expect(
         support::sql("SELECT priority || ' ' || value || ' ' || labels FROM shipments") ==
             R"(2 12.05 ["fragile","this way up"])",
-        "the columns hold what every program can read");
+        "the columns contain plain numbers, text and JSON");
 
     broker
         .subscribe(
@@ -85,9 +85,9 @@ int main() {
                 const auto trace = delivery.headers<Trace>();
                 std::cout << shipment.to.city << ", " << shipment.value.cents << " cents, request "
                           << trace.request << '\n';
-                support::expect(shipment.labels.size() == 2, "the labels came back");
+                support::expect(shipment.labels.size() == 2, "the labels were decoded");
             })
         .drain();
     broker.run();
-    support::expect(support::sql("SELECT count(*) FROM shipments") == "0", "it was sent");
+    support::expect(support::sql("SELECT count(*) FROM shipments") == "0", "the job was acked");
 }

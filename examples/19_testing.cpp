@@ -1,4 +1,4 @@
-// A program's jobs under test: a database of their own, time that passes when the test says so, and what the handlers were called with.
+// Tests handlers with a temporary database, an adjustable clock and recorded calls.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
@@ -17,7 +17,7 @@ constexpr auto emails = rowq::table("emails")
                             .retry_after("retry_after", rowq::generated)
                             .payload("payload");
 
-// The program's own, as it runs in production. Who has signed up gets a reminder a day later.
+// The production code under test: new users get a reminder one day later.
 void subscribe(rowq::Broker& broker) {
     broker.subscribe(emails, "welcome", [&broker](const Email& email) {
         rowq::Publisher<Email>{broker, emails, "reminder"}.push(email, {.delay = 24h});
@@ -35,14 +35,14 @@ int main() {
 
     rowq::Publisher<Email>{broker, emails, "welcome"}.push({"ada@example.org"});
     broker.wait_until_quiet();
-    support::expect(broker.calls("welcome").size() == 1, "she was welcomed");
-    support::expect(broker.calls("reminder").empty(), "the reminder waits");
+    support::expect(broker.calls("welcome").size() == 1, "the welcome job ran");
+    support::expect(broker.calls("reminder").empty(), "the reminder is not due yet");
 
     broker.advance(24h);
     broker.wait_until_quiet();
     const auto reminders = broker.calls("reminder");
-    support::expect(reminders.size() == 1, "a day later it was sent");
+    support::expect(reminders.size() == 1, "the reminder ran a day later");
     support::expect(
-        reminders[0].payload_as<Email>().to == "ada@example.org", "to whom it was meant for");
+        reminders[0].payload_as<Email>().to == "ada@example.org", "the recipient is correct");
     support::expect(reminders[0].outcome == rowq::ack(), "and acked");
 }

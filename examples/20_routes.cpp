@@ -1,4 +1,4 @@
-// Queues by name: what is published where is decided in one place, at run time.
+// Routes map names to tables and queues at run time.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
@@ -33,6 +33,6 @@ int main() {
     broker.subscribe(routes.find("order.paid"), [&](const std::string& order) { paid = order; })
         .drain();
     broker.run();
-    support::expect(paid == "order 17", "the name led both to the same queue");
-    support::expect(support::sql("SELECT queue FROM mails") == "welcome", "the mail waits");
+    support::expect(paid == "order 17", "the routed job reached its subscription");
+    support::expect(support::sql("SELECT queue FROM mails") == "welcome", "the mail is queued");
 }

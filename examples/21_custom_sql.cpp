@@ -1,11 +1,11 @@
-// A table that other programs know too: its status tells what is done, and what handlers get is joined from elsewhere.
+// Custom SQL: the ack sets a status column, and the handler's data comes from a join.
 #include "support/example_db.hpp"
 
 #include <rowq/rowq.hpp>
 
 #include <string>
 
-struct Invoice { // as the statement below reads it
+struct Invoice { // a result row of the fetch statement below
     std::int64_t id = 0;
     std::string customer;
     std::int64_t cents = 0;
@@ -41,8 +41,8 @@ int main() {
         })
         .drain();
     broker.run();
-    support::expect(sent == 1304, "both were sent");
+    support::expect(sent == 1304, "both invoices were sent");
     support::expect(
         support::sql("SELECT count(*) FROM invoices WHERE status = 'sent'") == "2",
-        "and their status says so");
+        "both have the status 'sent'");
 }

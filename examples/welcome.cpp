@@ -1,4 +1,4 @@
-// The example of the README. Its table is in welcome.sql; welcome.sh runs it as a test.
+// The README example. welcome.sql creates its table, and welcome.sh runs it as a test.
 #include <rowq/rowq.hpp>
 
 #include <iostream>
@@ -10,12 +10,12 @@ struct Email {
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Email, to, subject)
 
-constexpr auto email_jobs = rowq::table("email_jobs") // your table, your DDL
+constexpr auto email_jobs = rowq::table("email_jobs") // maps roles to your columns
                                 .id("job_id", rowq::generated)
                                 .queue("queue")
                                 .retry_after("retry_after", rowq::generated)
                                 .attempt("attempt", rowq::generated)
-                                .locked_until("locked_until") // this column selects the lease form
+                                .locked_until("locked_until") // selects the lease strategy
                                 .payload("payload");
 
 bool send(const Email& email) {
@@ -36,7 +36,7 @@ int main() {
         .lease(60s)
         .max_attempts(5)
         .dead_letter("failed")
-        .drain(); // ends when the queue is empty; a service leaves this out
+        .drain(); // stop when the queue is empty; omit this in a service
 
     rowq::Publisher<Email> welcome{broker, email_jobs, "welcome"};
     welcome.push({"ada@example.org", "Hello"});

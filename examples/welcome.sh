@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# welcome.sh PROGRAM: runs the example of the README as a reader would, table first, and checks that its one job was done.
+# welcome.sh PROGRAM: creates the table, runs the README example and checks that its job ran.
 set -euo pipefail
 sqlite3 app.db <"$(dirname "$0")/welcome.sql"
 "$1" | tee output

@@ -1,4 +1,4 @@
-// Handlers that are coroutines: a thousand slow answers are waited for at once, by one thread.
+// Coroutine handlers: one thread waits for a thousand slow responses concurrently.
 #include "../support/example_db.hpp"
 
 #include <rowq/asio.hpp>
@@ -18,10 +18,10 @@ using namespace std::chrono_literals;
 
 constexpr auto jobs = rowq::table("jobs")
                           .id("id", rowq::generated)
-                          .locked_until("locked_until") // a row in work holds no connection
+                          .locked_until("locked_until") // a leased job holds no connection
                           .payload("payload");
 
-// Stands for a request to a slow server.
+// Simulates a request to a slow server.
 asio::awaitable<std::string> ask(std::string question) {
     asio::steady_timer answer(co_await asio::this_coro::executor, 200ms);
     co_await answer.async_wait(asio::use_awaitable);

@@ -1,4 +1,4 @@
-// A job and the application's own rows in one transaction of libpqxx. Takes the address of a PostgreSQL database.
+// Commits a job and application data in one libpqxx transaction. Takes a PostgreSQL URL.
 #include <rowq/bridges/pqxx.hpp>
 #include <rowq/rowq.hpp>
 

@@ -1,4 +1,4 @@
-// A job and the application's own rows in one transaction of SOCI.
+// Commits a job and application data in one SOCI transaction.
 #include <rowq/bridges/soci.hpp>
 #include <rowq/rowq.hpp>
 

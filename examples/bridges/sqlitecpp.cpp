@@ -1,4 +1,4 @@
-// A job and the application's own rows in one transaction of SQLiteCpp.
+// Commits a job and application data in one SQLiteCpp transaction.
 #include <rowq/bridges/sqlitecpp.hpp>
 #include <rowq/rowq.hpp>
 

@@ -1,4 +1,4 @@
-// What every example needs and no application does: a table to start from, and a look at what became of it.
+// Helpers that set up an example's database and check its results. Applications do not need them.
 #pragma once
 
 #include <sqlite3.h>
@@ -12,13 +12,13 @@ namespace support {
 
 inline constexpr auto url = "sqlite:example.db";
 
-// Ends the example as failed unless what it claims is so.
+// Prints the expectation, and exits with a failure status if it does not hold.
 inline void expect(bool so, const std::string& claim) {
-    std::cout << (so ? "  as expected: " : "  NOT SO: ") << claim << std::endl;
+    std::cout << (so ? "  as expected: " : "  FAILED: ") << claim << std::endl;
     if (!so) std::_Exit(1);
 }
 
-// Runs SQL on example.db, past rowq, as any other program would. Returns the first column of the last row; empty for none.
+// Runs SQL directly on example.db. Returns the first column of the last row, or "" if none.
 inline std::string sql(const std::string& text) {
     sqlite3* opened = nullptr;
     const int status = sqlite3_open("example.db", &opened);

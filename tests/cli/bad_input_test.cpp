@@ -1,5 +1,5 @@
 // What the program says, and with which status, when it is asked for what cannot be: one line, nothing lost.
-#include "cli/cli.hpp"
+#include "cli/program.hpp"
 #include "support/databases.hpp"
 #include "support/required.hpp"
 #include "support/small_disk.hpp"

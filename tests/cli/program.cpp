@@ -1,5 +1,5 @@
 // The rowq program as a shell would run it.
-#include "cli/cli.hpp"
+#include "cli/program.hpp"
 #include "support/paths.hpp"
 
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 // The fixture of tests of the program: a database with the table that `rowq init` makes, in each form.
 #pragma once
 
-#include "cli/cli.hpp"
+#include "cli/program.hpp"
 #include "support/databases.hpp"
 #include "support/eventually.hpp"
 #include "support/matrix.hpp"

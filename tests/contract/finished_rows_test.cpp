@@ -190,7 +190,7 @@ TEST_P(FinishedRowsInFullIndex, are_skipped_when_processed_at_comes_first) {
 TEST_P(FinishedRowsInFullIndex, are_skipped_by_a_status_column) {
     session().run(
         "CREATE INDEX a ON jobs (queue, id); CREATE INDEX b ON jobs (queue, account, id)");
-    subscription.own.where = "account = 'q' AND attempt < 9";
+    subscription.custom.where = "account = 'q' AND attempt < 9";
     expect_few_reads({.priority = false, .retry_after = false});
 }
 

@@ -1,10 +1,11 @@
-// What a message costs in memory, measured on a process of its own: upper bounds, so that no later change spends it again unnoticed.
+// Upper bounds on memory use per job, measured in a separate process to catch regressions.
 #include "support/child.hpp"
 #include "support/matrix.hpp"
 
 namespace rowq::test { namespace {
 
-// Of the most memory, in KiB: sanitizers keep for a while what was freed, and as much again beside what is in use.
+// Converts a peak memory limit from MiB to KiB. The limit is higher under sanitizers, which
+// quarantine freed memory and add shadow memory.
 [[nodiscard]] constexpr long mib(long count) noexcept { return count * 1'024 * slowdown; }
 
 struct Cost {
@@ -14,7 +15,8 @@ struct Cost {
 
 class Memory : public QueueTest {
 protected:
-    // Of a worker that empties the queue. arguments: as tests/processes/measured_worker.cpp takes them, behind the form.
+    // Measures a worker process that drains the queue. `arguments` follow the claim strategy on the
+    // command line of tests/processes/measured_worker.cpp.
     [[nodiscard]] Cost work_off(std::vector<std::string> arguments) {
         arguments.insert(arguments.begin(), {database().url(), std::string(to_string(strategy()))});
         Child worker("measured_worker", arguments);
@@ -26,7 +28,7 @@ protected:
         return cost;
     }
 
-    // Rows of 1 MB; fewer where sanitizers look at each byte.
+    // Inserts jobs of 1 MB each. Sanitizer builds use fewer, because they check every byte.
     void add_large_rows() {
         const std::string payload =
             of("repeat('x', 1000000)", "printf('%.*c', 1000000, 'x')", "repeat('x', 1000000)");
@@ -41,8 +43,9 @@ protected:
 
 ROWQ_EVERY_CASE(Memory);
 
-// Of a message. A claim or a commit has some of its own, which fewer rows share where all is slow. libmariadb has some for each statement, of which the
-// advisory form needs the most.
+// Returns the allocation limit per job. Each claim and commit also allocates, and in slow builds
+// fewer jobs share that cost. libmariadb allocates per statement, and the advisory strategy runs
+// the most statements.
 [[nodiscard]] int most_allocations(const Case& c) {
     const int shared_by_few = slowdown > 1 ? 4 : 0;
     if (c.strategy == ClaimStrategy::lease)
@@ -51,9 +54,10 @@ ROWQ_EVERY_CASE(Memory);
     return (by_libmariadb && c.strategy == ClaimStrategy::advisory ? 13 : 7) + shared_by_few;
 }
 
-// What starting and stopping takes is the same for both numbers of rows.
+// Subtracting two runs of different sizes cancels out the cost of startup and shutdown.
 TEST_P(Memory, a_message_costs_few_allocations) {
-    // Where rows are settled together, a run has some thousand allocations more or less than the next: so many rows that this does not matter.
+    // With batched settlements, runs differ by a few thousand allocations. Use enough jobs to make
+    // that noise negligible.
     const int rows = lease() || sqlite() ? scaled(20'000) : 200;
     const auto allocations = [&](int count) {
         insert_range(session(), 1, count);
@@ -69,7 +73,7 @@ TEST_P(Memory, large_rows_are_held_a_few_at_a_time) {
     EXPECT_LT(work_off({"8"}).peak_kib, mib(200));
 }
 
-// Where a claim may bring many rows.
+// Uses the lease strategy, where one claim can return many jobs.
 class MemoryOfMany : public Memory {};
 ROWQ_CASES(MemoryOfMany, cases_of(ClaimStrategy::lease));
 

@@ -1,4 +1,4 @@
-// From an address to a session of MySQL or MariaDB that is set up, or to the reason why there is none.
+// Connecting to MySQL and MariaDB: session setup, TLS, authentication and connection errors.
 #include "support/postgres_driver.hpp"
 #include "support/required.hpp"
 
@@ -28,7 +28,7 @@ protected:
     [[nodiscard]] bool mysql() const { return GetParam() == Server::mysql; }
     [[nodiscard]] Session& beside() { return created_->session(); }
 
-    // By TCP.
+    // Builds a connection URL that uses TCP.
     [[nodiscard]] std::string url(
         const std::string& user, const std::string& password, const std::string& options = "") {
         return fmt::format(
@@ -38,7 +38,7 @@ protected:
     [[nodiscard]] std::string own(const std::string& options = "") {
         return url(address_->user, address_->password, options);
     }
-    // The columns of one row.
+    // Runs `statement` on a new connection and returns the first row as text.
     [[nodiscard]] static std::vector<std::string> asked(
         const std::string& url, const std::string& statement) {
         const auto database = open_database(url, {});
@@ -92,7 +92,7 @@ TEST_P(MysqlConnecting, prefers_the_socket_to_host_and_port) {
     EXPECT_EQ(asked(own("socket=" + address_->socket), host).at(0), "localhost");
 }
 
-// The tests' MySQL has a certificate that it has made for itself, their MariaDB has none.
+// The MySQL test server has a self-signed certificate. The MariaDB test server has none.
 TEST_P(MysqlConnecting, takes_tls_as_the_address_says) {
     const bool offered = mysql() || asked(own(), "SHOW VARIABLES LIKE 'have_ssl'").at(1) == "YES";
     EXPECT_EQ(cipher(own()).empty(), !offered);

@@ -1,4 +1,4 @@
-// MySQL and MariaDB: values stay data, procedures can be called, and ids use all 64 bits.
+// MySQL and MariaDB: injection-safe parameters, stored procedures and unsigned 64-bit ids.
 #include "support/matrix.hpp"
 
 #include <rowq/json.hpp>
@@ -103,7 +103,7 @@ TEST_P(MysqlParameters, a_cached_statement_survives_a_new_column) {
     }
 }
 
-// In hexadecimal it would exceed MariaDB's default max_allowed_packet of 16 MiB.
+// Hex encoding would make this payload exceed MariaDB's default max_allowed_packet of 16 MiB.
 TEST_P(MysqlParameters, a_large_payload_is_not_inflated) {
     session().run("ALTER TABLE jobs MODIFY payload longtext");
     auto client = broker();

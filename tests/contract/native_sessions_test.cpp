@@ -1,4 +1,4 @@
-// The client libraries' own sessions within a handler's transaction.
+// Access to the native client library handle inside a handler's transaction.
 #if ROWQ_WITH_POSTGRES && ROWQ_WITH_MYSQL && ROWQ_WITH_SQLITE
 
 #include "support/matrix.hpp"

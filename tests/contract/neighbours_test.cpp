@@ -1,4 +1,4 @@
-// What rows in work leave alone: other rows, other groups, and rows that enter the queue.
+// Jobs in flight do not block access to other rows or queues, or the insertion of new jobs.
 #include "support/claiming.hpp"
 #include "support/matrix.hpp"
 
@@ -25,19 +25,20 @@ ROWQ_EVERY_CASE(Neighbours);
 
 TEST_P(Neighbours, of_rows_in_work_can_be_added_changed_and_claimed) {
     add({.id = 2'000, .queue = "other"});
-    add({.id = 3'000, .priority = -1, .due = far_future}); // claims pass it over
+    add({.id = 3'000, .priority = -1, .due = far_future}); // not due, so claims skip it
     Claiming claims(database(), jobs());
     auto rows = held(claims, 5);
     session().run("UPDATE jobs SET payload = 'changed' WHERE id IN (10, 3000)");
-    add({.id = 2'001, .priority = -1}); // in front of them
-    add({.id = 2'002});                 // behind them
+    add({.id = 2'001, .priority = -1}); // sorts before the claimed jobs
+    add({.id = 2'002});                 // sorts after the claimed jobs
     Claiming others(database(), jobs(), "other");
     others.settle(others.next());
     for (auto& row : rows) claims.settle(std::move(row));
     EXPECT_EQ(count(), 1'004 - 6);
 }
 
-// A claim that found fewer rows than it asked for has seen the queue's end.
+// A claim that finds fewer jobs than requested scans to the end of the queue. It must not leave a
+// gap lock there.
 TEST_P(Neighbours, may_enter_behind_the_last_row) {
     session().run("DELETE FROM jobs WHERE id > 3");
     Claiming claims(database(), jobs());
@@ -67,7 +68,8 @@ ROWQ_CASES(NeighboursOnMysql, cases_where([](const Case& c) {
                return c.server == Server::mysql || c.server == Server::mariadb;
            }));
 
-// Each in the index, in the table, and perhaps one beside; MariaDB also counts those that a claim has passed over.
+// A claimed row takes up to three locks: its index entry, the row itself and possibly a neighbour.
+// MariaDB also counts the rows that each claim skipped.
 TEST_P(NeighboursOnMysql, are_not_locked_with_rows_in_work) {
     Claiming claims(database(), jobs());
     auto rows = held(claims, 5);

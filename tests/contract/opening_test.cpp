@@ -1,4 +1,4 @@
-// The checks between a subscription and its first claim, and what each says.
+// Startup validation of subscriptions, and the errors and warnings it produces.
 #include "support/matrix.hpp"
 
 #include <string_view>
@@ -15,7 +15,7 @@ protected:
         return std::string_view(error.what()).find(text) != std::string_view::npos;
     }
 
-    // The error with which a subscription of this table is refused at start.
+    // Starts a subscription on `table` and returns the startup error, if any.
     [[nodiscard]] std::optional<Error> refused(
         const rowq::Table<void>& table,
         const std::function<void(Subscription&)>& options = [](Subscription&) {}) {
@@ -77,7 +77,7 @@ TEST_P(Opening, a_failed_start_leaves_nothing_running) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {});
     broker.subscribe(describe(strategy(), {}, "missing"), "q", [](const std::string&) {});
-    // SQLite's writer stays with the broker.
+    // SQLite's writer thread lives as long as the broker, so start it before counting threads.
     static_cast<void>(Publisher<std::string>(broker, jobs(), "other").push("x"));
     const auto before = threads();
     ASSERT_TRUE(start_error(broker));
@@ -155,7 +155,7 @@ TEST_P(OpeningOnMysql, what_would_break_a_promise_is_refused_with_the_statement_
         "ALTER TABLE jobs ENGINE = MyISAM",
         "ALTER TABLE jobs MODIFY retry_after timestamp NOT NULL DEFAULT CURRENT_TIMESTAMP ON UPDATE "
         "CURRENT_TIMESTAMP"};
-    drop_claim_index(database()); // too long for MyISAM
+    drop_claim_index(database()); // the index key is too long for MyISAM
     for (const auto& statement : harm) {
         session().run(statement);
         const auto error = refused(jobs());
@@ -321,7 +321,7 @@ TEST_P(Opening, comes_before_the_start_and_happens_once) {
     EXPECT_EQ(error->code(), ErrorCode::closed);
 }
 
-// Ahead of the real one, or behind.
+// A clock with a fixed offset from the system clock.
 class SkewedClock final : public Clock {
 public:
     explicit SkewedClock(std::chrono::microseconds by) : by_(by) {}

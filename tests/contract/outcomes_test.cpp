@@ -1,4 +1,4 @@
-// What each outcome does to its row, in every form.
+// The effect of each outcome on the job's row, with every claim strategy.
 #include "support/matrix.hpp"
 
 #include <atomic>
@@ -11,7 +11,8 @@ using namespace std::chrono_literals;
 
 class Outcomes : public QueueTest {
 protected:
-    // Row 1 through one handler that answers `outcome` the first time and acks from then on.
+    // Starts a handler that returns `outcome` on its first run and acks afterwards. Waits until
+    // `outcome` is settled.
     void settle_once(Broker& broker, Outcome outcome, const Roles& roles = {}) {
         auto runs = std::make_shared<std::atomic<int>>(0);
         broker
@@ -80,7 +81,8 @@ TEST_P(Outcomes, a_refused_ack_costs_one_attempt) {
                             .dead_letter("dead")
                             .backoff(1ms, 1ms)
                             .poll_interval(often);
-    if (lease()) subscription.lease(short_lease); // which the row waits for
+    // Redelivery may have to wait for the lease to expire.
+    if (lease()) subscription.lease(short_lease);
     broker.start();
     ASSERT_TRUE(eventually([&] { return count("queue = 'dead'") == 1; })) << recorder->troubles();
     EXPECT_EQ(runs, 3);
@@ -208,7 +210,7 @@ TEST_P(Outcomes, a_row_whose_settlements_are_refused_starves_nobody_and_moves_at
     EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 19U);
 }
 
-// Where rows are claimed ahead, they are so while others are still being settled.
+// Excludes the cases that prefetch, because they claim jobs while others are still being settled.
 class RefusalsOneByOne : public Outcomes {};
 
 ROWQ_CASES(RefusalsOneByOne, cases_where([](const Case& c) {
@@ -223,11 +225,12 @@ TEST_P(RefusalsOneByOne, hold_claims_up_longer_each_time) {
     const auto start = std::chrono::steady_clock::now();
     broker.start();
     ASSERT_TRUE(eventually_reported(Event::Kind::error, 5)) << recorder->troubles();
-    // 50, 100, 200 and 400 ms at the least; without a pause it takes a few.
+    // The backoff delays are at least 50, 100, 200 and 400 ms. Without backoff, the run would take
+    // a few milliseconds.
     EXPECT_GE(std::chrono::steady_clock::now() - start, 750ms);
 }
 
-// A trigger that says nothing and keeps the row: the database reports success and no change.
+// A trigger silently cancels the DELETE, so the statement succeeds but affects 0 rows.
 class SilentRefusals : public Outcomes {
 protected:
     void keep_row_1() {
@@ -245,7 +248,7 @@ protected:
             runs += told.row == "1";
         return runs;
     }
-    // Nobody is told that a row is gone or lost that is there.
+    // Expects every error to point to the trigger, instead of reporting the row as deleted or lost.
     void expect_told_as_kept() const {
         for (const RecordedEvent& told : recorder->all(Event::Kind::error)) {
             EXPECT_EQ(told.row, "1");
@@ -256,7 +259,7 @@ protected:
     }
 };
 
-// MySQL's triggers cannot.
+// MySQL and MariaDB triggers cannot cancel a statement silently.
 ROWQ_CASES(SilentRefusals, cases_where([](const Case& c) {
                return c.server == Server::postgres || c.server == Server::sqlite;
            }));
@@ -342,7 +345,8 @@ TEST_P(OutcomesOfUnlockedRows, a_row_that_somebody_deleted_is_reported_and_stops
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 10));
 }
 
-// Workers that are free take a row as soon as it is put back, before the one that did so can tell.
+// An idle worker can claim a retried job before the previous worker has reported its outcome. The
+// events must still be in order.
 TEST_P(Outcomes, of_a_row_are_told_before_it_starts_again) {
     insert_range(session(), 1, 50);
     Broker broker = this->broker();

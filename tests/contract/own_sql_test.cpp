@@ -1,4 +1,4 @@
-// Statements of the user's in place of rowq's: the contract holds all the same.
+// rowq's guarantees still hold when CustomSql replaces the built-in statements.
 #include "support/matrix.hpp"
 
 #include <rowq/tx.hpp>
@@ -12,7 +12,7 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-// Rows stay in the table, and their state tells what became of them.
+// Settled jobs stay in the table, and a `state` column records their outcome.
 class OwnStatements : public QueueTest {
 protected:
     void SetUp() override {

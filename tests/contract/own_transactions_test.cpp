@@ -1,4 +1,4 @@
-// Rows that are pushed into a transaction of the caller's own, on a session that rowq knows nothing of.
+// Pushing jobs in the caller's transaction, on a connection that rowq does not manage.
 #if ROWQ_WITH_POSTGRES && ROWQ_WITH_MYSQL && ROWQ_WITH_SQLITE
 
 #include "support/matrix.hpp"
@@ -29,7 +29,7 @@ protected:
     [[nodiscard]] Session& own() { return *own_; }
     [[nodiscard]] Publisher<std::string>& publisher() { return *publisher_; }
 
-    // As a user has it.
+    // Calls `act` with the connection's typed native handle, as an application would pass it.
     template <class Act>
     auto with_handle(const Act& act) {
         void* const handle = own_->handle();
@@ -115,7 +115,8 @@ TEST_P(OwnTransactions, are_made_for_each_call_where_none_is_open) {
     EXPECT_EQ(count(), 1);
     expect_refused({"good", "bad", "good"});
     EXPECT_EQ(count(), 1);
-    std::vector<std::string> rows(5'000, std::string(2'000, 'x')); // sent in parts
+    std::vector<std::string> rows(
+        5'000, std::string(2'000, 'x')); // large enough to be sent in chunks
     EXPECT_EQ(push_many(rows).size(), rows.size());
     EXPECT_EQ(count(), 5'001);
     rows.back() = "bad";
@@ -130,7 +131,7 @@ TEST_P(OwnTransactions, may_hold_any_text) {
     EXPECT_EQ(session().one("SELECT payload FROM jobs"), text);
 }
 
-// What the session shows of itself.
+// Returns the session's settings as text, for comparison before and after a push.
 std::string settings_of(Session& session, Server server) {
     const auto rows = session.rows(of(
         server,
@@ -145,7 +146,7 @@ std::string settings_of(Session& session, Server server) {
     return text;
 }
 
-// Instants are those of the world, whatever a session's clock shows, and so are those that the database fills in.
+// Stored timestamps, including column defaults, do not depend on the session's time zone.
 TEST_P(OwnTransactions, have_right_times_in_every_time_zone) {
     session().run(
         "CREATE TABLE stamped (payload text NOT NULL, id " +
@@ -253,7 +254,7 @@ ROWQ_CASES(OwnTransactionsOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
-// Such a text is refused here, not by the server.
+// rowq rejects text with a zero byte before it reaches the server.
 TEST_P(OwnTransactionsOnPostgres, go_on_after_a_text_that_no_server_takes) {
     session().run("ALTER TABLE jobs ALTER payload TYPE jsonb USING '{}'");
     own().run("BEGIN");
@@ -306,7 +307,7 @@ ROWQ_CASES(OwnCounts, cases_where([](const Case& c) {
                return of(c.server, false, false, true) && c.strategy == ClaimStrategy::lease;
            }));
 
-// As servers do that share a table's counter.
+// Multi-primary setups use an auto-increment step above 1, so ids are not consecutive.
 TEST_P(OwnCounts, in_steps_give_the_ids_that_the_rows_have) {
     own().run("SET SESSION auto_increment_increment = 7");
     std::vector<std::string> rows(250);

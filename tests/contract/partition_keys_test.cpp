@@ -1,4 +1,5 @@
-// Rows of one partition key run one at a time and in claim order within a broker, those of other keys beside them.
+// Within a broker, jobs with the same partition key run one at a time in claim order. Jobs with
+// different keys run concurrently.
 #include "support/matrix.hpp"
 
 #include <algorithm>
@@ -22,7 +23,7 @@ class PartitionKeys : public QueueTest {
 protected:
     [[nodiscard]] rowq::Table<void> keyed() const { return jobs({.partition_key = true}); }
 
-    // Notes what starts, by key.
+    // Subscribes `handler`, recording the start order and any overlap of jobs for each key.
     Subscription work(Broker& broker, std::function<Outcome(const Delivery&)> handler) {
         return broker
             .subscribe(
@@ -284,7 +285,7 @@ TEST_P(RowsWithoutKey, wait_for_none) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 4));
 }
 
-// Across brokers.
+// ordered_by_key() extends per-key ordering across brokers.
 class OrderedByKey : public PartitionKeys {
 protected:
     [[nodiscard]] std::optional<Error> refusal(const rowq::Table<void>& table) const {

@@ -1,4 +1,5 @@
-// PostgreSQL behind a real PgBouncer that pools transactions: each may run in another session of the server.
+// PostgreSQL behind PgBouncer in transaction pooling mode, where each transaction may use a
+// different server session.
 #include "support/matrix.hpp"
 #include "support/postgres_database.hpp"
 #include "support/required.hpp"
@@ -49,7 +50,8 @@ TEST_P(BehindPgbouncer, rows_run_once_each_and_others_meet_no_setting_of_ours) {
     }
     EXPECT_EQ(count(), 0);
     EXPECT_EQ(recorder->count(Event::Kind::started), 201);
-    std::vector<std::unique_ptr<Session>> others; // enough to be given each session that was ours
+    // Open enough transactions to occupy every server session that rowq used.
+    std::vector<std::unique_ptr<Session>> others;
     for (int i = 0; i < 12; ++i) {
         others.push_back(connect_to_postgres(proxied()));
         others.back()->run("BEGIN");

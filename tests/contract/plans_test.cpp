@@ -1,4 +1,4 @@
-// Claims under the worst plans that a server may pick: exactly as many rows as asked for, in order.
+// Claims return the requested number of jobs in order, even with the worst query plans.
 #include "support/claiming.hpp"
 #include "support/matrix.hpp"
 
@@ -10,7 +10,8 @@ using namespace std::chrono_literals;
 
 class Plans : public QueueTest {
 protected:
-    // Makes every session from now on plan badly, on statistics of an empty table.
+    // Analyzes the empty table and then fills it, so its statistics are stale. On PostgreSQL, also
+    // disables the space-separated planner settings in `off` for new sessions.
     void plan_badly(const std::string& off) {
         session().run(of("ANALYZE jobs", "ANALYZE jobs", "ANALYZE TABLE jobs"));
         insert_range(session(), 1, 200);
@@ -26,7 +27,8 @@ protected:
         }
     }
 
-    // Claims of `n` rows until none is due, each claim's ids; all rows stay in work.
+    // Claims `n` jobs at a time until none is due, and returns the ids of each claim. No job is
+    // settled in between.
     [[nodiscard]] std::vector<std::vector<std::string>> claims_of(std::size_t n) {
         Claiming claims(database(), jobs());
         std::vector<std::vector<std::string>> found;
@@ -88,7 +90,7 @@ class PlansOnPostgres : public QueueTest {};
 
 ROWQ_CASES(PlansOnPostgres, cases_of(Server::postgres));
 
-// Statements are planned while the table is small, and nobody counts it afterwards.
+// Statements are planned while the table is small, and the table is not analyzed after it grows.
 TEST_P(PlansOnPostgres, made_for_an_empty_table_serve_a_full_one) {
     session().run("ALTER TABLE jobs SET (autovacuum_enabled = false)");
     Broker broker = this->broker();
@@ -104,7 +106,8 @@ TEST_P(PlansOnPostgres, made_for_an_empty_table_serve_a_full_one) {
     ASSERT_TRUE(eventually(3 * soon, [&] { return recorder->settled(Outcome::Kind::ack) == all; }))
         << recorder->troubles();
     broker.stop();
-    ASSERT_TRUE(eventually([&] { // until the sessions have handed in their counts
+    // Wait until the sessions have flushed their statistics.
+    ASSERT_TRUE(eventually([&] {
         return session().number(
                    "SELECT n_tup_del FROM pg_stat_user_tables WHERE relname = 'jobs'") >= 20 + rows;
     }));
@@ -113,7 +116,8 @@ TEST_P(PlansOnPostgres, made_for_an_empty_table_serve_a_full_one) {
         rows);
 }
 
-// By the server's count it is empty, and yet it is full of rows that have left it.
+// The statistics say that the partial index on leased jobs is empty, but it fills up with dead
+// entries.
 TEST_P(PlansOnPostgres, read_no_index_of_rows_in_work_where_nobody_asks_for_them) {
     session().run(
         "ALTER TABLE jobs SET (autovacuum_enabled = false);"
@@ -126,9 +130,9 @@ TEST_P(PlansOnPostgres, read_no_index_of_rows_in_work_where_nobody_asks_for_them
     broker.run();
     ASSERT_EQ(count(), 0) << recorder->troubles();
     const std::string of_index = " FROM pg_stat_user_indexes WHERE indexrelname = 'jobs_";
-    ASSERT_TRUE(eventually([&] { // until the sessions have handed in their counts
-        return session().number("SELECT idx_tup_read" + of_index + "claim'") >= rows;
-    }));
+    // Wait until the sessions have flushed their statistics.
+    ASSERT_TRUE(eventually(
+        [&] { return session().number("SELECT idx_tup_read" + of_index + "claim'") >= rows; }));
     EXPECT_EQ(session().number("SELECT idx_scan" + of_index + "in_work'"), 0);
 }
 

@@ -1,4 +1,4 @@
-// How soon rows are found that other processes write, where no server tells of them.
+// Adaptive polling for jobs from other processes, on databases without notifications.
 #include "support/matrix.hpp"
 
 namespace rowq::test { namespace {
@@ -12,7 +12,7 @@ ROWQ_CASES(Polling, cases_where([](const Case& c) {
                       (c.server == Server::mysql || c.server == Server::mariadb);
            }));
 
-// The second row would wait for longer than the test does if each wait were the whole interval.
+// If every wait lasted the full poll interval, the test would time out before the second job ran.
 TEST_P(Polling, comes_sooner_after_rows_were_found) {
     add({.id = 1});
     Broker broker = this->broker();

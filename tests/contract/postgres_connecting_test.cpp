@@ -1,4 +1,4 @@
-// From an address to a PostgreSQL session, or to the reason why there is none.
+// Connecting to PostgreSQL: URL options, multiple hosts and connection errors.
 #include "support/postgres_driver.hpp"
 #include "support/required.hpp"
 
@@ -16,7 +16,7 @@ using namespace detail::db;
 
 class PostgresConnecting : public PostgresDriverTest {
 protected:
-    // The error of connecting to created's database under other options.
+    // Connects to `url` and returns the error, if any.
     std::optional<Error> connecting(const std::string& url, Options options = {}) {
         return thrown_by([&] {
             const auto other = open_database(url, options);
@@ -24,14 +24,15 @@ protected:
         });
     }
 
-    // created's url, with these options in front of its own.
+    // Returns the test database's URL with `hosts` and `ports` prepended to its host and port
+    // lists.
     std::string with(const std::string& hosts, const std::string& ports) {
         const auto& url = created->url();
         return url.substr(0, url.find('?')) + "?host=" + hosts + "," + option_of(url, "host") +
                "&port=" + ports + "," + option_of(url, "port");
     }
 
-    // Something to connect to that says nothing.
+    // A server that accepts connections but never responds.
     Relay silent{"", ""};
 };
 
@@ -108,9 +109,9 @@ TEST_F(PostgresConnecting, a_wrong_password_is_not_repeated) {
 }
 
 TEST_F(PostgresConnecting, goes_on_to_the_next_host) {
-    EXPECT_FALSE(connecting(with("127.0.0.1", "1"))); // refuses
+    EXPECT_FALSE(connecting(with("127.0.0.1", "1"))); // the first host refuses the connection
     EXPECT_FALSE(
-        connecting(with("127.0.0.1", silent.port()), {.connect_timeout = 6s})); // says nothing
+        connecting(with("127.0.0.1", silent.port()), {.connect_timeout = 6s})); // never responds
     EXPECT_FALSE(connecting(with("/nowhere", "1")));
     const auto error = connecting("postgresql://127.0.0.1:1,127.0.0.1:2/d");
     ASSERT_TRUE(error);

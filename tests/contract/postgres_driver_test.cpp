@@ -1,4 +1,4 @@
-// The PostgreSQL driver: round trips, frames, refusals.
+// The PostgreSQL driver: pipelined statements, transaction boundaries and errors.
 #include "support/postgres_driver.hpp"
 #include "support/scale.hpp"
 
@@ -73,7 +73,8 @@ TEST_F(PostgresDriver, a_run_gives_a_result_for_each_call) {
 }
 
 TEST_F(PostgresDriver, large_values_and_many_calls_go_both_ways_at_once) {
-    // libpq moves all that is unsent each time it has sent some, which takes sanitizers minutes.
+    // libpq shifts its whole output buffer after each partial send. At full size, that takes
+    // minutes under sanitizers.
     const std::string large(static_cast<std::size_t>(scaled(3'000'000)), 'x');
     std::vector<Call> calls;
     const Query& echo = query("SELECT $1::text, $2::int");
@@ -115,7 +116,7 @@ TEST_F(PostgresDriver, begin_keeps_the_transaction_open_and_commit_ends_it) {
     run("DELETE FROM t");
     session().rollback();
     EXPECT_FALSE(session().in_transaction());
-    session().rollback(); // nothing to do
+    session().rollback(); // a no-op outside a transaction
     EXPECT_EQ(beside().number("SELECT count(*) FROM t"), 3);
 
     static_cast<void>(session().run({}, {.begin = true}));

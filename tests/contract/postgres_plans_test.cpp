@@ -1,4 +1,4 @@
-// PostgreSQL: claims under the worst plans that the server may pick, and beside sessions that change what a claim has seen.
+// PostgreSQL claims with the worst query plans, and with concurrent changes to the candidate rows.
 #include "support/described_tables.hpp"
 #include "support/eventually.hpp"
 #include "support/job_table.hpp"
@@ -46,7 +46,7 @@ protected:
         for (const auto& row : rows) values.push_back(row.at(number));
         return values;
     }
-    // 200 rows due, in an order that is not that of their ids, and as many that are done.
+    // Inserts 200 due jobs, whose claim order differs from their id order, and 200 finished jobs.
     void fill() {
         session().run("DELETE FROM jobs");
         insert_range(session(), 1, 400);
@@ -77,7 +77,7 @@ const std::vector<std::vector<std::string>> hostile_settings{
     {"enable_indexscan", "enable_indexonlyscan", "enable_bitmapscan"},
     {"enable_seqscan", "enable_sort"}};
 
-// Runs the body under each set of plans, planned for these arguments and for any.
+// Runs `body` with each entry of hostile_settings, using both custom and generic plans.
 template <class Body>
 void under_hostile_plans(Session& session, Body body) {
     for (const char* mode : {"force_custom_plan", "force_generic_plan"}) {
@@ -178,10 +178,11 @@ TEST_F(PostgresPlans, an_empty_queue_locks_no_key) {
     EXPECT_EQ(keys_held(session()), 0);
 }
 
-// A claim's snapshot is older than what another session commits while the claim renders the keys.
+// Another session commits a change after the claim has taken its snapshot, while the claim is
+// computing lock keys.
 class PostgresRaces : public PostgresPlans, public testing::WithParamInterface<bool> {
 protected:
-    // The claim's only result row, after another session's change has been committed under it.
+    // Pauses a claim, commits `change` in another session, and returns the claim's only result row.
     std::vector<std::string> claim_under(const std::string& change) {
         const auto s =
             statements(ClaimStrategy::advisory, {.attempt = GetParam(), .processed_at = true});

@@ -1,4 +1,4 @@
-// PostgreSQL sessions that end or stall.
+// How the PostgreSQL driver handles terminated and stalled sessions.
 #include "support/postgres_driver.hpp"
 
 #if ROWQ_WITH_POSTGRES
@@ -17,7 +17,7 @@ using namespace detail::db;
 
 class PostgresSessions : public PostgresDriverTest {
 protected:
-    // A commit that does not come to its end: a deferred trigger sleeps in it.
+    // Creates the table `slow`, whose deferred trigger makes COMMIT hang after an insert.
     void make_slow_commits() {
         beside().run(
             "CREATE TABLE slow(id int);"
@@ -42,7 +42,7 @@ protected:
         }));
     }
 
-    // The session's next use, in a thread of its own.
+    // Runs `calls` on the session in another thread. The future holds the error, if any.
     std::future<std::optional<Error>> start(std::vector<Call> calls, Frame frame = {}) {
         return std::async(std::launch::async, [this, calls = std::move(calls), frame] {
             return thrown_by([&] { static_cast<void>(session().run(calls, frame)); });
@@ -119,7 +119,8 @@ TEST_F(PostgresSessions, one_ended_during_a_statement_says_so) {
     ASSERT_TRUE(error);
     EXPECT_EQ(error->sqlstate(), "57P01");
     EXPECT_TRUE(error->connection_lost());
-    EXPECT_FALSE(error->outcome_unknown()); // the server's word came instead of an answer
+    // The server sent an error instead of a result, so the statement is known to have failed.
+    EXPECT_FALSE(error->outcome_unknown());
     EXPECT_FALSE(session().usable());
 }
 
@@ -150,7 +151,8 @@ TEST_F(PostgresSessions, a_commit_whose_answer_is_lost_has_an_unknown_outcome) {
         connection = through->pool()->acquire();
         const std::vector calls{call("INSERT INTO t VALUES(1)"), call("SELECT 1")};
         for (const Call& one : calls) session().prepare(*one.query);
-        static_cast<void>(session().run({}, {.begin = true, .commit = true})); // known, too
+        // Prepare BEGIN and COMMIT too, before the relay holds back responses.
+        static_cast<void>(session().run({}, {.begin = true, .commit = true}));
         between->hold_answers();
         auto running = start(calls, frame);
         ++rows;
@@ -209,7 +211,7 @@ TEST_F(PostgresSessions, a_statement_that_takes_too_long_closes_the_session) {
     EXPECT_FALSE(error->outcome_unknown());
     EXPECT_NE(std::string(error->what()).find("200 ms"), std::string::npos) << error->what();
     EXPECT_FALSE(session().usable());
-    // The server finds that we are gone and stops as well.
+    // The server detects the disconnect and cancels the statement.
     EXPECT_TRUE(eventually([&] {
         return beside().number(
                    "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND "
@@ -232,7 +234,7 @@ TEST_F(PostgresSessions, a_server_that_says_nothing_holds_up_nobody) {
     connection = through->pool()->acquire();
     run("SELECT 1", {}, {.begin = true});
     between->hold_answers();
-    session().rollback(); // gives up, and closes
+    session().rollback(); // times out and closes the connection
     EXPECT_FALSE(session().usable());
     connection.reset();
 
@@ -272,7 +274,7 @@ TEST_F(PostgresSessions, that_listen_hear_what_is_announced_in_its_order) {
     EXPECT_EQ(heard[0].channel, "my Jobs");
     EXPECT_EQ(heard[0].payload, "a");
     EXPECT_EQ(heard[1].payload, "");
-    // What arrives beside an answer is kept for later.
+    // A notification that arrives during a query is buffered.
     beside().run("NOTIFY \"my Jobs\", 'c'");
     static_cast<void>(run("SELECT pg_sleep(0.05)"));
     ASSERT_TRUE(hear(3));

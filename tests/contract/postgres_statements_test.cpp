@@ -1,4 +1,4 @@
-// The PostgreSQL driver: what sessions have prepared, and what happens when that is no longer true.
+// The PostgreSQL driver's prepared statement cache and its invalidation.
 #include "support/postgres_driver.hpp"
 
 #if ROWQ_WITH_POSTGRES
@@ -21,7 +21,8 @@ TEST_F(PostgresStatements, preparing_finds_what_the_server_refuses) {
          {"SELEC 1", "SELECT x FROM t", "SELECT * FROM nowhere", "SELECT $1 = $2",
           "SELECT id FROM t WHERE id = 'x'::text"}) {
         const auto error = thrown_by([&] { session().prepare(query(text)); });
-        if (std::string(text) == "SELECT $1 = $2") continue; // both are text
+        // This statement is valid: PostgreSQL infers text for both parameters.
+        if (std::string(text) == "SELECT $1 = $2") continue;
         ASSERT_TRUE(error) << text;
         EXPECT_EQ(error->code(), ErrorCode::schema) << error->what();
     }
@@ -45,7 +46,7 @@ TEST_F(PostgresStatements, statements_are_prepared_once_a_session) {
     EXPECT_EQ(result.at(0, 0), Value{std::int64_t{1}});
 }
 
-// A limit that the planner does not know would make it plan each claim anew.
+// By default, a parameterized LIMIT would make PostgreSQL replan every claim.
 TEST_F(PostgresStatements, are_planned_once_a_session) {
     beside().run(
         "CREATE TABLE t(id int PRIMARY KEY); INSERT INTO t SELECT generate_series(1, 10000)");
@@ -85,7 +86,7 @@ TEST_F(PostgresStatements, a_thousand_lists_prepare_one) {
     list_once();
     connection.reset();
     const Value before = kept();
-    connection.reset(); // the only session, so the lists use it
+    connection.reset(); // return the only connection to the pool, so that list() uses it
     for (int i = 0; i < 1'000; ++i) list_once();
     EXPECT_EQ(kept(), before);
 }
@@ -104,7 +105,7 @@ TEST_F(PostgresStatements, an_altered_table_is_prepared_anew_without_a_word) {
     EXPECT_TRUE(session().in_transaction());
     session().rollback();
 
-    // Within a transaction only its owner can start over.
+    // Inside a transaction the driver cannot retry. The caller has to restart the transaction.
     run("SELECT 1", {}, {.begin = true});
     beside().run("ALTER TABLE t DROP COLUMN w");
     const auto error = thrown_by([&] { static_cast<void>(session().run({&one, 1})); });
@@ -123,7 +124,8 @@ TEST_F(PostgresStatements, a_column_that_changes_its_type_is_looked_at_again) {
     const Call narrow{&insert, {std::int64_t{1}}};
     static_cast<void>(session().run({&narrow, 1}));
     beside().run("ALTER TABLE t ALTER v TYPE bigint");
-    // The prepared statement still takes an int: the failure makes the next use see the column as it is.
+    // The cached statement still takes an int. Its failure makes the next call prepare it again
+    // with the new type.
     static_cast<void>(thrown_by([&] { static_cast<void>(session().run({&wide, 1})); }));
     EXPECT_EQ(session().run({&wide, 1}).at(0).affected, 1);
 }
@@ -141,7 +143,7 @@ TEST_F(PostgresStatements, lost_statements_are_prepared_again) {
     const Query& echo = query("SELECT $1::text");
     const Call one{&echo, {std::string("x")}};
     EXPECT_EQ(session().run({&one, 1}).at(0).at(0, 0), Value{std::string("x")});
-    run("DEALLOCATE ALL"); // as a handler may that has the session in hand
+    run("DEALLOCATE ALL"); // a handler could do this through its transaction
     EXPECT_EQ(session().run({&one, 1}).at(0).at(0, 0), Value{std::string("x")});
     run("DEALLOCATE ALL");
     EXPECT_EQ(session().run({&one, 1}, {.begin = true}).at(0).at(0, 0), Value{std::string("x")});

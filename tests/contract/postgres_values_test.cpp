@@ -1,4 +1,4 @@
-// What PostgreSQL's columns hold and our values say.
+// Conversion between PostgreSQL column types and rowq's Value.
 #include "support/postgres_driver.hpp"
 
 #if ROWQ_WITH_POSTGRES
@@ -57,7 +57,8 @@ TEST_F(PostgresValues, values_come_back_as_they_went_in) {
         {"bytea", bytes(std::string_view("\0\xff\x00\\'\x80", 6)),
          bytes(std::string_view("\0\xff\x00\\'\x80", 6))},
         {"bytea", Bytes{}, Bytes{}},
-        {"bytea", std::string(R"(\x41)"), bytes(R"(\x41)")}, // raw, not as PostgreSQL writes bytes
+        // Text is sent as raw bytes, not parsed as a bytea hex literal.
+        {"bytea", std::string(R"(\x41)"), bytes(R"(\x41)")},
         {"bytea", std::string("a\0b", 3), bytes(std::string_view("a\0b", 3))},
         {"text", bytes("abc"), std::string("abc")},
         {"jsonb", bytes("[1]"), std::string("[1]")},
@@ -65,7 +66,7 @@ TEST_F(PostgresValues, values_come_back_as_they_went_in) {
         {"timestamptz", at(0), at(0)},
         {"timestamptz", at(-1), at(-1)},
         {"timestamptz", at(946'684'799'999'999), at(946'684'799'999'999)}, // 1 us before 2000
-        {"timestamptz", at(-62'135'596'800'000'001), at(-62'135'596'800'000'001)}, // before our era
+        {"timestamptz", at(-62'135'596'800'000'001), at(-62'135'596'800'000'001)}, // 1 BC
         {"timestamptz", at(253'402'300'800'000'000), at(253'402'300'800'000'000)}, // the year 10000
         {"timestamptz", Timestamp::max(), Timestamp::max()},
         {"timestamptz", Timestamp::min(), Timestamp::min()},
@@ -83,7 +84,7 @@ TEST_F(PostgresValues, values_come_back_as_they_went_in) {
         EXPECT_EQ(result.affected, 1);
         ASSERT_EQ(result.rows(), 1U);
         EXPECT_EQ(result.at(0, 0), trip.received) << trip.type;
-        // The server's own columns see the same content.
+        // The value also survives being stored in a column of that type.
         const std::string table = "t" + std::to_string(++tables);
         run("CREATE TABLE " + table + "(v " + trip.type + ")");
         EXPECT_EQ(run("INSERT INTO " + table + " VALUES($1)", {trip.sent}).affected, 1);
@@ -114,7 +115,8 @@ TEST_F(PostgresValues, decimal_numbers_are_text_digit_for_digit) {
     EXPECT_EQ(run("SELECT 1e20::numeric").at(0, 0), Value{std::string("100000000000000000000")});
 }
 
-// Beside a type without a binary form of ours, every column comes as text and is read the same.
+// If the driver has no binary decoder for one column, it requests all columns as text. The decoded
+// values must be the same.
 TEST_F(PostgresValues, other_types_are_text_as_the_server_writes_it) {
     beside().run(
         "CREATE TYPE mood AS ENUM ('sad', 'glad'); CREATE DOMAIN cents AS bigint CHECK (VALUE >= 0);"

@@ -1,4 +1,4 @@
-// Rows into queues: all of a call or none, ids exact, headers checked.
+// Publishing jobs: atomicity, returned ids and validation of options.
 #include "db/database.hpp"
 #include "support/matrix.hpp"
 
@@ -14,7 +14,7 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-// A publisher knows no form, so one is enough.
+// Publishing does not depend on the claim strategy, so these tests use only one.
 class Publishing : public QueueTest {
 protected:
     void SetUp() override {
@@ -153,7 +153,7 @@ TEST_P(Publishing, writes_all_of_a_call_or_none) {
     EXPECT_EQ(texts().push_many(jobs).size(), 100U);
 }
 
-// Sent in parts, the transaction is still one.
+// A large push is sent in chunks, but within a single transaction.
 TEST_P(Publishing, large_rows_of_a_call_are_written_in_their_order_or_not_at_all) {
     session().run(
         of("ALTER TABLE jobs ADD CHECK (payload <> 'bad')",

@@ -1,4 +1,4 @@
-// Rows whose claim the database refuses: a trigger or a constraint that was there before them.
+// Jobs that cannot be claimed because a trigger or constraint rejects the update.
 #include "support/matrix.hpp"
 
 #include <set>
@@ -49,7 +49,7 @@ TEST_P(RefusedClaims, keep_no_others_from_being_claimed_and_are_told_once) {
     EXPECT_EQ(count(), 0);
 }
 
-// As many as a constraint may refuse that came after its rows.
+// A constraint that is added to a populated table can reject many rows at once.
 TEST_P(RefusedClaims, keep_no_others_from_being_claimed_however_many_they_are) {
     insert_range(session(), 1, 310);
     refuse_updates_of("old.id <= 300");
@@ -107,7 +107,7 @@ class RefusedFifoClaims : public RefusedClaims {};
 
 ROWQ_CASES(RefusedFifoClaims, cases_of(ClaimStrategy::lease));
 
-// In order, the rows behind one of them wait for it; those of other groups do not.
+// A rejected job blocks the rest of its FIFO group, but no other group.
 TEST_P(RefusedFifoClaims, keep_no_other_groups_from_being_claimed) {
     insert_range(session(), 1, 60);
     session().run(
@@ -134,7 +134,7 @@ ROWQ_CASES(SilentlyKeptRows, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
-// A trigger keeps them as they are, and says nothing.
+// A trigger leaves some rows unchanged without raising an error.
 TEST_P(SilentlyKeptRows, keep_no_others_from_being_claimed) {
     for (const auto* result : {"NULL", "old"}) {
         session().run(

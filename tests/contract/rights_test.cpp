@@ -1,4 +1,4 @@
-// What a subscription's user may not do is found out at start, before any handler runs.
+// Missing privileges are detected at startup, before any handler runs.
 #include "support/matrix.hpp"
 
 #include <sys/fsuid.h>
@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 class Rights : public QueueTest {
 protected:
-    // What start() says to a subscription that would run row 1, and did not.
+    // Returns the error message of start(), or "" on success. Expects that no handler ran.
     [[nodiscard]] std::string refused(
         const std::string& url, const Roles& roles, const std::string& dead) {
         Broker broker(url, options());
@@ -22,7 +22,7 @@ protected:
         EXPECT_EQ(recorder->count(Event::Kind::started), 0U);
         return error ? error->what() : "";
     }
-    // Its rows take every way out that there is.
+    // Subscribes a handler that uses retry, retry_after, dead_letter and ack.
     void open(Broker& broker, const Roles& roles, const std::string& dead) {
         const auto handler = [](const std::string&, const Delivery& delivery) {
             const std::string id = to_string(delivery.id());
@@ -51,7 +51,7 @@ protected:
         if (!role_.empty()) session().run("DROP OWNED BY " + role_ + "; DROP ROLE " + role_);
     }
 
-    // The GRANTs that an error names are all that is missing.
+    // Runs the GRANT statements from the startup error and expects the subscription to work.
     void expect_grants_suffice(const Roles& roles, const std::string& dead) {
         insert_range(session(), 1, 4);
         const std::string error = refused(url_, roles, dead);
@@ -142,9 +142,10 @@ TEST_P(RightsOnSqlite, to_write_are_needed_by_the_address) {
     EXPECT_NE(error.find("mode=ro"), std::string::npos) << error;
 }
 
-// Permissions mean nothing to root, so the broker runs with the file rights of nobody. SQLite's own files are there already.
+// Root bypasses file permissions, so the broker starts as the user `nobody`. SQLite's own files
+// already exist, so only creating the lock file fails.
 TEST_P(RightsOnSqlite, to_write_are_needed_in_the_folder) {
-    if (lease()) return; // which makes no file
+    if (lease()) return; // the lease strategy needs no lock file
     add({.id = 1});
     namespace fs = std::filesystem;
     const fs::path file = database().url().substr(std::string("sqlite:").size());

@@ -1,4 +1,4 @@
-// The row lock form: one transaction a delivery, and what its end means.
+// The row lock strategy: one transaction per delivery, and what happens when it is lost.
 #include "support/matrix.hpp"
 
 #include <sys/resource.h>
@@ -61,7 +61,8 @@ ROWQ_CASES(RowLockOnServers, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::row_lock;
            }));
 
-// Each settles and claims in one exchange, for which its thread waits once; where the server sends each answer for itself, once for each of the four.
+// Counts context switches per job. A worker settles and claims in one round trip, so it blocks
+// once. MySQL and MariaDB send the four responses separately, so there it may block four times.
 TEST_P(RowLockOnServers, workers_do_not_wait_for_each_other) {
     const int rows = scaled(2'000);
     insert_range(session(), 1, rows);
@@ -75,7 +76,8 @@ TEST_P(RowLockOnServers, workers_do_not_wait_for_each_other) {
     const auto before = waits();
     broker.start();
     const auto done = [&] { return count() == 0; };
-    ASSERT_TRUE(eventually(soon, done, 100ms)) << recorder->troubles(); // this thread waits, too
+    // Poll rarely, because this thread's context switches are counted too.
+    ASSERT_TRUE(eventually(soon, done, 100ms)) << recorder->troubles();
     const auto each = static_cast<double>(waits() - before) / rows;
     EXPECT_LT(each, (postgres() ? 1.5 : 4.5) * slowdown);
     RecordProperty("waits_a_row", std::to_string(each));

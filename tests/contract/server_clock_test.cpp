@@ -1,4 +1,4 @@
-// The server's clock as a host follows it.
+// The client's estimate of the database server's clock.
 #include "db/values.hpp"
 #include "query/server_clock.hpp"
 #include "support/matrix.hpp"
@@ -61,7 +61,7 @@ ROWQ_CASES(ServerClocksThatAreSet, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
-// A function of the same name stands before the server's own.
+// Simulates a clock step by shadowing clock_timestamp() through search_path.
 TEST_P(ServerClocksThatAreSet, are_followed) {
     session().run(
         "CREATE SCHEMA wrong; CREATE TABLE wrong.by(span interval); INSERT INTO wrong.by VALUES('0');"

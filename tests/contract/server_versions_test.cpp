@@ -1,4 +1,4 @@
-// Servers that lack what a form is built on.
+// Servers that are too old for a claim strategy are rejected at startup.
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"
 

@@ -1,4 +1,4 @@
-// Groups and partition keys have any name, and are told apart as their column tells them apart.
+// Queue names may be any text, and are compared using their column's collation.
 #include "support/matrix.hpp"
 
 #include <algorithm>
@@ -32,7 +32,7 @@ ROWQ_CASES(SpellingsOnSqlite, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy != ClaimStrategy::advisory;
            }));
 
-// As MySQL's columns do.
+// A NOCASE column ignores case, as MySQL columns do by default.
 TEST_P(SpellingsOnSqlite, that_the_column_holds_equal_are_one_group) {
     auto table = session().one("SELECT sql FROM sqlite_master WHERE name = 'jobs'");
     const std::string plain = "queue TEXT";

@@ -1,4 +1,4 @@
-// What others write into an SQLite database, heard without polling.
+// Detecting writes by other processes to an SQLite database without polling.
 #include "support/matrix.hpp"
 #include "support/threads.hpp"
 
@@ -15,7 +15,7 @@ class SqliteChanges : public QueueTest {
 protected:
     [[nodiscard]] std::string path() { return database().url().substr(sizeof "sqlite:" - 1); }
 
-    // In a process of its own, which knows nothing of this library.
+    // Runs `sql` in the sqlite3 shell, a separate process that does not use rowq.
     void run_elsewhere(const std::string& sql) {
         const std::string command =
             "sqlite3 -bail -cmd '.timeout 60000' '" + path() + "' \"" + sql + "\"";
@@ -39,7 +39,7 @@ TEST_P(SqliteChanges, by_another_process_start_their_rows_without_a_poll) {
     for (const auto& started : recorder->all(Event::Kind::started)) EXPECT_NE(started.row, "100");
 }
 
-// When they had no work for a while, no worker is left to look for any.
+// Idle worker threads exit after a while. An external write must still wake every subscription.
 TEST_P(SqliteChanges, start_the_rows_of_every_subscription) {
     Broker broker = this->broker();
     for (const char* queue : {"a", "b", "c"})
@@ -48,7 +48,7 @@ TEST_P(SqliteChanges, start_the_rows_of_every_subscription) {
     ASSERT_TRUE(eventually_reported(Event::Kind::idle, 3));
     const auto with_workers = threads();
     static_cast<void>(
-        eventually(3s, [&] { return threads() <= with_workers - 3; })); // or they were gone
+        eventually(3s, [&] { return threads() <= with_workers - 3; })); // may have exited already
     run_elsewhere("INSERT INTO jobs(queue, payload) VALUES('a', 'x'), ('b', 'x'), ('c', 'x')");
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
 }
@@ -60,7 +60,7 @@ protected:
         if (IsSkipped() || HasFatalFailure()) return;
         ours_ = open_file(path());
         changes_ = ours_->changes();
-        static_cast<void>(changes_->any()); // before this, nobody knows
+        static_cast<void>(changes_->any()); // the first call sets the baseline
     }
     void write_here() { write(*ours_, "INSERT INTO jobs(payload) VALUES('ours')"); }
     bool any() { return changes_->any(); }
@@ -84,7 +84,7 @@ TEST_P(SqliteChangesAlone, are_those_of_others) {
     }
 }
 
-// With so small a cache, the log is written long before the end.
+// The tiny page cache makes SQLite write to the WAL long before the transaction ends.
 TEST_P(SqliteChangesAlone, are_none_until_they_are_committed) {
     for (const bool commits : {false, true}) {
         session().run(

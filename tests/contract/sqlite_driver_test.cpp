@@ -29,7 +29,7 @@ Bytes bytes(std::string_view text) {
     return result;
 }
 
-// Each test on a file and in memory.
+// Runs each test on a file database and on an in-memory database.
 class SqliteDriver : public testing::TestWithParam<bool> {
 protected:
     TemporaryFolder folder;
@@ -197,7 +197,8 @@ TEST_P(SqliteDriver, a_thousand_lists_prepare_one_statement) {
     list_once();
     const auto before = sqlite3_memory_used();
     for (int i = 0; i < 1'000; ++i) list_once();
-    EXPECT_LT(sqlite3_memory_used() - before, 100'000); // a statement takes thousands
+    // Each leaked statement would take several kilobytes.
+    EXPECT_LT(sqlite3_memory_used() - before, 100'000);
 }
 
 TEST_P(SqliteDriver, says_what_it_is) {

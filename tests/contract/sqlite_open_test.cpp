@@ -1,4 +1,4 @@
-// Opening SQLite databases: what cannot be opened and why, one database under several names, the registry of open files.
+// Opening SQLite databases: errors, different paths to one file, and the registry of open files.
 #include "db/sqlite/database.hpp"
 #include "db/sqlite/file.hpp"
 #include "support/child.hpp"
@@ -41,14 +41,14 @@ protected:
     }
 };
 
-// The file format versions in the header: 2 is the write-ahead log. Another process reads them: closing a descriptor of the file here
-// would drop SQLite's locks.
+// Checks the file format versions in the header, where 2 means WAL. A separate process reads them,
+// because closing a descriptor of the file in this process would drop SQLite's locks.
 bool has_write_ahead_log(const std::string& path) {
     const std::string command = "od -An -tu1 -j18 -N2 '" + path + "' | grep -qx '   2   2'";
     return std::system(command.c_str()) == 0;
 }
 
-// Permissions mean nothing to root, so the action runs in a thread with the file rights of nobody.
+// Root bypasses file permissions, so `action` runs in a thread as the user `nobody`.
 void as_nobody(const std::function<void()>& action) {
     std::jthread([&] {
         if (::geteuid() == 0) ::setfsuid(65'534);
@@ -153,7 +153,7 @@ TEST_F(SqliteOpen, read_only_reads_and_refuses_the_rest) {
     }
 }
 
-// Whether two databases have one writer shows in its count of commits.
+// Detects a shared writer by checking that one write raises both databases' commit counts.
 bool share_a_writer(Database& one, Database& two) {
     auto& first = dynamic_cast<SqliteDatabase&>(one);
     auto& second = dynamic_cast<SqliteDatabase&>(two);
@@ -186,7 +186,7 @@ TEST_F(SqliteOpen, every_spelling_of_a_path_is_one_database) {
     }
 }
 
-// A file under two names has two write-ahead logs as soon as two processes use different ones.
+// Two processes that open a file through different hard links would use separate WAL files.
 TEST_F(SqliteOpen, a_file_with_two_names_is_refused_where_nobody_has_it_open) {
     static_cast<void>(open_file(path)->server());
     fs::create_hard_link(path, folder / "hard.db");

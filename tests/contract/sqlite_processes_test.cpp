@@ -1,4 +1,5 @@
-// Several processes that write to one SQLite database: nobody sees a lock, nobody starves, a kill loses nothing that was answered.
+// Several processes write to one SQLite database without lock errors or starvation. Killing a
+// process loses no acknowledged write.
 #include "support/child.hpp"
 #include "support/sqlite_files.hpp"
 
@@ -51,7 +52,7 @@ TEST_F(SqliteProcesses, that_keep_the_database_locked_are_named) {
     create_tables();
     const DatabasePtr hurried = open_file(path + "?busy_timeout=20");
     Child busy("sqlite_rows", {url, "busy", "4", "0"});
-    // Stopped again and again until it is caught with the lock in its hand.
+    // Pause the child repeatedly until it is paused while holding the write lock.
     std::optional<Error> error;
     const auto until = std::chrono::steady_clock::now() + 60s;
     while (!error && std::chrono::steady_clock::now() < until) {

@@ -1,4 +1,4 @@
-// The one writer of a database: gathered commits, failures inside them, locks of other sessions, a full disk.
+// SQLite's single writer: group commit, failures within a group, external locks and a full disk.
 #include "db/sqlite/database.hpp"
 #include "db/sqlite/file.hpp"
 #include "support/required.hpp"
@@ -19,7 +19,7 @@ namespace rowq::test { namespace {
 using namespace std::chrono_literals;
 using namespace detail::db;
 
-// Another program's session, without our driver.
+// A raw SQLite connection that simulates another application.
 class Outsider {
 public:
     explicit Outsider(const std::string& path) { sqlite3_open(path.c_str(), &db_); }
@@ -51,7 +51,8 @@ protected:
         return std::get<std::string>(read(*database, "PRAGMA integrity_check").at(0, 0));
     }
 
-    // Jobs that all wait before the writer may begin: another session keeps the lock until then.
+    // Runs `job` in `count` threads. Another connection holds the write lock until all are queued,
+    // so that the writer batches them.
     std::vector<std::future<std::optional<Error>>> at_once(
         SqliteWriter& by, std::size_t count, const std::function<void(std::size_t)>& job) {
         Outsider outsider(path);
@@ -127,7 +128,7 @@ TEST_F(SqliteWrites, that_fail_harm_nobody_else) {
     EXPECT_EQ(rows("t WHERE a IN (0, 4, 8, 12, 1000, 1004)"), 0);
 }
 
-// A trigger may roll back everything that SQLite has gathered; the others must neither be lost nor done twice.
+// A trigger can roll back the whole group commit. The other writes must still apply exactly once.
 TEST_F(SqliteWrites, that_roll_back_the_whole_transaction_harm_nobody_else) {
     write(*database, "CREATE TABLE t(a)");
     write(
@@ -232,7 +233,7 @@ TEST_F(SqliteWrites, give_up_on_a_lock_when_their_time_has_passed) {
     EXPECT_NE(error->text().find("stayed locked for 150 ms"), std::string::npos) << error->text();
     EXPECT_NE(error->text().find(path + " stayed"), std::string::npos) << error->text();
     outsider.run("COMMIT");
-    EXPECT_FALSE(patient.get()); // the same writer, a longer time
+    EXPECT_FALSE(patient.get()); // shares the writer, but has a longer timeout
     EXPECT_EQ(rows("t"), 1);
 }
 
@@ -282,7 +283,7 @@ TEST_F(SqliteWrites, in_memory_are_gathered_and_read_by_all_threads) {
                 const std::int64_t number = thread * 100 + i;
                 if (error_of([&] { write(*memory, "INSERT INTO t VALUES(?)", {number}); }))
                     ++failed;
-                // What was answered is there for every later read.
+                // An acknowledged write is visible to every later read.
                 if (read(*memory, "SELECT a FROM t WHERE a = ?", {number}).rows() != 1) ++failed;
             }
         });
@@ -292,7 +293,7 @@ TEST_F(SqliteWrites, in_memory_are_gathered_and_read_by_all_threads) {
     EXPECT_EQ(read_number(*memory, "SELECT count(*) FROM t"), 800);
 }
 
-// Here it is the commit that fails: SQLite writes to the disk no sooner.
+// The failure happens at COMMIT, because SQLite does not write to disk earlier.
 TEST(SqliteOnFullDisk, a_commit_that_fails_is_told_to_all_and_leaves_nothing) {
     SmallDisk disk("400k");
     ROWQ_SKIP_IF(disk.missing());

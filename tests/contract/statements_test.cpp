@@ -1,4 +1,4 @@
-// Statements on real servers, without the rest of the library: each prepares, and does what its name says.
+// Runs the generated SQL on real servers without a broker, to check its syntax and effects.
 #include "db/values.hpp"
 #include "support/described_tables.hpp"
 #include "support/job_table.hpp"
@@ -39,7 +39,8 @@ protected:
         const detail::Table& table, std::string_view dead_letter = "") {
         return dialect().statements(table, read_catalog(session(), server(), table), dead_letter);
     }
-    // A schema of MySQL is a database: it would be everybody's.
+    // Omits schema-qualified tables on MySQL and MariaDB, where a schema is a database that all
+    // tests would share.
     [[nodiscard]] std::vector<DescribedTable> tables() const {
         auto all = described_tables();
         if (!postgres() && server() != Server::sqlite)
@@ -88,7 +89,8 @@ TEST_P(StatementsTest, in_the_golden_files_are_those_that_the_servers_own_catalo
         ASSERT_EQ(found.columns.size(), known.columns.size());
         for (std::size_t i = 0; i < known.columns.size(); ++i) {
             EXPECT_EQ(found.columns[i].name, known.columns[i].name);
-            if (server() != Server::mariadb) { // which tells widths, and JSON as text
+            // MariaDB reports types with display widths, and JSON as text.
+            if (server() != Server::mariadb) {
                 EXPECT_EQ(found.columns[i].type, known.columns[i].type);
             }
             EXPECT_EQ(found.columns[i].nullable, known.columns[i].nullable)
@@ -102,7 +104,7 @@ TEST_P(StatementsTest, in_the_golden_files_are_those_that_the_servers_own_catalo
     }
 }
 
-// A user may call things what a statement would like to call them.
+// User table and column names may collide with the aliases in generated SQL.
 TEST_P(StatementsTest, stand_whatever_the_table_and_its_columns_are_called) {
     for (const char* name : {"due", "taken", "tried", "held", "gone", "asked", "one", "select"}) {
         SCOPED_TRACE(name);
@@ -199,12 +201,13 @@ std::vector<Server> mysql_and_mariadb() {
     return servers;
 }
 
-GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(StatementsOnMysql); // a build without its driver
+// The suite is empty in builds without the MySQL driver.
+GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(StatementsOnMysql);
 INSTANTIATE_TEST_SUITE_P(
     Servers, StatementsOnMysql, testing::ValuesIn(mysql_and_mariadb()),
     [](const auto& each) { return std::string(to_string(each.param)); });
 
-// MariaDB would keep locks on those that a locking read in claim order has passed over.
+// With a plain locking read in claim order, MariaDB would keep locks on the rows it skipped.
 TEST_P(StatementsOnMysql, that_find_rows_lock_no_others) {
     create_table(database());
     insert_range(session(), 1, 1'000);
@@ -218,7 +221,7 @@ TEST_P(StatementsOnMysql, that_find_rows_lock_no_others) {
     EXPECT_EQ(other->number("SELECT COUNT(*) FROM jobs FOR UPDATE SKIP LOCKED"), 995);
 }
 
-// PostgreSQL finds and takes by one statement.
+// SQLite rechecks candidates in a separate statement. PostgreSQL finds and claims them in one.
 class StatementsOnSqlite : public StatementsTest {};
 
 INSTANTIATE_TEST_SUITE_P(
@@ -241,7 +244,7 @@ TEST_P(StatementsOnSqlite, look_again_at_rows_as_they_are_by_now) {
     EXPECT_EQ(looked_at().size(), 0U);
 }
 
-// MySQL has none that tells what it has changed.
+// Tests for statements that use UPDATE ... RETURNING, which MySQL and MariaDB lack.
 class StatementsThatTell : public StatementsTest {};
 
 INSTANTIATE_TEST_SUITE_P(
@@ -257,7 +260,7 @@ TEST_P(StatementsThatTell, for_renewal_renew_those_that_are_still_held) {
     };
     add("a", token);
     add("b\"\\,{}", token);
-    add("c", later); // taken over
+    add("c", later); // another worker has taken over this lease
     const auto s = statements(detail::Table(
         rowq::table("jobs").id("id").locked_until("lease").payload("payload").description()));
     const std::vector<Id> names{

@@ -1,4 +1,4 @@
-// What a stop does with rows in every stage.
+// How stopping a broker treats jobs at each stage of processing.
 #include "support/matrix.hpp"
 
 #include <atomic>
@@ -40,7 +40,7 @@ TEST_P(Stopping, waits_for_running_handlers_and_settles_them) {
 }
 
 TEST_P(Stopping, has_an_end_though_the_database_gives_no_answer) {
-    // A row locked in a transaction would keep the table's lock from being taken.
+    // A held row lock would block lock_table(), so that case runs without a job.
     const bool settles = sqlite() || !row_lock();
     if (settles) add({.id = 1});
     Broker broker(database().url(), options().grace(200ms));
@@ -61,7 +61,7 @@ TEST_P(Stopping, has_an_end_though_the_database_gives_no_answer) {
     }
     const auto begun = std::chrono::steady_clock::now();
     broker.stop();
-    // Statements would wait 30 s.
+    // stop() must not wait for the statement timeout of 30 s.
     EXPECT_LT(std::chrono::steady_clock::now() - begun, 10s) << recorder->troubles();
     unlock_table(session());
 }
@@ -131,7 +131,7 @@ TEST_P(Stopping, releases_what_still_runs_after_the_grace_and_refuses_its_late_a
     EXPECT_EQ(recorder->count(Event::Kind::settled), 0U);
 }
 
-// The claim is under way when the stop comes, so its rows arrive when nobody may start them.
+// stop() is called during a claim, so the jobs arrive when handlers may no longer start.
 TEST_P(Stopping, gives_rows_back_that_no_handler_has_seen_with_their_attempt) {
     Broker broker(database().url(), options().grace(soon));
     broker.subscribe(jobs(), "q", [](const std::string&) {}).workers(10).poll_interval(often);
@@ -206,7 +206,7 @@ TEST_P(Stopping, by_a_handler_is_refused_at_once) {
     EXPECT_EQ(error->code(), ErrorCode::invalid_config);
 }
 
-// Each is found empty before it gets another row.
+// The dead-letter subscription finds its queue empty before each new job arrives.
 TEST_P(Stopping, when_drained_leaves_no_dead_letter_that_is_read_here) {
     for (int id = 1; id <= 3; ++id) add({.id = id});
     Broker broker = this->broker();
@@ -282,7 +282,7 @@ TEST_P(Stopping, when_drained_waits_for_queues_that_others_filled_again) {
         .subscribe(
             jobs(), "second",
             [&](const std::string&) {
-                // The first is drained long since.
+                // Wait until the first queue has been found empty.
                 static_cast<void>(
                     eventually([&] { return recorder->count(Event::Kind::idle) > 0; }));
                 for (int i = 0; i < 3; ++i)
@@ -309,7 +309,7 @@ TEST_P(StoppingLeases, has_an_end_though_no_row_can_be_given_back) {
     lock_table(session());
     const auto begun = std::chrono::steady_clock::now();
     broker.stop();
-    // Statements would wait 30 s.
+    // stop() must not wait for the statement timeout of 30 s.
     EXPECT_LT(std::chrono::steady_clock::now() - begun, 10s) << recorder->troubles();
     unlock_table(session());
 }
@@ -331,7 +331,8 @@ TEST_P(StoppingLeases, gives_back_what_was_claimed_ahead_whatever_the_grace_peri
     gate.open();
 }
 
-// The first has a row that no handler has seen, and whose return the database keeps waiting.
+// The first subscription has a prefetched job whose release blocks on a lock. The second must still
+// receive its stop request.
 TEST_P(StoppingLeases, tells_every_subscription_before_it_waits_for_one) {
     add({.id = 1});
     add({.id = 2});
@@ -350,7 +351,7 @@ TEST_P(StoppingLeases, tells_every_subscription_before_it_waits_for_one) {
             })
         .poll_interval(often);
     broker.start();
-    // Where the machine stalls for a second, the row that waits has gone back.
+    // Not asserted: if the machine stalls for a second, the prefetched job is already released.
     static_cast<void>(eventually(1s, [&] { return count("locked_until IS NOT NULL") == 3; }));
     ASSERT_TRUE(eventually_reported(Event::Kind::started, 2));
     session().run(
@@ -367,12 +368,12 @@ TEST_P(StoppingLeases, tells_every_subscription_before_it_waits_for_one) {
 
 class StoppingKeepers : public QueueTest {};
 
-// Elsewhere each delivery takes a connection.
+// The other cases would need one connection per delivery.
 ROWQ_CASES(StoppingKeepers, cases_where([](const Case& c) {
                return c.server == Server::sqlite || c.strategy == ClaimStrategy::lease;
            }));
 
-// One by one they would take longer than a stop may.
+// Releasing this many jobs one at a time would exceed the shutdown deadline.
 TEST_P(StoppingKeepers, releases_all_that_handlers_have_kept) {
     const int rows = scaled(lease() && !sqlite() ? 2'000 : 5'000);
     insert_range(session(), 1, rows);

@@ -1,4 +1,4 @@
-// What users get for tests of their own.
+// The public test helpers, TestDatabase and TestBroker.
 #include "support/matrix.hpp"
 
 #include <rowq/json.hpp>
@@ -42,7 +42,7 @@ protected:
     void TearDown() override { broker.reset(); }
 
     std::optional<rowq::TestDatabase> place;
-    std::unique_ptr<TestBroker> broker; // gone before the place
+    std::unique_ptr<TestBroker> broker; // must be destroyed before `place`
 };
 
 ROWQ_CASES(TestTools, cases_of(ClaimStrategy::lease));

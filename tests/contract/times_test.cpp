@@ -1,4 +1,4 @@
-// Instants are the same whatever the time zones of the server, of its sessions and of the process.
+// Timestamps do not depend on the time zone of the server, the session or the process.
 #include "db/values.hpp"
 #include "support/matrix.hpp"
 

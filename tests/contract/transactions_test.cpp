@@ -52,7 +52,7 @@ TEST_P(Transactions, an_ack_commits_what_the_handler_wrote) {
         [this](const std::string&, const Delivery& delivery, Tx& tx) {
             note(tx, delivery, "it's done");
             const auto other = database().connect();
-            EXPECT_EQ(other->number("SELECT count(*) FROM ledger"), 0); // not there yet
+            EXPECT_EQ(other->number("SELECT count(*) FROM ledger"), 0); // not committed yet
         },
         Outcome::Kind::ack);
     EXPECT_EQ(session().one("SELECT note FROM ledger WHERE job = 1"), "it's done");
@@ -193,7 +193,7 @@ TEST_P(Transactions, a_statement_that_fails_spoils_all_of_it) {
                 const auto refused = error_of([&] { tx.run("SELECT nothing FROM nowhere"); });
                 EXPECT_TRUE(refused && refused->code() == ErrorCode::schema);
                 EXPECT_TRUE(error_of([&] { note(tx, delivery, "second"); }));
-                return ack(); // which cannot be
+                return ack(); // fails, because the transaction is aborted
             })
         .poll_interval(often);
     broker.start();
@@ -220,7 +220,7 @@ TEST_P(Transactions, rows_pushed_in_it_appear_with_the_ack) {
                 return delivery.attempt() < 2 ? retry() : ack();
             })
         .poll_interval(often);
-    // Found at once, since the commit wakes its subscription.
+    // The commit wakes this subscription, so it does not wait for the poll interval.
     broker.subscribe(jobs(), "next", [&](const std::string&) { ++ran; }).poll_interval(1h);
     broker.start();
     ASSERT_TRUE(eventually([&] { return count() == 0; })) << recorder->troubles();
@@ -251,9 +251,9 @@ TEST_P(Transactions, a_transaction_kept_past_its_handler_takes_no_effect) {
     EXPECT_EQ(count(), 1);
 }
 
-// Two that lock each other's rows: the server ends one, which runs again with its attempt unspent.
+// Two handlers deadlock. The server aborts one, which reruns without spending an attempt.
 TEST_P(Transactions, a_deadlock_costs_no_attempt) {
-    if (sqlite()) return; // one transaction at a time
+    if (sqlite()) return; // SQLite runs one write transaction at a time
     add({.id = 1});
     add({.id = 2});
     session().run("INSERT INTO ledger VALUES (1, ''), (2, '')");
@@ -288,7 +288,7 @@ ROWQ_CASES(TransactionsOnServers, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy != ClaimStrategy::advisory;
            }));
 
-// With the statement its connection is given up, and the lock on the row with that.
+// A statement timeout closes the connection, which also releases any row lock.
 TEST_P(TransactionsOnServers, a_statement_that_takes_too_long_costs_an_attempt) {
     add({.id = 1});
     std::atomic<int> ran = 0;
@@ -319,7 +319,7 @@ TEST_P(TransactionsOfLeases, a_lost_lease_undoes_them) {
         .subscribe(
             jobs(), "q",
             [this](const std::string&, const Delivery& delivery, Tx& tx) {
-                // Another takes the row over.
+                // Simulate another worker taking over the lease.
                 if (!sqlite()) note(tx, delivery, "undone");
                 session().run(
                     "UPDATE jobs SET locked_until = '2100-01-01 00:00:00.000000' WHERE id = 1");
@@ -335,7 +335,7 @@ TEST_P(TransactionsOfLeases, a_lost_lease_undoes_them) {
 }
 
 TEST_P(TransactionsOfLeases, they_need_read_committed) {
-    if (sqlite()) return; // where a lease is not renewed meanwhile
+    if (sqlite()) return; // SQLite does not renew leases during a transaction
     const auto table = jobs().isolation(Isolation::repeatable_read);
     auto reads = broker();
     reads.subscribe(table, "q", [](const std::string&) {});
@@ -352,7 +352,7 @@ ROWQ_CASES(TransactionsAtLevels, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy != ClaimStrategy::lease;
            }));
 
-// Each reads what the other writes: one of them is refused at its end, and runs again.
+// The handlers read and write the same row, which causes serialization failures and reruns.
 TEST_P(TransactionsAtLevels, conflicts_run_again_unspent) {
     const int rows = 40;
     for (int id = 1; id <= rows; ++id) add({.id = id});
@@ -415,7 +415,7 @@ TEST_P(TransactionsOnSqlite, a_stop_ends_those_that_wait_for_each_other) {
             [&](const std::string&, const Delivery& delivery, Tx& tx) {
                 ++begun;
                 note(tx, delivery, "undone");
-                wrote = true; // the others wait for the file now
+                wrote = true; // the other handlers now wait for the write lock
                 gate.wait();
             })
         .workers(4)
@@ -468,7 +468,8 @@ TEST_P(TransactionsOnSqlite, a_push_beside_it_is_refused_and_does_not_hang) {
         const auto refused = error_of([&] { next.push("beside"); });
         ASSERT_TRUE(refused);
         EXPECT_EQ(refused->code(), ErrorCode::invalid_config);
-        EXPECT_TRUE(error_of([&] { tx.run("COMMIT"); })); // others' work is in it, too
+        // COMMIT is rejected, because the transaction is shared with other writes.
+        EXPECT_TRUE(error_of([&] { tx.run("COMMIT"); }));
         return;
     });
     broker.start();
@@ -508,7 +509,7 @@ class TransactionsOnPostgres : public Transactions {};
 
 ROWQ_CASES(TransactionsOnPostgres, cases_of(Server::postgres));
 
-// A queue's statements always want its index, and are planned so.
+// rowq changes planner settings to force its index. Handlers must see the default settings.
 TEST_P(TransactionsOnPostgres, are_planned_like_those_of_others) {
     add({.id = 1});
     add({.id = 2});

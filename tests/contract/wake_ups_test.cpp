@@ -1,4 +1,4 @@
-// Work that starts without waiting for the poll interval, which is an hour here.
+// Wake-ups start jobs without waiting for the poll interval, which most tests set to an hour.
 #include "support/counting_clock.hpp"
 #include "support/matrix.hpp"
 
@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 
 class WakeUps : public QueueTest {
 protected:
-    // Runs and has found nothing.
+    // Starts the broker and waits until the subscription is idle.
     void start_idle(Broker& broker, const rowq::Table<void>& table, std::size_t workers = 1) {
         broker.subscribe(table, "q", [](const std::string&) {}).workers(workers).poll_interval(1h);
         broker.start();
@@ -120,7 +120,8 @@ class WakeUpsOfKeys : public WakeUps {};
 
 ROWQ_CASES(WakeUpsOfKeys, cases_of(ClaimStrategy::advisory));
 
-// Keys block each other inside the process too: the end of one row is the news that the other waits for.
+// Jobs with the same lock key also block each other within a process. Finishing one must trigger a
+// claim for the next.
 TEST_P(WakeUpsOfKeys, a_row_whose_key_becomes_free_starts) {
     add({.id = 1, .account = "a"});
     add({.id = 2, .account = "a"});
@@ -190,7 +191,7 @@ class WakeUpsByLease : public WakeUps {};
 
 ROWQ_CASES(WakeUpsByLease, cases_of(ClaimStrategy::lease));
 
-// Claimed ahead behind quick ones, they wait too long for the only worker.
+// Jobs are prefetched while handlers are fast, then released when job 20 blocks the only worker.
 TEST_P(WakeUpsByLease, are_not_needed_by_rows_that_went_back_while_all_workers_were_busy) {
     for (int id = 1; id <= 40; ++id) add({.id = id});
     Gate gate;

@@ -33,7 +33,7 @@ void try_one(FileLocks& holds, const std::string& number) {
 int main(int argc, char** argv) {
     const std::span<char*> arguments(argv, static_cast<std::size_t>(argc));
     const auto database = open_sqlite(arguments[1], Options{});
-    for (const char* number : arguments.subspan(2)) try_one(*database->holds(), number);
-    for (std::string line; std::getline(std::cin, line);) try_one(*database->holds(), line);
+    for (const char* number : arguments.subspan(2)) try_one(*database->file_locks(), number);
+    for (std::string line; std::getline(std::cin, line);) try_one(*database->file_locks(), line);
     kept.clear();
 }

@@ -130,7 +130,7 @@ TEST(OpenDatabase, connects_to_nothing_and_shows_no_password) {
     EXPECT_EQ(database->kind(), Kind::postgres);
     EXPECT_EQ(database->name(), "postgresql://u:***@nowhere.invalid/d");
     EXPECT_NE(database->pool(), nullptr);
-    EXPECT_EQ(database->holds(), nullptr);
+    EXPECT_EQ(database->file_locks(), nullptr);
 }
 
 TEST(OpenDatabase, refuses_options_that_libpq_does_not_know) {

@@ -1,9 +1,10 @@
-// How much slower rowq gets by rows that it has to pass over, and how much memory large rows take.
+// Measures the throughput cost of rows that claims must skip, and the memory use of large jobs.
 //
-//   burdens [--only DATABASE[/FORM]] [--workers N[,N..]] [--rows N] [--rounds N]   default: 8 workers, 3 rounds
+//   burdens [--only DATABASE[/STRATEGY]] [--workers N[,N..]] [--rows N] [--rounds N]
+//   Defaults: 8 workers, 3 rounds
 //
-// The undisturbed rate is measured beside the others in each round. What holds rows is another process, as far as rowq can see, or, on
-// SQLite, the measured broker itself.
+// Each round also measures a clean table for reference. Held jobs appear to rowq as claimed by
+// another process. An extra SQLite case has the measured broker hold them itself.
 #include "claim/file_lock/file_lock_claims.hpp"
 #include "db/ofd_file_locks.hpp"
 #include "options.hpp"
@@ -31,7 +32,7 @@ constexpr long long held_rows = 10'000;
 constexpr long long delayed_rows = 100'000;
 constexpr long long large_rows = 500;
 
-// What keeps the first rows from us, for as long as it lives.
+// Keeps the first jobs locked until it is destroyed.
 using Holder = std::shared_ptr<void>;
 
 Holder hold_in_postgres(TestDatabase& database, ClaimStrategy strategy) {
@@ -66,7 +67,7 @@ enum class Burden { none, held, own, delayed, large };
 constexpr std::array all_burdens{
     Burden::none, Burden::held, Burden::own, Burden::delayed, Burden::large};
 
-// Writes rows that are to be done, and before them, in the order of claims and by id, what burdens them.
+// Inserts `rows` due jobs. The rows to skip precede them in both claim order and id order.
 Holder fill(TestDatabase& database, ClaimStrategy strategy, Burden burden, long long rows) {
     Session& session = database.session();
     const long long others = burden == Burden::held      ? held_rows
@@ -91,7 +92,7 @@ Holder fill(TestDatabase& database, ClaimStrategy strategy, Burden burden, long 
                                : hold_in_sqlite(database, strategy);
 }
 
-// The most that this process has had in memory since the last call, in MB.
+// Returns the peak resident memory of this process since the last call, in MB.
 long peak_memory() {
     std::ifstream status("/proc/self/status");
     long kilobytes = 0;
@@ -127,7 +128,7 @@ void measure(
 struct Line {
     Way way;
     std::size_t workers;
-    std::array<Measured, all_burdens.size()> measured = {}; // in their order
+    std::array<Measured, all_burdens.size()> measured = {}; // indexed by Burden
 };
 
 void print(const Line& line) {
@@ -165,7 +166,7 @@ int main(int argc, char** argv) try {
     if (!options) {
         fmt::print(
             stderr,
-            "usage: burdens [--only DATABASE[/FORM]] [--workers N[,N..]] [--rows N] [--rounds N]\n");
+            "usage: burdens [--only DATABASE[/STRATEGY]] [--workers N[,N..]] [--rows N] [--rounds N]\n");
         return 2;
     }
     auto lines = chosen(*options);
@@ -175,11 +176,12 @@ int main(int argc, char** argv) try {
                 measure(line.measured.at(i), line.way, line.workers, all_burdens.at(i), *options);
     fmt::print("{}\n", settings());
     fmt::print(
-        "rowq's rows a second, median of {} rounds; in brackets, divided by those undisturbed; for large rows, the "
-        "most memory the process took.\n\n",
+        "Jobs per second, median of {} rounds. In parentheses: the ratio to a clean table. Held "
+        "jobs are claimed by another process, running jobs by the same broker. The last column "
+        "includes peak memory.\n\n",
         options->rounds);
     fmt::print(
-        "| {:<30} | undisturbed | 10,000 rows held | 3,000 own held  | 100,000 not yet due | 500 of 1 MB    |\n"
+        "| {:<30} | clean table | 10,000 jobs held | 3,000 running   | 100,000 not yet due | 500 of 1 MB    |\n"
         "| ---                            |        ---: |             ---: |            ---: |                ---: |           ---: |\n",
         "");
     for (const Line& line : lines) print(line);

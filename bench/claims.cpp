@@ -1,8 +1,9 @@
-// How long a claim of one row takes on PostgreSQL, by what else is in the table.
+// Measures how other rows in the table affect the latency of a single-job claim on PostgreSQL.
 //
-//   claims [--rows N]   default: 10,000,000 rows in the large tables, which takes some minutes
+//   claims [--rows N]
+//   Defaults: 10,000,000 rows in the large tables, which takes some minutes
 //
-// Each row is settled before the next claim; only the claims are timed.
+// Each job is settled before the next claim. Only the claims are timed.
 #include "options.hpp"
 #include "results.hpp"
 #include "support/claiming.hpp"
@@ -24,12 +25,12 @@ using namespace rowq::test;
 namespace {
 
 constexpr long long due_rows = 5'000;
-constexpr int connections =
-    20; // a server process that runs beside this one answers sooner than one that shares its processor
-constexpr int claims = 50; // on each
+// Sample many connections, because a backend responds more slowly if it shares this process's CPU.
+constexpr int connections = 20;
+constexpr int claims = 50; // per connection
 constexpr rowq::test::Roles roles{.processed_at = true};
 
-// What keeps the table as it is.
+// A session that holds the locks or the snapshot that a scenario needs.
 using Holder = std::unique_ptr<Session>;
 
 void fill(Session& session, long long first, long long last, const std::string& done = "NULL") {
@@ -49,7 +50,7 @@ Holder rows_in_work(TestDatabase& database, long long) {
     return holder;
 }
 
-// Nobody may clean them up: an old transaction could still read them.
+// Creates dead tuples that cannot be vacuumed, because an open snapshot can still see them.
 Holder dead_rows(TestDatabase& database, long long) {
     fill(database.session(), 1, 100'000);
     auto holder = database.connect();
@@ -73,8 +74,8 @@ struct Table {
     Holder (*prepare)(TestDatabase&, long long many);
 };
 constexpr std::array tables{
-    Table{"5,000 due", nothing}, Table{"behind 10,000 in work", rows_in_work},
-    Table{"behind 100,000 dead", dead_rows}, Table{"beside many finished", finished_rows},
+    Table{"5,000 due", nothing}, Table{"behind 10,000 running", rows_in_work},
+    Table{"100,000 dead tuples", dead_rows}, Table{"many finished", finished_rows},
     Table{"many due", many_rows}};
 
 struct Filled {
@@ -100,12 +101,12 @@ double microseconds_of_claim(Claiming& claiming) {
     const auto begun = std::chrono::steady_clock::now();
     auto held = claiming.next();
     const auto time = std::chrono::steady_clock::now() - begun;
-    if (!held) throw std::runtime_error("a claim found nothing");
+    if (!held) throw std::runtime_error("a claim returned no job although jobs are due");
     claiming.settle(std::move(held));
     return std::chrono::duration<double, std::micro>(time).count();
 }
 
-// Medians in both tables, by claims that take turns.
+// Returns the median claim time in each table, alternating claims between the two.
 std::pair<double, double> measure(const Filled& one, const Filled& other, ClaimStrategy strategy) {
     std::pair<std::vector<double>, std::vector<double>> times;
     for (int i = 0; i < connections; ++i) {
@@ -129,8 +130,9 @@ int main(int argc, char** argv) try {
         return 2;
     }
     fmt::print(
-        "PostgreSQL. Microseconds, median of {} claims of one row each; in brackets, divided by that in a table with {} and nothing "
-        "else, taken in turns: 1.5 at most is the target, with many due 1.2. Many: {}.\n\n"
+        "Claim latency on PostgreSQL in microseconds, median of {} single-job claims. In "
+        "parentheses: the ratio to interleaved claims on a table with only {} jobs. The target is"
+        " at most 1.5, or 1.2 with many due. 'Many' means {} rows.\n\n"
         "| {:<22} | {:>16} | {:>16} | {:>16} |\n"
         "| ---                    |             ---: |             ---: |             ---: |\n",
         connections * claims, tables.front().name, options->rows, "", "row_lock", "lease",

@@ -1,7 +1,8 @@
-// How long rows of many groups, each in its order, wait for their handler: while all are well, and while the handler of one group is stuck. Then how
-// fast such groups are worked off, beside the same rows in no order.
+// Measures how long jobs in many FIFO groups wait for a handler, with and without one stuck group.
+// Then compares the throughput of FIFO groups with that of unordered jobs.
 //
-//   groups [--only DATABASE[_FORM]] [--rows N] [--workers N] [--rounds N]   default: 6,000 rows, 200 a second, 8 workers, 3 rounds
+//   groups [--only DATABASE[_STRATEGY]] [--rows N] [--workers N] [--rounds N]
+//   Defaults: 6,000 jobs at 200 per second, 8 workers, 3 rounds
 #include "options.hpp"
 #include "results.hpp"
 #include "support/matrix.hpp"
@@ -31,7 +32,7 @@ namespace {
 constexpr std::size_t groups = 1'000;
 constexpr auto interval = 5ms;
 
-// Of all rows but those of the first group, in milliseconds.
+// Collects push-to-handler latencies in milliseconds, for all FIFO groups but the first.
 class Waits {
 public:
     void add(Clock::duration wait) {
@@ -40,7 +41,7 @@ public:
     }
     [[nodiscard]] std::string summary() {
         const std::lock_guard lock(mutex_);
-        if (waits_.empty()) throw std::runtime_error("no row ran");
+        if (waits_.empty()) throw std::runtime_error("no latencies were recorded; increase --rows");
         std::sort(waits_.begin(), waits_.end());
         const auto at = [&](double part) {
             return waits_.at(
@@ -89,13 +90,14 @@ std::string measure(Server server, ClaimStrategy strategy, const Options& option
     over = true;
     over.notify_all();
     broker.stop();
-    if (errors->count > 0) throw std::runtime_error("errors were reported: this measures nothing");
+    if (errors->count > 0)
+        throw std::runtime_error("the measurement is invalid because the broker reported errors");
     return waits.summary();
 }
 
 constexpr long long rows_at_once = 20'000;
 
-// Rows a second.
+// Returns jobs per second.
 double rate(Server server, ClaimStrategy strategy, std::size_t workers, bool in_order) {
     const auto database = make_database(server);
     create_table(*database);
@@ -120,7 +122,8 @@ double rate(Server server, ClaimStrategy strategy, std::size_t workers, bool in_
     else
         broker.subscribe(describe(strategy, {.queue = false}), handler).workers(workers);
     broker.run();
-    if (errors->count > 0) throw std::runtime_error("errors were reported: this measures nothing");
+    if (errors->count > 0)
+        throw std::runtime_error("the measurement is invalid because the broker reported errors");
     return watch.rows_a_second();
 }
 
@@ -138,10 +141,11 @@ void for_each_queue(const Options& options, Show show) {
 
 void show_rates(const Options& options) {
     fmt::print(
-        "\nRows a second of {}, median of {} rounds; in brackets, divided by that in no order: the target is 0.5.\n\n"
+        "\nJobs per second for {} jobs, median of {} rounds. In parentheses: the ratio to "
+        "unordered jobs.\n\n"
         "| {:<20} | {:>13} | {:>20} |\n"
         "| ---                  |          ---: |                 ---: |\n",
-        rows_at_once, options.rounds, "", "in no order", "each group in order");
+        rows_at_once, options.rounds, "", "unordered", "FIFO groups");
     for_each_queue(options, [&](Server server, ClaimStrategy strategy, const std::string& name) {
         std::vector<double> free, ordered, ratios;
         for (int round = 0; round < options.rounds; ++round) {
@@ -162,16 +166,17 @@ int main(int argc, char** argv) try {
     if (!options) {
         fmt::print(
             stderr,
-            "usage: groups [--only DATABASE[_FORM]] [--rows N] [--workers N] [--rounds N]\n");
+            "usage: groups [--only DATABASE[_STRATEGY]] [--rows N] [--workers N] [--rounds N]\n");
         return 2;
     }
     fmt::print(
-        "Milliseconds from the push to the handler: median, 99 of 100, longest. {} rows of {} groups, one every {} ms, {} workers; "
-        "the stuck handler's group is left out.\n\n"
+        "Push-to-handler latency in milliseconds: p50, p99 and maximum. {} jobs in {} FIFO "
+        "groups, one every {} ms, {} workers; "
+        "the stuck handler's group is excluded.\n\n"
         "| {:<20} | {:>22} | {:>22} |\n"
         "| ---                  |                   ---: |                   ---: |\n",
-        options->rows, groups, interval.count(), options->workers.front(), "", "all are well",
-        "one is stuck");
+        options->rows, groups, interval.count(), options->workers.front(), "", "no group stuck",
+        "one group stuck");
     for_each_queue(*options, [&](Server server, ClaimStrategy strategy, const std::string& name) {
         const auto well = measure(server, strategy, *options, false);
         fmt::print(

@@ -1,9 +1,11 @@
-// How many instructions this process runs for a message, the client library's among them, counted by callgrind: the same on every machine.
+// Counts CPU instructions per job with callgrind, including those of the client library. Unlike
+// timings, the counts barely depend on the machine.
 //
-//   instructions [--only DATABASE[/FORM]]
+//   instructions [--only DATABASE[/STRATEGY]]
 //
-// What starting and stopping takes is left out: it is the same for N rows and for 2 N. Ends with 1 where a message takes more than it did when its limit
-// was written down, and a tenth for processors that copy memory by other instructions: lower that when it takes less.
+// Subtracting a run of N jobs from a run of 2N jobs cancels out startup and shutdown. Exits with
+// status 1 if a count exceeds its limit. Each limit is an earlier measurement plus 10 % for CPUs
+// that copy memory with different instructions. Lower the limit when the count improves.
 #include "options.hpp"
 #include "shell.hpp"
 #include "support/paths.hpp"
@@ -25,7 +27,7 @@ namespace {
 struct Limit {
     Server server;
     ClaimStrategy strategy;
-    long long rows; // enough for claims and commits of their usual size
+    long long rows; // enough jobs for claim and commit batches to reach their usual size
     long target;
     long at_most;
 };
@@ -44,11 +46,12 @@ long long run(TestDatabase& database, ClaimStrategy strategy, long long rows) {
     constexpr std::string_view label = "Collected : ";
     const auto place = output.find(label);
     if (place == std::string::npos)
-        throw std::runtime_error("callgrind counted nothing:\n" + output);
+        throw std::runtime_error(
+            "callgrind printed no instruction count; check that valgrind is installed:\n" + output);
     return std::stoll(output.substr(place + label.size()));
 }
 
-// The least of some runs: how threads happen to take turns decides how many rows share a claim or a commit.
+// Returns the minimum of several runs, because thread scheduling affects batch sizes.
 long long instructions(TestDatabase& database, ClaimStrategy strategy, long long rows) {
     constexpr int runs = 4;
     long long least = LLONG_MAX;
@@ -56,7 +59,7 @@ long long instructions(TestDatabase& database, ClaimStrategy strategy, long long
     return least;
 }
 
-// False if it is too much.
+// Prints one result line. Returns false if the count exceeds the limit.
 bool measure(const Limit& limit) {
     const auto database = make_database(limit.server);
     create_table(*database);
@@ -65,7 +68,7 @@ bool measure(const Limit& limit) {
     const auto a_row = (many - few) / limit.rows;
     fmt::print(
         "| {:<20} | {:>9} | {:>7} | {:>7} | {:<6} |\n", queue_of(limit.server, limit.strategy),
-        a_row, limit.at_most, limit.target, a_row <= limit.target ? "holds" : "missed");
+        a_row, limit.at_most, limit.target, a_row <= limit.target ? "met" : "missed");
     return a_row <= limit.at_most;
 }
 
@@ -74,11 +77,11 @@ bool measure(const Limit& limit) {
 int main(int argc, char** argv) try {
     const auto options = read_options({argv + 1, argv + argc}, {.workers = {1}});
     if (!options) {
-        fmt::print(stderr, "usage: instructions [--only DATABASE[/FORM]]\n");
+        fmt::print(stderr, "usage: instructions [--only DATABASE[/STRATEGY]]\n");
         return 2;
     }
-    fmt::print("Instructions of rowq and of the client library for a message, with one worker.\n\n"
-               "|                      | a message | at most |  target |        |\n"
+    fmt::print("CPU instructions per job in rowq and the client library, with one worker.\n\n"
+               "|                      |   per job |   limit |  target |        |\n"
                "| ---                  |      ---: |    ---: |    ---: | ---    |\n");
     bool all_hold = true;
     for (const Limit& limit : limits)

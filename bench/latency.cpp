@@ -1,6 +1,7 @@
-// How long a single row takes while nothing else is to do: from the push to its handler, and from there until it is committed.
+// Measures single-job latency on an idle queue: from push to handler, and from handler to commit.
 //
-//   latency [ROWS]   default: 1,000 rows of each queue, one every 2 ms
+//   latency [ROWS]
+//   Defaults: 1,000 jobs per case, one every 2 ms
 #include "peers.hpp"
 #include "support/databases.hpp"
 #include "support/job_table.hpp"
@@ -33,7 +34,7 @@ public:
         rows.fetch_add(1);
         rows.notify_all();
     }
-    Clock::time_point at; // read once `rows` has grown
+    Clock::time_point at; // safe to read only after `rows` has been incremented
     std::atomic<int> rows{0};
 };
 
@@ -41,7 +42,7 @@ struct Times {
     std::vector<double> to_handler, to_commit; // microseconds
 };
 
-// Where the row comes from: a publisher of the same process, or another connection, of whose rows the server tells.
+// The source of a job: a publisher of the same broker, or another connection that sends NOTIFY.
 enum class From { here, elsewhere };
 
 Times measure(Server server, ClaimStrategy strategy, int rows, From from) {
@@ -87,7 +88,7 @@ std::string summary(std::vector<double> values) {
 
 void show(Server server, std::string name, int rows, From from = From::here) {
     if (missing(server)) return;
-    if (from == From::elsewhere) name = "told: " + name;
+    if (from == From::elsewhere) name = "ext: " + name;
     for (const auto strategy :
          {ClaimStrategy::row_lock, ClaimStrategy::lease, ClaimStrategy::advisory}) {
         const auto times = measure(server, strategy, rows, from);
@@ -102,8 +103,9 @@ void show(Server server, std::string name, int rows, From from = From::here) {
 int main(int argc, char** argv) try {
     const int rows = argc > 1 ? std::stoi(argv[1]) : 1'000;
     std::printf(
-        "Microseconds, median and 99 of 100, of %d rows, each alone in its queue. Told: written by another connection, of which the server tells, as it "
-        "does with graphile-worker; the target is half of that one's time.\n\n"
+        "Latency in microseconds (p50, p99) of %d jobs, each pushed to an empty queue. In the "
+        "'ext' cases an external connection inserts the job and sends NOTIFY, as with "
+        "graphile-worker. Their target is half of graphile-worker's latency.\n\n"
         "|                           |      push to handler |    handler to commit |\n"
         "| ---                       |                 ---: |                 ---: |\n",
         rows);

@@ -1,4 +1,4 @@
-// What the bare loops share.
+// Helpers shared by the baseline loops.
 #pragma once
 
 #include <fmt/chrono.h>
@@ -19,7 +19,7 @@ inline void on_threads(std::size_t count, const std::function<void()>& work) {
     for (auto& each : threads) each.get();
 }
 
-// "2026-12-20 01:44:38.000000", in UTC
+// Formats a time in UTC, for example "2026-12-20 01:44:38.000000".
 inline std::string text_of(std::chrono::system_clock::time_point instant) {
     const auto micros =
         std::chrono::floor<std::chrono::microseconds>(instant.time_since_epoch()).count();

@@ -1,4 +1,4 @@
-// Each argument is a name and its value.
+// Parses benchmark options, given as `--name value` pairs.
 #include "options.hpp"
 
 #include <algorithm>

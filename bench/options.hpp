@@ -1,4 +1,4 @@
-// The arguments that programs in this folder take.
+// Command-line options shared by the benchmarks.
 #pragma once
 
 #include <cstddef>
@@ -9,14 +9,14 @@
 namespace rowq::bench {
 
 struct Options {
-    std::string only = {}; // what the names of queues begin with
+    std::string only = {}; // selects cases by name prefix (by substring in workloads.cpp)
     std::vector<std::size_t> workers;
     long long rows = 0; // 0: usual_rows()
     int rounds = 3;
-    std::string plot = {}; // the file; empty: none
+    std::string plot = {}; // path of the SVG file to write; empty for no plot
 };
 
-// The given ones, changed by the arguments. Nothing if they make no sense.
+// Applies the arguments to the defaults in `options`. Returns nullopt if they are invalid.
 [[nodiscard]] std::optional<Options> read_options(
     const std::vector<std::string>& words, Options options);
 

@@ -1,4 +1,4 @@
-// Each peer is a program for Node.js in bench/peers; it makes and fills the tables that it needs.
+// Runs the Node.js scripts in bench/peers. Each script creates and fills its own tables.
 #include "peers.hpp"
 
 #include "shell.hpp"
@@ -11,7 +11,7 @@ namespace rowq::bench {
 
 namespace {
 
-// Where they are installed; null: nowhere.
+// Returns the directory where the peers are installed, or null if they are not.
 const char* folder() { return std::getenv("ROWQ_PEERS"); }
 
 std::string answer_of(const std::string& script, const std::string& arguments) {

@@ -1,4 +1,5 @@
-// Other queues in tables of PostgreSQL, as their own libraries run them. They are left out where `bench/run` has not installed them.
+// Benchmarks of peers: other PostgreSQL job queue libraries. They run only if ROWQ_PEERS names
+// their directory. `bench/run` installs them and sets that variable.
 #pragma once
 
 #include "stopwatch.hpp"
@@ -14,7 +15,7 @@ namespace rowq::bench {
 void graphile_worker(const std::string& url, std::size_t workers, Stopwatch& watch);
 void pg_boss(const std::string& url, std::size_t workers, Stopwatch& watch);
 
-// Microseconds from a job's being added to its handler, each alone.
+// Adds jobs one at a time and returns each job's push-to-handler latency in microseconds.
 [[nodiscard]] std::vector<double> graphile_latency(const std::string& url, int jobs);
 
 } // namespace rowq::bench

@@ -1,4 +1,4 @@
-// A picture without a library for pictures: a panel for each queue, a line for each way.
+// Draws the SVG throughput plot: a panel per database and claim strategy, a line per consumer.
 #include "results.hpp"
 
 #include <fmt/format.h>
@@ -14,7 +14,7 @@ namespace {
 constexpr int columns = 3;
 constexpr double width = 300;
 constexpr double height = 250;
-constexpr double left = 60; // of the lines, within their panel
+constexpr double left = 60; // this and the next three values bound the plot area in a panel
 constexpr double right = 280;
 constexpr double top = 90;
 constexpr double bottom = 215;
@@ -86,7 +86,7 @@ std::string plot_of(const std::vector<Queue>& queues, const std::vector<std::siz
             "<g transform=\"translate({},{})\">\n{}</g>\n", width * static_cast<double>(column),
             height * static_cast<double>(row), panel(queues[i], workers));
     }
-    return svg + text_at(left, total - 8, "rows a second, by the number of workers") + "</svg>\n";
+    return svg + text_at(left, total - 8, "jobs per second by worker count") + "</svg>\n";
 }
 
 } // namespace rowq::bench

@@ -1,4 +1,5 @@
-// PostgreSQL: the kernel adds the time of ended sessions to the server's first process, which started them. MariaDB and MySQL are one process.
+// Reads CPU time from the kernel. PostgreSQL's time is that of the postmaster's children, which the
+// kernel reports only after they exit. MariaDB and MySQL each run as a single process.
 #include "processor.hpp"
 
 #include "support/eventually.hpp"
@@ -28,7 +29,7 @@ double time_of_server(const std::string& process) {
     const bool postgres = text.find("(postgres)") != std::string::npos;
     if (!postgres && text.find("(mysqld)") == std::string::npos &&
         text.find("(mariadbd)") == std::string::npos)
-        return 0; // the server runs elsewhere
+        return 0; // the server is not a local process
     std::istringstream fields(text.substr(text.find(')') + 2));
     std::string skipped;
     for (int field = 3; field < (postgres ? 16 : 14); ++field) fields >> skipped;
@@ -71,8 +72,7 @@ Processor ProcessorTime::spent() {
     if (server_.empty()) return {client, 0};
     if (!database_.postgres()) return {client, time_of_server(server_) - before_.server};
     static_cast<void>(test::eventually([&] { return sessions_of(database_) <= sessions_; }));
-    std::this_thread::sleep_for(
-        std::chrono::milliseconds(50)); // until their processes have ended, too
+    std::this_thread::sleep_for(std::chrono::milliseconds(50)); // lets the backend processes exit
     return {client, time_of_server(server_) - before_.server};
 }
 

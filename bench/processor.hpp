@@ -1,4 +1,4 @@
-// Processor time: what a row costs, however busy the machine is otherwise.
+// Measures CPU time, which depends less on other machine load than elapsed time does.
 #pragma once
 
 #include "support/databases.hpp"
@@ -12,18 +12,18 @@ struct Processor {
     double server = 0;
 };
 
-// From its construction on. Counts this process, and the sessions of the database's server that begin and end meanwhile; none where
-// the server runs elsewhere or will not tell.
+// Measures the CPU time of this process and of the database server since construction. Server time
+// is zero if the server is remote or its process id cannot be read.
 class ProcessorTime {
 public:
     explicit ProcessorTime(test::TestDatabase& database);
 
-    // Waits until the sessions have ended that have begun meanwhile.
+    // Returns the CPU time used. On PostgreSQL, first waits for newly opened sessions to end.
     [[nodiscard]] Processor spent();
 
 private:
     test::TestDatabase& database_;
-    std::string server_; // the process that starts its sessions; empty: not known
+    std::string server_; // id of the server's main process; empty if unknown
     long long sessions_ = 0;
     Processor before_;
 };

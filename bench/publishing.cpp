@@ -1,6 +1,7 @@
-// How fast rowq writes many rows in one call, beside what the client libraries offer for it: COPY on PostgreSQL, INSERT of many rows elsewhere.
+// Compares push_many() with a baseline: COPY on PostgreSQL, multi-row INSERT elsewhere.
 //
-//   publishing [--only DATABASE] [--rows N] [--rounds N]   default: 100,000 rows, 5 rounds
+//   publishing [--only DATABASE] [--rows N] [--rounds N]
+//   Defaults: 100,000 rows, 5 rounds
 #include "options.hpp"
 #include "results.hpp"
 
@@ -63,7 +64,7 @@ double seconds(const std::function<void()>& work) {
     return std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
 }
 
-// Rows a second of rowq, and of the bare way.
+// Returns the jobs per second of rowq and of the baseline.
 std::pair<double, double> round(Server server, long long rows) {
     const auto count = static_cast<double>(rows);
     std::pair<double, double> rates;
@@ -77,13 +78,14 @@ std::pair<double, double> round(Server server, long long rows) {
             rowq::Broker broker(url_of(*database));
             rowq::Publisher<std::string> publisher(broker, describe(ClaimStrategy::lease), "q");
             const std::vector<std::string> payloads(static_cast<std::size_t>(rows), payload);
-            publisher.push(payload); // connects, as the bare way has
+            publisher.push(payload); // connects before timing starts, like the baseline
             database->session().run("DELETE FROM jobs");
             rates.first =
                 count / seconds([&] { static_cast<void>(publisher.push_many(payloads)); });
         }
         if (database->session().number("SELECT count(*) FROM jobs") != rows)
-            throw std::runtime_error("rows are missing");
+            throw std::runtime_error(
+                "the table's row count differs from the number of jobs pushed");
     }
     return rates;
 }
@@ -111,8 +113,9 @@ int main(int argc, char** argv) try {
         return 2;
     }
     fmt::print(
-        "Rows a second of {} in one call, median of {} rounds (lowest to highest). The target is 0.9 of the bare way.\n\n"
-        "|            |           rowq, push_many() |           COPY, or INSERT |          rowq / raw |\n"
+        "Jobs per second when pushing {} jobs in one call, median of {} rounds (lowest to "
+        "highest).\n\n"
+        "|            |           rowq, push_many() |           COPY, or INSERT |     rowq / baseline |\n"
         "| ---        |                       ---: |                       ---: |                ---: |\n",
         options->rows, options->rounds);
     for (const auto server : all_servers())

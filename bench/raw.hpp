@@ -1,6 +1,7 @@
-// Bare loops over the tests' table, written straight on the client libraries: what the database and its client can do without rowq.
-// They send the statements that rowq sends, with all roles playing but processed_at. Each returns when `watch` says that it is over, or
-// the table is empty. They throw std::runtime_error with the database's text.
+// Baseline loops that consume the test table directly through the client libraries, to show what is
+// possible without rowq. They send the statements that rowq sends for a table with every column
+// role except processed_at. Each loop returns when `watch` ends the run or the table is empty.
+// Database errors are thrown as std::runtime_error.
 #pragma once
 
 #include "stopwatch.hpp"
@@ -10,25 +11,28 @@
 
 namespace rowq::bench {
 
-// Begin, claim, settlement and commit, each in a trip of its own, or all four in one.
+// Sends begin, claim, ack and commit in four round trips, or pipelined in one.
 template <int trips>
 void postgres_row_lock(const std::string& url, std::size_t workers, Stopwatch& watch);
 
-// A claim and a settlement for each row; or for 500 rows, on one connection whatever the workers.
+// Claim and ack jobs singly or in batches of 500. The batched loop ignores `workers` and uses one
+// connection.
 void postgres_lease_one_by_one(const std::string& url, std::size_t workers, Stopwatch& watch);
 void postgres_lease_500_at_a_time(const std::string& url, std::size_t workers, Stopwatch& watch);
 
-// Lock and row in one trip; settlement, its commit, and then the unlock in the next.
+// Locks the key and claims the job in one round trip, then acks, commits and unlocks in a second.
 void postgres_advisory(const std::string& url, std::size_t workers, Stopwatch& watch);
 
-// The same on MariaDB and MySQL; a lease takes one trip more.
+// The equivalent loops for MariaDB and MySQL, where a lease claim needs one more round trip.
 template <int trips>
 void mysql_row_lock(const std::string& url, std::size_t workers, Stopwatch& watch);
 void mysql_lease_one_by_one(const std::string& url, std::size_t workers, Stopwatch& watch);
 void mysql_lease_500_at_a_time(const std::string& url, std::size_t workers, Stopwatch& watch);
 void mysql_advisory(const std::string& url, std::size_t workers, Stopwatch& watch);
 
-// `url` as rowq takes it, with no option but synchronous=off. One thread, whatever the workers. A transaction settles the last rows, and selects and leases the next.
+// SQLite loops, which ignore `workers` and use one thread. Each transaction acks the previous batch
+// and leases the next. `url` is a rowq connection URL; only synchronous=off is supported as an
+// option.
 void sqlite_1_a_commit(const std::string& url, std::size_t workers, Stopwatch& watch);
 void sqlite_8_a_commit(const std::string& url, std::size_t workers, Stopwatch& watch);
 

@@ -1,4 +1,4 @@
-// The loops on libmariadb, for MariaDB and MySQL: several statements travel in one text.
+// Baseline loops for MariaDB and MySQL, using libmariadb and multi-statement queries.
 #include "loops.hpp"
 #include "raw.hpp"
 
@@ -30,7 +30,7 @@ std::unique_ptr<test::Session> connect(const std::string& url) {
     return session;
 }
 
-// Locks the first due rows that nobody has, found without a lock.
+// Builds a query that finds due jobs with a non-locking read, then locks the first free ones.
 std::string select_due(std::string_view columns, std::string_view due, int limit) {
     return fmt::format(
         "SELECT {0} FROM (SELECT priority AS d1, retry_after AS d2, id AS d3 FROM jobs FORCE INDEX (jobs_claim) "
@@ -63,7 +63,7 @@ std::string list_of(const Rows& rows) {
     return list;
 }
 
-// Its first trip finds and locks the rows, the second one gives them their lease.
+// Each claim takes two round trips: one finds and locks the rows, the other sets their leases.
 void lease(const std::string& url, Stopwatch& watch, int at_once) {
     const auto session = connect(url);
     for (;;) {
@@ -98,7 +98,7 @@ void advisory(const std::string& url, Stopwatch& watch) {
     const auto session = connect(url);
     for (;;) {
         const Rows claimed = session->rows(advisory_claim());
-        if (claimed.empty()) { // others were faster with all that it looked at, or none are left
+        if (claimed.empty()) { // other workers took all candidates, or no jobs are left
             if (session->number("SELECT EXISTS (SELECT 1 FROM jobs WHERE " + due_now() + ")") == 0)
                 return;
             continue;

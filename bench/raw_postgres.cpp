@@ -1,5 +1,6 @@
-// The loops on libpq: pipelines of prepared statements, with binary parameters and results. Limits are part of the statements: for a
-// limit that it does not know, the server plans each claim anew, which takes longer than the claim.
+// Baseline loops for PostgreSQL, using libpq pipelines of prepared statements with binary
+// parameters and results. LIMIT values are literals: with a parameter, the server replans every
+// claim, which takes longer than executing it.
 #include "loops.hpp"
 #include "raw.hpp"
 
@@ -22,14 +23,14 @@ namespace {
 
 constexpr std::int64_t lease = 30'000'000;
 
-// Microseconds since 2000, as the server counts them.
+// Returns the time in PostgreSQL's binary format: microseconds since 2000-01-01.
 std::int64_t now() {
     using namespace std::chrono;
     constexpr sys_days origin = 2000y / January / 1;
     return duration_cast<microseconds>(system_clock::now() - origin).count();
 }
 
-// Integers as the wire has them.
+// Appends an integer in network byte order.
 template <typename Number>
 void append(std::string& bytes, Number number) {
     for (int shift = 8 * (sizeof number - 1); shift >= 0; shift -= 8)
@@ -66,7 +67,7 @@ private:
 class Session {
 public:
     explicit Session(const std::string& url) : connection_(PQconnectdb(url.c_str()), PQfinish) {
-        // As rowq's sessions have it, so that the server plans the same.
+        // Use rowq's session settings so that the server chooses the same plans.
         const Answer set(PQexec(
             connection_.get(),
             "SET enable_seqscan = off; SET enable_sort = off; SET jit = off; SET timezone = 'UTC'"));
@@ -96,19 +97,19 @@ public:
             binary.data(), 1));
     }
 
-    // What was sent since the last one is a transaction of its own, unless it begins or ends one.
+    // Commits the statements sent since the last sync, unless an explicit transaction is open.
     void sync() {
         check(PQpipelineSync(connection_.get()));
         ++syncs_;
     }
 
-    // Syncs, waits for all answers, and returns that of the last statement.
+    // Syncs, waits for all results, and returns the last statement's result.
     Answer trip() {
         sync();
         Answer last(nullptr);
         while (syncs_ > 0) {
             PGresult* result = PQgetResult(connection_.get());
-            if (result == nullptr) continue; // the end of one statement's answer
+            if (result == nullptr) continue; // marks the end of one statement's results
             const auto status = PQresultStatus(result);
             if (status == PGRES_PIPELINE_SYNC) {
                 PQclear(result);
@@ -178,10 +179,10 @@ void lease_one_by_one(const std::string& url, Stopwatch& watch) {
     }
 }
 
-constexpr std::int32_t bigint = 20; // as pg_type numbers them
+constexpr std::int32_t bigint = 20; // type OIDs from pg_type
 constexpr std::int32_t timestamptz = 1184;
 
-// One column of an answer as an array.
+// Encodes a result column of 8-byte values as a binary PostgreSQL array.
 std::string array_of(const Answer& answer, int column, std::int32_t type) {
     std::string bytes;
     for (const std::int32_t each : {1, 0, type, answer.rows(), 1}) append(bytes, each);
@@ -217,7 +218,7 @@ void advisory(const std::string& url, Stopwatch& watch) {
         const std::int64_t instant = now();
         session.send(claim, {"q", instant, "q", instant});
         const Answer claimed = session.trip();
-        if (claimed.null(0, 0)) { // others hold the keys of all that it looked at
+        if (claimed.null(0, 0)) { // no candidate could be locked
             if (claimed.number(0, 1) == 0) return;
             claim = "look further";
             continue;

@@ -1,4 +1,4 @@
-// The loops on sqlite3.
+// Baseline loops for SQLite, using its C API.
 #include "loops.hpp"
 #include "raw.hpp"
 
@@ -34,14 +34,14 @@ public:
         sqlite3_bind_int64(statement_.get(), index, value);
         return *this;
     }
-    // The text must outlast the run.
+    // `value` is not copied and must stay alive until the statement has finished.
     Statement& bind(int index, const std::string& value) {
         sqlite3_bind_text(
             statement_.get(), index, value.data(), static_cast<int>(value.size()), SQLITE_STATIC);
         return *this;
     }
 
-    // False once there are no more rows; then it can run again.
+    // Advances to the next row. After the last row, resets the statement and returns false.
     bool step() {
         const int status = sqlite3_step(statement_.get());
         if (status == SQLITE_ROW) return true;

@@ -1,4 +1,4 @@
-// What was measured, and how it is shown.
+// Benchmark results and their formatting as tables and plots.
 #pragma once
 
 #include "ways.hpp"
@@ -12,35 +12,35 @@ namespace rowq::bench {
 
 struct Measured {
     Way way;
-    std::map<std::size_t, std::vector<Speed>> speeds =
-        {}; // by workers, each round; one where they make no difference
+    // Each round's result, keyed by worker count. Has one key if `way` ignores the worker count.
+    std::map<std::size_t, std::vector<Speed>> speeds = {};
 
-    [[nodiscard]] std::vector<double> rates(std::size_t workers) const; // rows a second
-    [[nodiscard]] Processor a_row(std::size_t workers) const;           // its median cost
+    [[nodiscard]] std::vector<double> rates(std::size_t workers) const; // jobs/s in each round
+    [[nodiscard]] Processor a_row(std::size_t workers) const;           // median CPU time per job
 };
 
-// All ways of one queue, in their order: rowq first.
+// The results of all consumers for one database and claim strategy. rowq comes first.
 struct Queue {
     std::string name;
     std::vector<Measured> ways = {};
 
-    // rowq's rate divided by the other's, round by round: what slows a whole round leaves it as it is.
+    // Divides rowq's rate by that of `other` in each round, so that a slow round cancels out.
     [[nodiscard]] std::vector<double> ratios(const Measured& other, std::size_t workers) const;
 };
 
 [[nodiscard]] double median(std::vector<double> values);
 
-// "1.25 (1.1 to 1.3)": the median, the lowest and the highest.
+// Formats the median and range, for example "1.25 (1.10 to 1.30)".
 [[nodiscard]] std::string shown(std::vector<double> values, int digits);
 
-// A Markdown table, which can be read as it is, too.
+// Returns a Markdown table of the results, aligned to be readable as plain text.
 [[nodiscard]] std::string table_of(const Queue& queue, const std::vector<std::size_t>& workers);
 
-// A table of what is to be reached, as far as it was measured.
+// Returns a table that compares ratios with their targets, omitting unmeasured cases.
 [[nodiscard]] std::string targets_of(
     const std::vector<Queue>& queues, const std::vector<std::size_t>& workers);
 
-// An SVG picture: for each queue, the median rates over the number of workers.
+// Returns an SVG plot of median throughput against worker count.
 [[nodiscard]] std::string plot_of(
     const std::vector<Queue>& queues, const std::vector<std::size_t>& workers);
 

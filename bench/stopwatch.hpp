@@ -1,4 +1,4 @@
-// Counts rows and takes their time, from the first one in work: connecting and preparing are no part of it.
+// Measures throughput. Timing starts at the first job, to exclude connecting and preparing.
 #pragma once
 
 #include <atomic>
@@ -10,11 +10,12 @@ class Stopwatch {
 public:
     using clock = std::chrono::steady_clock;
 
-    // Over after so many rows or, where they are slow, after `longest`.
+    // The run ends after `rows` jobs or after `longest`, whichever comes first.
     explicit Stopwatch(long long rows, clock::duration longest = std::chrono::seconds(2)) noexcept
         : rows_(rows), longest_(longest) {}
 
-    // What every handler calls, and all that it does. `count` is the same in all calls. False once it is over. Safe from any thread.
+    // Records `count` handled jobs and returns false once the run has ended. `count` must be the
+    // same in every call. Thread-safe.
     bool row(long long count = 1) noexcept {
         const auto now = clock::now();
         const long long done = done_ += count;
@@ -23,18 +24,18 @@ public:
         const bool over = done >= rows_ || (start != clock::time_point{} && now - start > longest_);
         if (over && !over_.exchange(true)) {
             seconds_ = std::chrono::duration<double>(now - start).count();
-            counted_ = done - count; // the first ones started the clock
+            counted_ = done - count; // the first batch only started the clock
         }
         return !over;
     }
 
-    // In place of all calls of row(): what somebody else has measured alike.
+    // Stores a result that a peer's script measured. Use instead of row().
     void set(long long rows, double seconds) noexcept {
         done_ = counted_ = rows;
         seconds_ = seconds;
     }
 
-    // Once all threads have ended. Not a number if it is not over.
+    // Call after all threads have finished. Returns NaN if the run has not ended.
     [[nodiscard]] double rows_a_second() const noexcept {
         return static_cast<double>(counted_) / seconds_;
     }

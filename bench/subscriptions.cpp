@@ -1,9 +1,11 @@
-// Whether many lease subscriptions of one broker, each with its own group, work off a table as fast as one does.
+// Compares the throughput of one lease subscription with that of many subscriptions in one broker,
+// each on its own queue of the same table.
 //
-//   subscriptions [--only DATABASE] [--rows N] [--rounds N]   default: 100,000 rows, 3 rounds
+//   subscriptions [--only DATABASE] [--rows N] [--rounds N]
+//   Defaults: 100,000 rows, 3 rounds
 //
-// The rates of one and of many are taken in turns. Rows that follow each other in a group lie far apart in the table; so that this costs all alike, one
-// subscription gets them in such an order, too, by priority.
+// The cases are interleaved. With many queues, consecutive jobs of a queue lie far apart in the
+// table. For fairness, priorities give the single subscription an equally scattered order.
 #include "options.hpp"
 #include "results.hpp"
 
@@ -43,7 +45,8 @@ double rate(Server server, std::size_t subscriptions, long long rows) {
                 })
             .workers(8);
     broker.run();
-    if (errors->count > 0) throw std::runtime_error("errors were reported: this measures nothing");
+    if (errors->count > 0)
+        throw std::runtime_error("the measurement is invalid because the broker reported errors");
     return watch.rows_a_second();
 }
 
@@ -67,7 +70,8 @@ int main(int argc, char** argv) try {
         return 2;
     }
     fmt::print(
-        "Rows a second of {} in all, 8 workers a subscription, median of {} rounds; in brackets, divided by one subscription's.\n\n"
+        "Jobs per second for {} jobs in total, 8 workers per subscription, median of {} rounds. "
+        "In parentheses: the ratio to one subscription.\n\n"
         "|                  |     1 subscription |   100 subscriptions | 1,000 subscriptions |\n"
         "| ---              |               ---: |                ---: |                ---: |\n",
         options->rows, options->rounds);

@@ -1,4 +1,4 @@
-// Medians and their spread, in a table.
+// Computes medians and ranges, and formats the throughput tables.
 #include "results.hpp"
 
 #include <fmt/format.h>
@@ -69,7 +69,7 @@ std::string table_of(const Queue& queue, const std::vector<std::size_t>& workers
         });
     }
     for (const Measured* each : {&queue.ways.front(), &queue.ways.back()})
-        line(fmt::format("us a row, {}", each->way.name), [&](std::size_t count) {
+        line(fmt::format("CPU us, {}", each->way.name), [&](std::size_t count) {
             const Processor cost = each->a_row(count);
             return fmt::format("{:.0f} + {:.0f}", cost.client, cost.server);
         });

@@ -1,4 +1,4 @@
-// What rowq is to reach beside each of the others, and whether it does.
+// Compares rowq's throughput relative to baselines and peers with target ratios.
 #include "results.hpp"
 
 #include <fmt/format.h>
@@ -15,40 +15,40 @@ struct Target {
     std::string_view queue;
     std::size_t workers;
     std::string_view other;
-    double least; // rowq's rate divided by the other's
+    double least; // minimum ratio of rowq's throughput to that of `other`
 };
 
 constexpr std::array targets{
-    Target{"postgresql/row_lock", 1, "raw, four trips", 1.6},
-    Target{"postgresql/row_lock", 4, "raw, four trips", 1.1},
-    Target{"postgresql/row_lock", 8, "raw, four trips", 1.0},
-    Target{"postgresql/lease", 8, "raw, 500 at a time", 1.2},
+    Target{"postgresql/row_lock", 1, "baseline, 4 trips", 1.6},
+    Target{"postgresql/row_lock", 4, "baseline, 4 trips", 1.1},
+    Target{"postgresql/row_lock", 8, "baseline, 4 trips", 1.0},
+    Target{"postgresql/lease", 8, "baseline, batch 500", 1.2},
     Target{"postgresql/lease", 8, "graphile-worker", 3},
     Target{"postgresql/lease", 8, "pg-boss", 10},
-    Target{"postgresql/advisory", 1, "raw", 1.3},
-    Target{"postgresql/advisory", 8, "raw", 1.0},
-    Target{"mariadb/row_lock", 1, "raw, four trips", 1.0},
-    Target{"mariadb/row_lock", 8, "raw, four trips", 1.0},
-    Target{"mariadb/lease", 1, "raw, one by one", 5},
-    Target{"mariadb/lease", 8, "raw, one by one", 5},
-    Target{"mariadb/advisory", 1, "raw", 1.0},
-    Target{"mariadb/advisory", 8, "raw", 1.0},
-    Target{"mysql/row_lock", 1, "raw, four trips", 1.0},
-    Target{"mysql/row_lock", 8, "raw, four trips", 1.0},
-    Target{"mysql/lease", 1, "raw, one by one", 5},
-    Target{"mysql/lease", 8, "raw, one by one", 5},
-    Target{"mysql/advisory", 1, "raw", 1.0},
-    Target{"mysql/advisory", 8, "raw", 1.0},
-    Target{"sqlite/lease", 1, "raw, 1 a commit", 3},
-    Target{"sqlite/lease", 4, "raw, 1 a commit", 3},
-    Target{"sqlite/lease", 8, "raw, 1 a commit", 3},
+    Target{"postgresql/advisory", 1, "baseline", 1.3},
+    Target{"postgresql/advisory", 8, "baseline", 1.0},
+    Target{"mariadb/row_lock", 1, "baseline, 4 trips", 1.0},
+    Target{"mariadb/row_lock", 8, "baseline, 4 trips", 1.0},
+    Target{"mariadb/lease", 1, "baseline, batch 1", 5},
+    Target{"mariadb/lease", 8, "baseline, batch 1", 5},
+    Target{"mariadb/advisory", 1, "baseline", 1.0},
+    Target{"mariadb/advisory", 8, "baseline", 1.0},
+    Target{"mysql/row_lock", 1, "baseline, 4 trips", 1.0},
+    Target{"mysql/row_lock", 8, "baseline, 4 trips", 1.0},
+    Target{"mysql/lease", 1, "baseline, batch 1", 5},
+    Target{"mysql/lease", 8, "baseline, batch 1", 5},
+    Target{"mysql/advisory", 1, "baseline", 1.0},
+    Target{"mysql/advisory", 8, "baseline", 1.0},
+    Target{"sqlite/lease", 1, "baseline, batch 1", 3},
+    Target{"sqlite/lease", 4, "baseline, batch 1", 3},
+    Target{"sqlite/lease", 8, "baseline, batch 1", 3},
 };
 
 } // namespace
 
 std::string targets_of(const std::vector<Queue>& queues, const std::vector<std::size_t>& workers) {
     std::string text =
-        "| rowq on            | workers | beside             | at least | reached             |        |\n"
+        "| case               | workers | compared with      |   target | ratio               |        |\n"
         "| ---                |    ---: | ---                |     ---: |                ---: | ---    |\n";
     for (const Target& target : targets) {
         const auto queue = std::ranges::find(queues, target.queue, &Queue::name);
@@ -60,7 +60,7 @@ std::string targets_of(const std::vector<Queue>& queues, const std::vector<std::
         text += fmt::format(
             "| {:<18} | {:>7} | {:<18} | {:>8} | {:>19} | {:<6} |\n", target.queue, target.workers,
             target.other, target.least, shown(ratios, 2),
-            median(ratios) >= target.least ? "holds" : "missed");
+            median(ratios) >= target.least ? "met" : "missed");
     }
     return text;
 }

@@ -1,13 +1,15 @@
-// How many rows a second rowq works off, beside bare loops that send the same statements, by database, form and number of workers.
+// Compares rowq's throughput with baseline loops that send the same statements, by database, claim
+// strategy and worker count.
 //
-//   throughput [--only DATABASE[/FORM]] [--workers N[,N..]] [--rows N] [--rounds N] [--plot FILE]
+//   throughput [--only DATABASE[/STRATEGY]] [--workers N[,N..]] [--rows N] [--rounds N]
+//              [--plot FILE]
 //
-//   throughput                                             everything: 1, 2, 4, 8 and 16 workers, 3 rounds
-//   throughput --only postgresql/row_lock --workers 8      one cell, in a few seconds
+//   throughput                                          all cases, 1 to 16 workers, 3 rounds
+//   throughput --only postgresql/row_lock --workers 8   one case, in a few seconds
 //
-// Where the machine is busy, look at the processors' time. ROWQ_FSYNC=on: commits wait for the disk, as they
-// do in earnest; tools/servers reads it, too, when it starts PostgreSQL. The table goes to stdout, in Markdown.
-// Rounds of all cells are interleaved, so that a machine that slows down slows all of them.
+// Prints Markdown tables to stdout. On a busy machine, CPU time is more reliable than throughput.
+// ROWQ_FSYNC=on makes commits durable, as in production; tools/servers also reads it when it starts
+// PostgreSQL. Rounds are interleaved so that a machine slowdown affects all cases.
 #include "options.hpp"
 #include "results.hpp"
 
@@ -32,7 +34,7 @@ std::vector<Queue> chosen(const Options& options) {
         const std::string name = queue_of(way.server, way.strategy);
         if (!name.starts_with(options.only)) continue;
         const auto [reason, first] = reasons.try_emplace(way.server, missing(way.server));
-        if (first && reason->second) fmt::print(stderr, "left out: {}\n", *reason->second);
+        if (first && reason->second) fmt::print(stderr, "skipped: {}\n", *reason->second);
         if (reason->second) continue;
         if (queues.empty() || queues.back().name != name) queues.push_back({name});
         queues.back().ways.push_back({way});
@@ -58,7 +60,7 @@ int main(int argc, char** argv) try {
     if (!options) {
         fmt::print(
             stderr,
-            "usage: throughput [--only DATABASE[/FORM]] [--workers N[,N..]] [--rows N] [--rounds N] [--plot FILE]\n");
+            "usage: throughput [--only DATABASE[/STRATEGY]] [--workers N[,N..]] [--rows N] [--rounds N] [--plot FILE]\n");
         return 2;
     }
     auto queues = chosen(*options);
@@ -69,8 +71,9 @@ int main(int argc, char** argv) try {
 
     fmt::print("{}\n", settings());
     fmt::print(
-        "Rows a second, median of {} rounds (lowest to highest); then microseconds of processors that a row takes, here and in "
-        "the server.\n",
+        "Jobs per second, median of {} rounds (lowest to highest). 'CPU us' is the CPU time per "
+        "job in microseconds, as client + server. Baselines are named by round trips per job or "
+        "by batch size.\n",
         options->rounds);
     for (const Queue& queue : queues) fmt::print("\n{}", table_of(queue, options->workers));
     fmt::print("\n{}", targets_of(queues, options->workers));

@@ -1,4 +1,4 @@
-// Rows are worked off by handlers that do nothing.
+// Lists the benchmarked consumers and runs them with empty handlers.
 #include "ways.hpp"
 
 #include "peers.hpp"
@@ -20,13 +20,13 @@ using namespace rowq::test;
 
 namespace {
 
-// PostgreSQL was told when it started.
+// Returns whether SQLite should fsync. The servers get this setting when they start.
 bool sqlite_syncs() {
     const char* fsync = std::getenv("ROWQ_FSYNC");
     return fsync != nullptr && std::string_view(fsync) == "on";
 }
 
-// The first `stuck` rows stay in work, by as many workers more, until the others are done.
+// Consumes jobs with rowq. The first `stuck` jobs each block an extra worker until the run ends.
 template <ClaimStrategy strategy, std::size_t stuck = 0>
 void rowq_loop(const std::string& url, std::size_t workers, Stopwatch& watch) {
     const auto errors = std::make_shared<Errors>();
@@ -42,7 +42,8 @@ void rowq_loop(const std::string& url, std::size_t workers, Stopwatch& watch) {
     };
     broker.subscribe(describe(strategy), "q", handler).workers(workers + stuck);
     broker.run();
-    if (errors->count > 0) throw std::runtime_error("errors were reported: this measures nothing");
+    if (errors->count > 0)
+        throw std::runtime_error("the measurement is invalid because the broker reported errors");
 }
 
 } // namespace
@@ -69,13 +70,13 @@ std::vector<Way> every_way() {
     ways.insert(
         ways.end(),
         {{pg, ClaimStrategy::row_lock, "rowq", true, rowq_loop<ClaimStrategy::row_lock>},
-         {pg, ClaimStrategy::row_lock, "raw, four trips", true, postgres_row_lock<4>},
-         {pg, ClaimStrategy::row_lock, "raw, one trip", true, postgres_row_lock<1>},
+         {pg, ClaimStrategy::row_lock, "baseline, 4 trips", true, postgres_row_lock<4>},
+         {pg, ClaimStrategy::row_lock, "baseline, 1 trip", true, postgres_row_lock<1>},
          {pg, ClaimStrategy::lease, "rowq", true, rowq_loop<ClaimStrategy::lease>},
-         {pg, ClaimStrategy::lease, "raw, one by one", true, postgres_lease_one_by_one},
-         {pg, ClaimStrategy::lease, "raw, 500 at a time", false, postgres_lease_500_at_a_time},
+         {pg, ClaimStrategy::lease, "baseline, batch 1", true, postgres_lease_one_by_one},
+         {pg, ClaimStrategy::lease, "baseline, batch 500", false, postgres_lease_500_at_a_time},
          {pg, ClaimStrategy::advisory, "rowq", true, rowq_loop<ClaimStrategy::advisory>},
-         {pg, ClaimStrategy::advisory, "raw", true, postgres_advisory}});
+         {pg, ClaimStrategy::advisory, "baseline", true, postgres_advisory}});
     if (has_peers()) {
         const auto advisory = ways.end() - 2;
         ways.insert(
@@ -88,21 +89,22 @@ std::vector<Way> every_way() {
         ways.insert(
             ways.end(),
             {{server, ClaimStrategy::row_lock, "rowq", true, rowq_loop<ClaimStrategy::row_lock>},
-             {server, ClaimStrategy::row_lock, "raw, four trips", true, mysql_row_lock<4>},
-             {server, ClaimStrategy::row_lock, "raw, one trip", true, mysql_row_lock<1>},
+             {server, ClaimStrategy::row_lock, "baseline, 4 trips", true, mysql_row_lock<4>},
+             {server, ClaimStrategy::row_lock, "baseline, 1 trip", true, mysql_row_lock<1>},
              {server, ClaimStrategy::lease, "rowq", true, rowq_loop<ClaimStrategy::lease>},
-             {server, ClaimStrategy::lease, "raw, one by one", true, mysql_lease_one_by_one},
-             {server, ClaimStrategy::lease, "raw, 500 at a time", false, mysql_lease_500_at_a_time},
+             {server, ClaimStrategy::lease, "baseline, batch 1", true, mysql_lease_one_by_one},
+             {server, ClaimStrategy::lease, "baseline, batch 500", false,
+              mysql_lease_500_at_a_time},
              {server, ClaimStrategy::advisory, "rowq", true, rowq_loop<ClaimStrategy::advisory>},
-             {server, ClaimStrategy::advisory, "raw", true, mysql_advisory}});
+             {server, ClaimStrategy::advisory, "baseline", true, mysql_advisory}});
     }
 #endif
 #if ROWQ_WITH_SQLITE
     constexpr auto lite = Server::sqlite;
     const auto add = [&](ClaimStrategy strategy, auto run) {
         ways.push_back({lite, strategy, "rowq", true, run});
-        ways.push_back({lite, strategy, "raw, 1 a commit", false, sqlite_1_a_commit});
-        ways.push_back({lite, strategy, "raw, 8 a commit", false, sqlite_8_a_commit});
+        ways.push_back({lite, strategy, "baseline, batch 1", false, sqlite_1_a_commit});
+        ways.push_back({lite, strategy, "baseline, batch 8", false, sqlite_8_a_commit});
     };
     add(ClaimStrategy::row_lock, rowq_loop<ClaimStrategy::row_lock>);
     add(ClaimStrategy::lease, rowq_loop<ClaimStrategy::lease>);

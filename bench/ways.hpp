@@ -1,4 +1,5 @@
-// What is measured: every way to work off a queue, rowq's and the bare loops that it is compared with.
+// The benchmarked consumers. Each Way is rowq, a baseline loop or a peer library, on one database
+// with one claim strategy.
 #pragma once
 
 #include "processor.hpp"
@@ -19,11 +20,11 @@ struct Way {
     test::Server server;
     test::ClaimStrategy strategy;
     std::string_view name;
-    bool by_workers; // false: it is the same with any number of them
+    bool by_workers; // false if `run` ignores the worker count
     void (*run)(const std::string& url, std::size_t workers, Stopwatch& watch);
 };
 
-// Counts the errors, which would mean that nothing worth it was measured; leaves the log empty.
+// Counts error events, which invalidate a measurement. Logs nothing.
 class Errors final : public Observer {
 public:
     void on(const Event& event) noexcept override {
@@ -32,31 +33,32 @@ public:
     std::atomic<int> count{0};
 };
 
-// The address as rowq and the loops should have it.
+// Returns the connection URL, with synchronous=off on SQLite unless ROWQ_FSYNC=on.
 [[nodiscard]] std::string url_of(const test::TestDatabase& database);
 
-// "postgresql/row_lock"
+// Returns the name of a case, for example "postgresql/row_lock".
 [[nodiscard]] std::string queue_of(test::Server server, test::ClaimStrategy strategy);
 
-// By database and form; first rowq, last the loop that it has to keep up with.
+// Returns all consumers grouped by database and claim strategy: rowq, baselines, then peers.
 [[nodiscard]] std::vector<Way> every_way();
 
-// rowq, while the first own_rows of the same subscription are in work and stay so. Needs a connection for each on PostgreSQL.
+// behind_own_rows() returns a rowq consumer whose first `own_rows` jobs stay in flight for the
+// whole run. On PostgreSQL, row locks and advisory locks would need a connection for each.
 inline constexpr int own_rows = 3'000;
 [[nodiscard]] Way behind_own_rows(Way way) noexcept;
 
-// How many rows a table has unless told otherwise: the plans and the speed of claims depend on it.
+// Returns the default table size. The size affects query plans and claim speed.
 [[nodiscard]] long long usual_rows(test::Server server, test::ClaimStrategy strategy) noexcept;
 
-// The databases' versions, and whether their commits wait for the disk.
+// Describes each database's version and durability setting.
 [[nodiscard]] std::string settings();
 
 struct Speed {
     double rows_a_second = 0;
-    Processor a_row; // what one of them costs
+    Processor a_row; // CPU time per job
 };
 
-// Runs it on a database that is ready for it.
+// Measures `way` on a database whose job table is already filled.
 [[nodiscard]] Speed speed_of(
     test::TestDatabase& database, const Way& way, std::size_t workers, long long rows);
 

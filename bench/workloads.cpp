@@ -1,4 +1,4 @@
-// Production-like workloads, each measured beside a reference run without the adverse condition.
+// Production-like workloads, each compared with a reference run without the adverse condition.
 //
 //   workloads [--only TEXT] [--rounds N]
 //
@@ -78,8 +78,8 @@ double low_cap(TestDatabase& database, ClaimStrategy strategy, bool adverse) {
     return work_off(database, strategy, {.max_attempts = adverse ? 2 : 0});
 }
 
-// Pushes 1,000 jobs a second, and returns the p99 wait of first attempts in milliseconds. The backoff
-// is a tenth of the default, so that failing jobs reach all five attempts early in the run.
+// Pushes 1,000 jobs per second and returns the p99 wait of first attempts in milliseconds. The
+// backoff is a tenth of the default, so that failing jobs reach all five attempts early in the run.
 double steady_failures(TestDatabase& database, ClaimStrategy strategy, bool adverse) {
     constexpr std::size_t total = 5'000, per_push = 10;
     std::mutex mutex;
@@ -121,7 +121,7 @@ struct Workload {
     std::string_view name;
     ClaimStrategy strategy;
     std::string_view description;
-    std::string_view target; // for the ratio
+    std::string_view target; // bound on the ratio of the adverse run to the reference run
     double (*measure)(TestDatabase&, ClaimStrategy, bool adverse);
 };
 

@@ -1,4 +1,5 @@
-// graphile_latency.mjs URL JOBS: prints how many microseconds each job took from its being added to its handler, one job at a time.
+// graphile_latency.mjs URL JOBS: adds jobs one at a time and prints each job's push-to-handler
+// latency in microseconds.
 import { makeWorkerUtils, run, Logger } from "graphile-worker";
 
 const [connectionString, jobs] = process.argv.slice(2);

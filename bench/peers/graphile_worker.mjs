@@ -1,4 +1,5 @@
-// graphile_worker.mjs URL WORKERS JOBS: prints how many jobs it did, and in how many seconds. With a local queue and joined completions, its fastest way.
+// graphile_worker.mjs URL WORKERS JOBS: prints the number of handled jobs and the elapsed seconds.
+// Uses graphile-worker's fastest settings: a local queue and batched completions.
 import { makeWorkerUtils, run, Logger } from "graphile-worker";
 import { Watch } from "./watch.mjs";
 

@@ -1,4 +1,5 @@
-// pg_boss.mjs URL WORKERS JOBS: prints how many jobs it did, and in how many seconds. In batches of 500, its fastest way.
+// pg_boss.mjs URL WORKERS JOBS: prints the number of handled jobs and the elapsed seconds. Uses
+// pg-boss's fastest mode: batches of 500.
 import PgBoss from "pg-boss";
 import { Watch } from "./watch.mjs";
 

@@ -1,4 +1,4 @@
-// Counts jobs as rowq's own Stopwatch does: from the first one in work until all are done, or for two seconds.
+// Measures throughput like stopwatch.hpp: from the first job to the last, for at most two seconds.
 export class Watch {
     #rows; #done = 0; #start = 0; #over;
 
@@ -7,7 +7,7 @@ export class Watch {
         this.over = new Promise((resolve) => (this.#over = resolve));
     }
 
-    // False once it is over.
+    // Records `count` handled jobs. Returns false once the run has ended.
     jobs(count) {
         const now = performance.now();
         if (this.#done === 0) this.#start = now;

@@ -1,4 +1,4 @@
-// What the program says, and with which status, when it is asked for what cannot be: one line, nothing lost.
+// Invalid input makes the CLI print a one-line error and exit with the right status, losing no job.
 #include "cli/program.hpp"
 #include "support/databases.hpp"
 #include "support/required.hpp"
@@ -31,7 +31,7 @@ protected:
         Program program(command_line, {"ROWQ_DB=" + database_->url()}, folder.path().string());
         return program.wait();
     }
-    // One line on standard error that holds `text`, and this status.
+    // Expects exit code `status` and a single line on stderr that contains `text`.
     void refused(const std::string& command_line, int status, const std::string& text) {
         const auto ended = run(command_line);
         EXPECT_EQ(ended.status, status) << command_line << "\n" << ended.err;
@@ -43,7 +43,7 @@ protected:
     [[nodiscard]] Session& session() { return database_->session(); }
 
     TemporaryFolder folder;
-    int rows_ = 1; // that must be there at the end
+    int rows_ = 1; // row count that TearDown() expects
 
 private:
     std::unique_ptr<TestDatabase> database_;
@@ -188,7 +188,6 @@ TEST_P(BadInput, options) {
     refused("rowq init --key x", 2, "--key");
 }
 
-// For every option that --help names, so for those to come, too.
 TEST_P(BadInput, a_table_beside_a_file_that_names_its_own) {
     folder.write(
         "rowq.toml",
@@ -197,13 +196,14 @@ TEST_P(BadInput, a_table_beside_a_file_that_names_its_own) {
     refused("rowq push --config rowq.toml --table other --route mail x", 2, "--table");
 }
 
-// What was read so far would pass for the whole.
+// A read error must fail the push, or partial input would be stored as if it were complete.
 TEST_P(BadInput, standard_input_that_cannot_be_read) {
     refused("rowq push < /", 1, "standard input");
     refused("rowq push --lines < /", 1, "standard input");
     refused("rowq push <&-", 1, "standard input");
 }
 
+// Reads the options from --help, so that new options are covered automatically.
 TEST_P(BadInput, options_with_nothing_behind_the_equals_sign) {
     for (const std::string command : {"init", "push", "work", "ls", "stats", "redrive", "purge"}) {
         std::istringstream help(run("rowq --help; rowq " + command + " --help").out);
@@ -231,7 +231,7 @@ TEST_P(BadInput, standard_output_that_cannot_be_written) {
     refused("rowq ls >&-", 1, "standard output");
     refused("rowq stats >/dev/full", 1, "standard output");
     refused("rowq push again >/dev/full", 1, "standard output");
-    rows_ = 2; // the row is there: what failed is the message
+    rows_ = 2; // the push succeeded; only printing its id failed
 }
 
 TEST_P(BadInput, a_worker_whose_events_nobody_reads_any_more_stops) {

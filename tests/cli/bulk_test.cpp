@@ -1,4 +1,4 @@
-// Commands that change many rows at once: dead rows brought back, finished ones deleted.
+// Tests the bulk commands `rowq redrive` and `rowq purge`.
 #include "cli/program_fixture.hpp"
 
 #include <algorithm>
@@ -7,7 +7,7 @@ namespace rowq::test { namespace {
 
 class Redrive : public ProgramTest {
 protected:
-    // Rows whose command fails, each with its number as payload.
+    // Creates dead letters with the payloads 1..rows by running a failing command on them.
     void add_dead(int rows) {
         const std::string count = std::to_string(rows);
         ASSERT_EQ(run("seq " + count + " | rowq push -q --lines").status, 0);
@@ -61,7 +61,7 @@ TEST_P(Redrive, moves_the_rows_that_are_named_and_no_more_than_asked) {
     EXPECT_NE(partly.err.find("--id: 1 of 2"), std::string::npos) << partly.err;
 }
 
-// Where rows tell that they are in work.
+// Covers only the claim strategies where the row itself shows that its job is running.
 class RedriveBesideWorkers : public Redrive {};
 ROWQ_CASES(RedriveBesideWorkers, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::lease ||
@@ -84,7 +84,7 @@ TEST_P(RedriveBesideWorkers, leaves_rows_in_work_alone) {
     EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 2);
 }
 
-// Of tables as a user may have them, without groups; the second has a column of its own.
+// Uses custom tables without a queue column, whose dead letters go to a second table.
 class Bulk : public ProgramTest {
 protected:
     [[nodiscard]] std::string of(
@@ -104,7 +104,7 @@ protected:
             << "[[table]]\nname = \"flat\"\nid = \"nr\"\nretry_after = \"due\"\nattempt = \"tries\"\n"
                "locked_until = \"lease\"\nprocessed_at = \"done\"\npayload = \"payload\"\n";
     }
-    // Rows 1..n as a command left them so many hours ago, and one that is not finished.
+    // Adds `rows` jobs that finished `hours` ago, and one unfinished job.
     void add_finished(int rows, const std::string& hours) {
         session().run(
             "INSERT INTO flat (payload, done) WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1"

@@ -1,4 +1,4 @@
-// What a command finds when it starts, whatever happens to its worker.
+// Tests the input, signals and file descriptors of --exec commands, even if the worker dies.
 #include "cli/program_fixture.hpp"
 #include "support/paths.hpp"
 
@@ -14,12 +14,13 @@ protected:
     static constexpr const char* push_3_mb =
         "head -c 3000000 /dev/zero | tr '\\0' x | rowq push -q";
 
-    // Before a program: it runs on a kernel that refuses "memory_files", "file_watches" or "commands".
+    // Returns a command prefix that makes a system call fail with `error`. `what` is
+    // "memory_files", "file_watches" or "commands".
     [[nodiscard]] static std::string refused(const std::string& what, int error) {
         return helper_program("refusing_kernel") + " " + what + " " + std::to_string(error) + " ";
     }
 
-    // Its one child of its own name, once it sleeps; 0 until then.
+    // Returns the pid of the worker's helper process (its child named rowq), or 0 until it sleeps.
     [[nodiscard]] static pid_t keeper_of(const Program& worker) {
         const std::string sign = "(rowq) S " + std::to_string(worker.pid()) + " ";
         for (const auto& process : std::filesystem::directory_iterator("/proc")) {
@@ -40,10 +41,10 @@ protected:
 class KilledWorkers : public Commands {};
 
 ROWQ_EVERY_CASE(Commands);
-// In the row lock form a dead worker's rows are due at once.
+// With row locks, a dead worker's jobs can be claimed again immediately.
 ROWQ_CASES(KilledWorkers, cases_of(ClaimStrategy::row_lock));
 
-// It leaves its session, so that it outlives its worker, and reads on when that is dead.
+// The command uses setsid to outlive the worker, and reads the rest of its input after the kill.
 TEST_P(Commands, have_their_whole_payload_though_their_worker_was_killed) {
     static_cast<void>(run(push_3_mb));
     const auto worker = start(
@@ -129,7 +130,7 @@ TEST_P(Commands, that_cannot_be_started_cost_their_rows_nothing) {
         const auto worker = start(
             "exec " + refused(what, error) +
             work("--max-attempts 1 --dead-letter failed --exec 'echo >>seen' 2>" + log));
-        ASSERT_TRUE(eventually_says(log, 3)); // it tries again
+        ASSERT_TRUE(eventually_says(log, 3)); // the worker keeps retrying
         worker->signal(SIGTERM);
         EXPECT_EQ(worker->wait().status, 0);
         EXPECT_NE(lines(log)[0].find("goes back unspent"), std::string::npos) << lines(log)[0];
@@ -159,7 +160,7 @@ TEST_P(Commands, are_started_no_more_once_their_keeper_was_killed) {
 TEST_P(Commands, inherit_no_file_of_their_worker) {
     static_cast<void>(run("rowq push -q x"));
     const std::string command = "'cd /proc/$$/fd; echo * >>$OLDPWD/seen'";
-    EXPECT_EQ(run("sh -c " + command).status, 0); // what any command has here
+    EXPECT_EQ(run("sh -c " + command).status, 0); // baseline without rowq
     EXPECT_EQ(run(work("--drain --exec " + command)).status, 0);
     ASSERT_EQ(lines("seen").size(), 2U);
     EXPECT_EQ(lines("seen")[0], lines("seen")[1]);

@@ -1,4 +1,4 @@
-// The program where the system does not tell of what other processes write.
+// The CLI falls back to polling when it cannot watch an SQLite file with inotify.
 #include "cli/program_fixture.hpp"
 #include "support/paths.hpp"
 

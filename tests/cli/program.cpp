@@ -1,5 +1,6 @@
-// The rowq program as a shell would run it.
+// Runs the rowq CLI through a shell.
 #include "cli/program.hpp"
+
 #include "support/paths.hpp"
 
 #include <fcntl.h>
@@ -33,7 +34,8 @@ Program::Program(
     err_ = base + ".err";
     const std::string program = rowq_program();
     const std::string path = "PATH=" + program.substr(0, program.rfind('/')) + ":/usr/bin:/bin";
-    // A command line that begins with "exec" makes the process that is waited for, and signalled, the program itself.
+    // Start the command line with "exec" so that wait() and signal() reach rowq instead of the
+    // shell.
     const std::string text = "cd '" + folder + "' && " + command_line;
     pid_ = fork();
     if (pid_ < 0) throw std::runtime_error("no process");

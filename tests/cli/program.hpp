@@ -1,4 +1,4 @@
-// The rowq program as a shell would run it.
+// Runs the rowq CLI through a shell.
 #pragma once
 
 #include <sys/types.h>
@@ -10,18 +10,19 @@
 namespace rowq::test {
 
 struct Ended {
-    int status = 0; // exit status; 128 + the signal that ended it
+    int status = 0; // exit status, or 128 + the number of the fatal signal
     std::string out;
     std::string err;
 };
 
-// A shell command line; "rowq" is the program, `environment` holds NAME=VALUE. Standard error and output end up in files, so nothing blocks.
+// Runs a shell command line with rowq on the PATH. `environment` holds NAME=VALUE entries. Output
+// goes to files, so the process never blocks on a full pipe.
 class Program {
 public:
     Program(
         const std::string& command_line, const std::vector<std::string>& environment,
         const std::string& folder);
-    ~Program(); // killed if it still runs
+    ~Program(); // kills the process if it is still running
     Program(const Program&) = delete;
     Program& operator=(const Program&) = delete;
 

@@ -1,4 +1,4 @@
-// The fixture of tests of the program: a database with the table that `rowq init` makes, in each form.
+// Fixture for CLI tests: a database set up by `rowq init`, for each claim strategy.
 #pragma once
 
 #include "cli/program.hpp"
@@ -25,7 +25,8 @@ protected:
         const Server server = GetParam().server;
         ROWQ_SKIP_IF(missing(server));
         database_ = make_database(server);
-        // SQLite's fixture has made the file, as the commands but init expect it.
+        // On SQLite, make_database() has created the file, which every command except init
+        // requires.
         const auto init = run("rowq init --claim " + strategy_option());
         ASSERT_EQ(init.status, 0) << init.err;
     }
@@ -35,7 +36,7 @@ protected:
                : GetParam().strategy == ClaimStrategy::row_lock ? "row-lock"
                                                                 : "advisory --key 'job-{id}'";
     }
-    // What rowq work needs to know of the form.
+    // Returns the --key option that `rowq work` needs for advisory locks.
     [[nodiscard]] std::string key() const {
         return GetParam().strategy == ClaimStrategy::advisory ? " --key 'job-{id}' " : " ";
     }
@@ -62,7 +63,7 @@ protected:
         return eventually([&] { return lines(file).size() >= count; });
     }
 
-    // On standard error, where that goes to the file `log`.
+    // Waits for `words` to appear in the file `log`, to which the test must redirect stderr.
     [[nodiscard]] bool eventually_logs(const std::string& words) const {
         return eventually([&] {
             const auto log = lines("log");
@@ -72,7 +73,7 @@ protected:
         });
     }
 
-    // Every process whose number stands in the file.
+    // Expects every process whose pid is listed in `file` to exit.
     void expect_eventually_gone(const std::string& file) const {
         for (const std::string& process : lines(file)) {
             const auto pid = static_cast<pid_t>(std::stol(process));

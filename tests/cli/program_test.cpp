@@ -1,4 +1,4 @@
-// The commands doing what they are for, on every database in every form.
+// Tests normal use of the CLI on every database and claim strategy.
 #include "cli/program_fixture.hpp"
 
 #include <algorithm>
@@ -285,7 +285,8 @@ ROWQ_CASES(FirstProcess, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
 
-// Of a container, for which the kernel has rules of its own.
+// The worker runs as PID 1, as in a container: it inherits orphans and has no default signal
+// actions.
 TEST_P(FirstProcess, reaps_orphans_and_heeds_every_signal) {
     const bool may = run("unshare --pid --fork --mount-proc true").status == 0;
     ROWQ_SKIP_IF(
@@ -298,7 +299,8 @@ TEST_P(FirstProcess, reaps_orphans_and_heeds_every_signal) {
     ASSERT_TRUE(eventually_says("seen", 1)) << "a process that nobody reaps";
     const std::string of_it = " -P " + std::to_string(worker->pid());
     EXPECT_EQ(run("pkill -TERM" + of_it).status, 0);
-    EXPECT_EQ(run("pkill -INT" + of_it).status, 0); // the second ends it at once, not after an hour
+    // A second signal ends the worker without waiting for the grace period.
+    EXPECT_EQ(run("pkill -INT" + of_it).status, 0);
     static_cast<void>(worker->wait());
 }
 

@@ -1,4 +1,4 @@
-// Databases that cannot be reached, and addresses that are none.
+// Invalid connection URLs and unreachable databases.
 #include "support/matrix.hpp"
 #include "support/required.hpp"
 

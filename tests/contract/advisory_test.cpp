@@ -1,4 +1,5 @@
-// The advisory lock form: rows with equal keys one at a time, across tables; what a lost session means.
+// The advisory lock strategy: jobs with equal keys run one at a time, even across tables, and a
+// lost session frees its key.
 #include "support/matrix.hpp"
 
 #include <atomic>
@@ -14,7 +15,7 @@ class Advisory : public QueueTest {};
 
 ROWQ_CASES(Advisory, cases_of(ClaimStrategy::advisory));
 
-// How many rows of each key run now, and the most that ever did.
+// Tracks the number of running jobs per key and the peak concurrency.
 struct Running {
     std::mutex mutex;
     std::map<std::string, int> now;
@@ -223,7 +224,7 @@ TEST_P(
     EXPECT_EQ(count(), 0);
 }
 
-// The two travel together.
+// A settlement and the next claim are sent in one round trip.
 TEST_P(AdvisoryOnServers, a_claim_that_fails_leaves_the_settlement_before_it_as_it_is) {
     add({.id = 1, .account = "a"});
     add({.id = 2, .account = "b"});

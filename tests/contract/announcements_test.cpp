@@ -1,4 +1,4 @@
-// What processes tell each other of rows that have entered, where the server passes it on.
+// Notifications of new jobs between processes, through PostgreSQL's LISTEN/NOTIFY.
 #include "db/database.hpp"
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"
@@ -14,11 +14,11 @@ using namespace std::chrono_literals;
 
 class Announcements : public QueueTest {
 protected:
-    // As a program would that knows nothing of this library.
+    // Sends a notification with plain SQL, like a producer that does not use rowq.
     void announce(const std::string& group) {
         session().run("SELECT pg_notify('jobs', '" + group + "')");
     }
-    // Only an announcement lets it look again.
+    // Subscribes with such a long poll interval that only a notification triggers a claim.
     void never_poll(Broker& broker) const {
         broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(1h);
     }
@@ -35,7 +35,7 @@ TEST_P(Announcements, of_a_group_start_its_rows_without_a_poll) {
     announce("q");
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
     add({.id = 2});
-    announce(""); // all groups
+    announce(""); // An empty payload wakes all queues.
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
 }
 
@@ -58,19 +58,19 @@ ROWQ_CASES(SilentLines, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
-// As behind a firewall that forgets it: nobody is told that the session is gone.
+// Simulates a firewall that drops the listener's connection without informing either end.
 TEST_P(SilentLines, are_found_out_and_replaced) {
     RelayTo between(database());
     Broker broker(between.url(), options().connect_timeout(3s));
     never_poll(broker);
-    // The session that listens is looked at as often as the shortest poll.
+    // The shortest poll interval sets how often the listener's connection is checked.
     broker.subscribe(jobs(), "other", [](const std::string&) {}).poll_interval(1s);
     broker.start();
     ASSERT_TRUE(eventually_reported(Event::Kind::idle, 2));
     between.hold_answers();
     ASSERT_TRUE(eventually([&] { return !recorder->errors(ErrorCode::connect).empty(); }))
         << recorder->troubles();
-    add({.id = 1}); // without an announcement
+    add({.id = 1}); // No notification is sent.
     between.hold_answers(false);
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
 }

@@ -1,4 +1,4 @@
-// Attempts, their cap, and where dead letters go.
+// Attempt counting, max_attempts, and dead-letter destinations.
 #include "support/matrix.hpp"
 
 #include <rowq/json.hpp>
@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 class Attempts : public QueueTest {
 protected:
-    // The columns that a dead letter keeps.
+    // Reads the columns that a dead-letter move must preserve.
     [[nodiscard]] Rows content(const std::string& table) {
         return session().rows(
             "SELECT id, queue, priority, account, payload FROM " + table + " ORDER BY id");
@@ -97,7 +97,7 @@ ROWQ_CASES(AttemptsSpentByClaims, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::row_lock;
            }));
 
-// A row that kills its process never gets to ask for a retry.
+// A job that crashes its process never returns an outcome, so the claim must check max_attempts.
 TEST_P(AttemptsSpentByClaims, above_the_cap_move_the_row_without_running_it) {
     add({.id = 1, .attempt = 3});
     add({.id = 2});

@@ -1,4 +1,4 @@
-// Batches: one call for many rows, and each row settled by its own outcome.
+// Batches: one handler call receives many jobs, and each job is settled by its own outcome.
 #include "support/matrix.hpp"
 
 #include <algorithm>
@@ -12,7 +12,7 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-// Throws for what is no number.
+// A codec that throws if the payload is not a number.
 struct Numbers {
     static int decode(std::string_view payload) { return std::stoi(std::string(payload)); }
 };
@@ -25,7 +25,7 @@ protected:
     void add_rows(int count) {
         for (int id = 1; id <= count; ++id) add({.id = id});
     }
-    // The rows of the first call, in their order; the later calls ack.
+    // The job ids of each handler call, in order.
     struct Seen {
         std::mutex mutex;
         std::vector<std::vector<std::string>> batches;
@@ -38,7 +38,7 @@ protected:
     };
     std::shared_ptr<Seen> seen = std::make_shared<Seen>();
 
-    // True on the first call.
+    // Records the batch. Returns true if it is the first one.
     static bool note(Seen& seen, Deliveries deliveries) {
         const std::lock_guard lock(seen.mutex);
         auto& batch = seen.batches.emplace_back();
@@ -58,7 +58,7 @@ ROWQ_CASES(BatchesOfKeys, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::advisory && c.server != Server::sqlite;
            }));
 
-// Each row takes a connection.
+// With advisory locks, each job of a batch needs its own connection.
 TEST_P(BatchesOfKeys, take_no_more_rows_than_the_pool_has_connections_for) {
     add_rows(10);
     Broker broker(database().url(), options().pool_size(3));
@@ -105,7 +105,7 @@ TEST_P(Batches, settle_each_row_by_its_own_outcome) {
             [seen = seen](Texts rows, Deliveries deliveries) {
                 if (!note(*seen, deliveries)) return std::vector<Outcome>(rows.size(), ack());
                 return std::vector<Outcome>{
-                    ack(), retry_after(1h), dead_letter(), drop(), ack()}; // and one left out
+                    ack(), retry_after(1h), dead_letter(), drop(), ack()}; // Job 6 gets no outcome.
             })
         .max_attempts(5)
         .dead_letter("dead")
@@ -319,7 +319,8 @@ TEST_P(BatchesHeldBySessions, that_are_lost_here_keep_no_other_worker_from_the_r
         .poll_interval(often);
     broker.start();
     ASSERT_TRUE(eventually([&] { return seen->rows() == 3; })) << recorder->troubles();
-    for (std::size_t claims = 1; claims <= 3; ++claims) { // the free worker has them again
+    // Each time the sessions are terminated, the free worker claims the same jobs again.
+    for (std::size_t claims = 1; claims <= 3; ++claims) {
         ASSERT_TRUE(eventually([&] { return recorder->count(Event::Kind::claimed) >= claims; }));
         ASSERT_GT(session().terminate("true"), 0);
     }

@@ -1,4 +1,4 @@
-// Rows that are pushed into a transaction of another library's, on every database that it knows.
+// Pushing jobs inside a SOCI, libpqxx or SQLiteCpp transaction.
 #if ROWQ_WITH_PQXX && ROWQ_WITH_SQLITECPP && ROWQ_WITH_SOCI
 
 #include "db/mysql/url.hpp"

@@ -1,4 +1,4 @@
-// Rows that were claimed together run in claim order.
+// Jobs that were claimed together run in claim order.
 #include "support/matrix.hpp"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// Which rows are claimed, in what order, and never more than are asked for.
+// Which jobs are claimed, in what order, and how many at a time.
 #include "ops/inspect.hpp"
 #include "support/matrix.hpp"
 
@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 
 class Claims : public QueueTest {
 protected:
-    // Runs until every due row of the queue is acked; their ids in the order in which handlers got them.
+    // Runs a broker until `expected` jobs are acked. Returns the job ids in delivery order.
     std::vector<std::string> run_all(const rowq::Table<void>& table, std::size_t expected) {
         std::mutex mutex;
         std::vector<std::string> ids;
@@ -29,7 +29,7 @@ protected:
             .poll_interval(often);
         broker.start();
         EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, expected)) << recorder->troubles();
-        // One more claim, which must find nothing.
+        // Wait for one more claim, which must find nothing.
         const std::size_t waited = recorder->count(Event::Kind::idle);
         EXPECT_TRUE(eventually_reported(Event::Kind::idle, waited + 1));
         broker.stop();
@@ -58,7 +58,7 @@ TEST_P(Claims, come_by_id_alone_where_no_other_role_orders_them) {
     EXPECT_EQ(run_all(jobs(roles), 3), (std::vector<std::string>{"1", "2", "3"}));
 }
 
-// Statistics and claims have one opinion of them.
+// Statistics and claims must agree that a job with a NULL retry_after is due.
 TEST_P(Claims, take_rows_without_an_instant_at_once) {
     const std::string time = of("timestamptz", "TEXT", "datetime(6)");
     for (const bool priority : {false, true}) {
@@ -95,7 +95,7 @@ TEST_P(Claims, leave_rows_that_are_not_claimable) {
     session().run(
         "UPDATE jobs SET locked_until = " + instant_from_now(database(), 3'600) + " WHERE id = 5");
     std::vector<std::string> expected{"4"};
-    if (!lease()) expected.emplace_back("5"); // the column plays no role there
+    if (!lease()) expected.emplace_back("5"); // Only the lease strategy reads locked_until.
     EXPECT_EQ(run_all(jobs({.processed_at = true}), expected.size()), expected);
     EXPECT_EQ(session().column("SELECT id FROM jobs WHERE id < 4 ORDER BY id").size(), 3U);
     EXPECT_EQ(count("attempt <> 1 AND id < 4"), 0);
@@ -137,7 +137,7 @@ TEST_P(Claims, start_a_delayed_row_when_it_is_due) {
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
     broker.stop();
-    EXPECT_GE(started - before, 1'490ms); // SQLite rounds
+    EXPECT_GE(started - before, 1'490ms); // SQLite rounds the due time.
 }
 
 TEST_P(Claims, hold_no_more_rows_than_there_are_workers) {
@@ -278,7 +278,8 @@ ROWQ_CASES(ClaimsBesideSettlements, cases_where([](const Case& c) {
 
 TEST_P(ClaimsBesideSettlements, go_on_while_workers_wait_for_commits) {
     insert_range(session(), 1, 4);
-    const auto other = database().connect(); // lets rows be claimed, but none be deleted
+    // This session's write lock blocks acks but not claims.
+    const auto other = database().connect();
     other->run("BEGIN IMMEDIATE");
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).workers(4);
@@ -294,7 +295,8 @@ ROWQ_CASES(ClaimsOnPostgres, cases_of(Server::postgres));
 
 TEST_P(ClaimsOnPostgres, pass_over_rows_that_plain_sql_has_locked) {
     insert_range(session(), 1, 102);
-    session().run("UPDATE jobs SET account = '1' WHERE id = 102"); // the key of a locked row
+    // Job 102 shares its lock key with a locked row.
+    session().run("UPDATE jobs SET account = '1' WHERE id = 102");
     const auto other = database().connect();
     other->run("BEGIN; SELECT 1 FROM jobs WHERE id <= 100 FOR UPDATE");
     Broker broker = this->broker();

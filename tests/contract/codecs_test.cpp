@@ -1,4 +1,4 @@
-// What handlers take: text, bytes, JSON types, a codec of one's own, and whole rows.
+// Payload types that handlers accept: text, bytes, JSON types, custom codecs and whole rows.
 #include "support/matrix.hpp"
 
 #include <rowq/json.hpp>
@@ -19,7 +19,7 @@ struct Email {
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Email, to, copies)
 
-// Digits in reverse.
+// A codec that stores a number with its digits reversed.
 struct ReversedNumber {
     [[nodiscard]] int decode(std::string_view bytes) const {
         return std::stoi(std::string(bytes.rbegin(), bytes.rend()));
@@ -32,7 +32,7 @@ struct ReversedNumber {
 
 class Codecs : public QueueTest {
 protected:
-    // A push of `value` and what the handler gets of it.
+    // Pushes `value` and returns what the handler receives.
     template <class T, class C = std::nullptr_t>
     [[nodiscard]] std::optional<T> round_trip(const T& value, C codec = {}) {
         std::optional<T> seen;
@@ -107,7 +107,7 @@ TEST_P(Codecs, a_payload_is_seen_without_a_copy_while_its_delivery_lives) {
     EXPECT_EQ(count(), 0);
 }
 
-// What another reader finds: rows pushed as payloads and as bound columns hold the same.
+// Plain SQL sees the same type and content whether a value was pushed as a payload or in row mode.
 TEST_P(Codecs, bytes_are_stored_as_bytes_and_text_as_text) {
     struct Row {
         std::int64_t id = 0;

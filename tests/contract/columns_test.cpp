@@ -1,4 +1,4 @@
-// Members of rows whose types row mode does not know by itself.
+// Row mode with user-defined member types, and typed headers.
 #include "support/matrix.hpp"
 
 #include <rowq/json.hpp>
@@ -137,7 +137,7 @@ TEST_P(Columns, of_types_of_ones_own_come_back_as_they_were_pushed) {
     EXPECT_TRUE(seen[1] == full);
 }
 
-// Each is told with what is wrong, and stops no other.
+// Each undecodable job is reported and does not block the others.
 TEST_P(Columns, that_do_not_decode_follow_the_decode_policy) {
     Broker broker = this->broker();
     static_cast<void>(
@@ -217,7 +217,8 @@ TEST_P(TypedHeaders, that_do_not_decode_follow_the_decode_policy) {
             [&](const std::string&, Delivery delivery) {
                 if (std::get<std::int64_t>(delivery.id()) < 3)
                     static_cast<void>(delivery.headers<Trace>());
-                // Whoever has the delivery by now settles it, whatever the handler throws.
+                // Once the delivery is moved out, its new owner must settle it, even if the handler
+                // throws.
                 kept.emplace(std::move(delivery));
                 static_cast<void>(kept->headers<Trace>());
             })

@@ -1,4 +1,4 @@
-// Serialization failures and deadlocks: done again inside, and nobody hears of them.
+// Serialization failures and deadlocks, which rowq retries internally.
 #include "support/matrix.hpp"
 
 #include <thread>
@@ -8,7 +8,8 @@ namespace rowq::test { namespace {
 
 class Conflicts : public QueueTest {
 protected:
-    // The first two statements of each kind on the table end in a conflict; sequences remember that past the rollback.
+    // Makes two of every three statements that match `events` fail with a serialization error. The
+    // counter is a sequence because sequences survive a rollback.
     void make_conflicts(const std::string& events) {
         session().run(
             "CREATE SEQUENCE met;"
@@ -87,7 +88,7 @@ class ConflictsOfMany : public QueueTest {};
 
 ROWQ_EVERY_CASE(ConflictsOfMany);
 
-// Deadlocks and lock time-outs: whatever the server makes of rows that come and go side by side.
+// Concurrent inserts and deletes may cause deadlocks and lock timeouts, which rowq must retry.
 TEST_P(ConflictsOfMany, workers_and_publishers_reach_nobody) {
     const int pushes = scaled(40);
     Broker broker = this->broker();
@@ -104,7 +105,8 @@ TEST_P(ConflictsOfMany, workers_and_publishers_reach_nobody) {
     }
     const auto rows = static_cast<std::size_t>(pushes) * 8 * 5;
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, rows));
-    // A deadlock ends a row lock, and somebody may be faster to take it than its worker.
+    // A deadlock releases the row lock, so another worker may claim the job before the first one
+    // locks it again.
     const auto taken = row_lock() ? recorder->errors(ErrorCode::lock_lost).size() : 0;
     EXPECT_EQ(recorder->count(Event::Kind::started), rows + taken);
     EXPECT_EQ(recorder->count(Event::Kind::error), taken) << recorder->troubles();

@@ -22,11 +22,11 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-// An io_context with a thread of its own.
+// Runs an io_context on a separate thread.
 class Coroutines : public QueueTest {
 protected:
     void TearDown() override { end(); }
-    // With all coroutines that have not ended.
+    // Destroys the io_context, including all unfinished coroutines.
     void end() {
         if (!context_) return;
         context_->stop();
@@ -118,7 +118,7 @@ TEST_P(Coroutines, that_are_given_up_return_their_rows) {
         .poll_interval(1h);
     broker.start();
     ASSERT_TRUE(eventually([&] { return begun.load(); }));
-    // Else it would come back to an executor that is gone.
+    // Delay the job so that it is not redelivered to the destroyed executor.
     session().run("UPDATE jobs SET retry_after = " + instant_from_now(database(), 3'600));
     end();
     EXPECT_TRUE(eventually_reported(Event::Kind::released));

@@ -1,4 +1,4 @@
-// What a message costs the server, counted: upper bounds, so that no later change spends it again unnoticed.
+// Upper bounds on commits, round trips and threads, to catch performance regressions.
 #include "support/counting_clock.hpp"
 #include "support/matrix.hpp"
 #include "support/postgres_driver.hpp"
@@ -37,7 +37,8 @@ TEST_P(Counts, twenty_rows_and_more_share_a_commit) {
         broker.run();
     }
     ASSERT_EQ(count(), 0);
-    const auto counted = [&] { // each look is a commit, too
+    // Poll the statistics slowly, because each poll also counts as a commit.
+    const auto counted = [&] {
         return session().number(
                    "SELECT n_tup_del FROM pg_stat_user_tables WHERE relname = 'jobs'") >= rows;
     };
@@ -45,17 +46,19 @@ TEST_P(Counts, twenty_rows_and_more_share_a_commit) {
     EXPECT_LT(commits() - before, rows / 20);
 }
 
-// Leases are kept and outcomes settled by threads that all subscriptions share.
+// All subscriptions share the threads that renew leases and settle jobs.
 TEST_P(Counts, a_subscription_more_is_a_worker_more_and_no_other_thread) {
     constexpr int more = 49;
-    std::thread([] {}).join(); // a sanitizer starts one of its own beside the first
+    // Sanitizers start a background thread along with the first user thread. Include it in the
+    // baseline.
+    std::thread([] {}).join();
     const auto before = threads();
     std::ptrdiff_t with_one = 0;
     for (const int subscriptions : {1, 1 + more}) {
         Broker broker(database().url(), options().pool_size(4));
         for (int i = 0; i < subscriptions; ++i)
             broker.subscribe(jobs(), std::to_string(i), [](const std::string&) {})
-                .poll_interval(400ms); // often enough for workers to stay
+                .poll_interval(400ms); // Short enough to keep idle worker threads alive.
         broker.start();
         if (subscriptions == 1) with_one = threads();
         EXPECT_LE(threads(), with_one + subscriptions - 1);
@@ -70,7 +73,7 @@ ROWQ_CASES(RoundTrips, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy != ClaimStrategy::lease;
            }));
 
-// The settlement of a row and the claim of the next travel together.
+// Settling a job and claiming the next one share a round trip.
 TEST_P(RoundTrips, are_as_many_as_rows) {
     constexpr int rows = 200;
     insert_range(session(), 1, rows);
@@ -92,12 +95,12 @@ TEST_P(RoundTrips, are_as_many_as_rows) {
         .drain();
     broker.run();
     ASSERT_EQ(count(), 0);
-    constexpr int others = 5; // of what listens and looks for work
+    constexpr int others = 5; // Allowance for the listener and the idle poller.
     EXPECT_LE(spent.trips, 100 + others);
     EXPECT_LE(spent.statements, (row_lock() ? 4 : 3) * 100 + others);
 }
 
-// What announces rows, and what looks for those that nobody has announced, share their statements among all subscriptions.
+// The listener and the idle poller share their statements among all subscriptions.
 TEST_P(RoundTrips, are_one_a_second_while_a_hundred_subscriptions_have_nothing_to_do) {
     Relay between(option_of(database().url(), "host"), option_of(database().url(), "port"));
     const auto name = session().one("SELECT current_database()");
@@ -127,7 +130,8 @@ ROWQ_CASES(CountsOfKeys, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::advisory;
            }));
 
-// One for the settlement and one for the claim: workers do not get in each other's way.
+// Each job needs one commit to claim and one to settle. Contention between workers must not add
+// more.
 TEST_P(CountsOfKeys, a_message_takes_two_commits_however_many_workers_there_are) {
     constexpr int rows = 3'000;
     for (const std::size_t workers : {8U, 32U}) {

@@ -1,4 +1,4 @@
-// Rows that do not decode: every policy, always reported, never in the way.
+// Undecodable jobs: under every policy they are reported and do not block other jobs.
 #include "support/matrix.hpp"
 
 #include <rowq/json.hpp>
@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 
 class Decoding : public QueueTest {
 protected:
-    // Row 1 cannot be read, row 2 can. Returns once both are settled.
+    // Runs undecodable job 1 and valid job 2. Returns once both are settled or released.
     void run_bad_and_good(Broker& broker, Subscription subscription) {
         add({.id = 1, .payload = "{\"secret\":"});
         add({.id = 2, .payload = "{}"});
@@ -111,7 +111,7 @@ TEST_P(Decoding, a_row_that_always_fails_leaves_the_others_alone) {
     EXPECT_EQ(count("id = 1"), 1);
 }
 
-// Ids that are texts, in tables that may let in what no id can be.
+// Tables with a text id column that may contain invalid ids, such as NULL or binary data.
 class UndecodableIds : public QueueTest {
 protected:
     void create(const std::string& id_rule = "", const std::string& options = "") {
@@ -138,7 +138,7 @@ ROWQ_EVERY_CASE(UndecodableIds);
 
 TEST_P(UndecodableIds, are_skipped_reported_once_and_block_nothing) {
     create();
-    // NULL sorts before texts, bytes after them.
+    // In SQLite, NULL sorts before text and blobs sort after it.
     if (sqlite())
         for (const char* id : {"x'00ff'", "CAST(x'ff41' AS TEXT)", "CAST(x'610062' AS TEXT)"})
             add_text(id);
@@ -151,7 +151,7 @@ TEST_P(UndecodableIds, are_skipped_reported_once_and_block_nothing) {
     if (refused) {
         EXPECT_EQ(refused->code(), ErrorCode::schema) << refused->what();
         EXPECT_NE(std::string(refused->what()).find("id"), std::string::npos);
-        return; // refused at start: a queue that never starts is not blocked
+        return; // Rejecting the table at startup is also acceptable.
     }
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
     add_text("'c'");
@@ -202,7 +202,7 @@ TEST_P(UndecodableIdsOnSqlite, are_counted_in_tables_without_rowid) {
 
 TEST_P(UndecodableIds, are_not_texts_of_any_content) {
     create("NOT NULL");
-    // MySQL and MariaDB take blanks at an end for nothing.
+    // MySQL and MariaDB ignore trailing spaces when comparing text.
     const std::string blank = mysql() ? "x" : " ";
     const std::vector<std::string> ids{"''",     "'" + blank + "'", "'0017'",
                                        "'a''b'", "'Zoë'",           "'1e3'"};

@@ -1,4 +1,5 @@
-// Handlers that own their delivery: settled later, from anywhere, or dropped.
+// Handlers that take ownership of their delivery, to settle it later from any thread or destroy it
+// unsettled.
 #include "support/matrix.hpp"
 
 #include <deque>
@@ -9,7 +10,7 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-// Deliveries on their way from handlers to whoever settles them.
+// A thread-safe queue that passes deliveries from handlers to the test.
 class Shelf {
 public:
     void put(Delivery delivery) {
@@ -218,13 +219,14 @@ TEST_P(Deferred, deliveries_kept_past_their_broker_are_refused_as_closed_and_dro
     EXPECT_EQ(count("locked_until IS NULL"), 2);
 }
 
-// Whoever settles while the broker goes is either in time or refused.
+// A settle() that races with the broker's destruction either commits or throws.
 TEST_P(Deferred, deliveries_settled_while_their_broker_goes_are_done_or_refused) {
     constexpr int rows = 20;
     insert_range(session(), 1, rows);
     Shelf shelf;
     std::atomic<int> done{0};
-    std::atomic<int> unknown{0}; // given up with their connection, after the commit was sent
+    // Counts settlements whose connection was closed after the commit was sent.
+    std::atomic<int> unknown{0};
     std::vector<std::jthread> settlers;
     {
         Broker broker(database().url(), options().grace(0ms));
@@ -272,7 +274,7 @@ class DeferredLeases : public Deferred {};
 
 ROWQ_CASES(DeferredLeases, cases_of(ClaimStrategy::lease));
 
-// A handler that hands its delivery on is done with it: its worker is free.
+// A worker is free as soon as its handler returns, even if the delivery is not settled yet.
 TEST_P(DeferredLeases, deliveries_in_work_do_not_keep_a_worker) {
     insert_range(session(), 1, 50);
     Broker broker = this->broker();
@@ -337,7 +339,7 @@ TEST_P(DeferredByLease, deliveries_leave_workers_free_for_rows_that_have_failed)
     while (shelf.size() > 0) shelf.take().settle(ack());
 }
 
-// Should the process end, the others would have spent it without being seen.
+// If such jobs were prefetched, a crash would use up their last attempt without running them.
 TEST_P(DeferredByLease, deliveries_spend_no_last_attempt_before_a_worker_is_free) {
     insert_range(session(), 1, 10);
     Gate gate;

@@ -1,4 +1,5 @@
-// Servers that speak PostgreSQL's protocol and differ: PostgreSQL stands for them, with a table that is called otherwise.
+// Custom dialects for PostgreSQL-compatible servers. The tests use PostgreSQL with a renamed table,
+// so a statement works only if the dialect has rewritten it.
 #if ROWQ_WITH_POSTGRES
 
 #include "support/matrix.hpp"

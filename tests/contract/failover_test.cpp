@@ -102,7 +102,8 @@ private:
 // What a worker is doing when its server is demoted.
 enum class AtDemotion { idle, running, running_batch, running_transaction, running_unreplicated };
 
-// A broker with its own table. Jobs have one attempt, so any blame dead-letters them.
+// A broker with its own table. Jobs have one attempt, so any error that counts as a job failure
+// dead-letters them.
 struct FailoverWorker {
     FailoverWorker(const std::string& url, std::string name, ClaimStrategy claim, AtDemotion doing)
         : table(std::move(name)),

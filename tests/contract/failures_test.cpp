@@ -1,4 +1,4 @@
-// Handlers that throw, and the policies that answer.
+// Handlers that throw, and failure policies.
 #include "support/matrix.hpp"
 
 #include <algorithm>
@@ -9,7 +9,8 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-// Stands for all that may throw inside a settlement: the next look but so many of the thread that asked for it does.
+// Injects an exception into a settlement. After break_after(n), now() succeeds n times on the
+// calling thread and then throws once.
 class BrittleClock final : public Clock {
 public:
     static void break_after(int looks) { looks_left() = looks + 1; }
@@ -213,7 +214,7 @@ TEST_P(Failures, of_any_kind_inside_a_settlement_are_told_and_the_row_comes_back
             jobs(), "q",
             [&](const std::string&, const Delivery&) {
                 const int run = runs++;
-                // A worker of the lease form looks once, and goes on to claim.
+                // With leases, the worker reads the clock only once before its next claim.
                 if (run < 2) BrittleClock::break_after(lease() ? 0 : run);
             })
         .poll_interval(often)
@@ -259,7 +260,8 @@ TEST_P(Failures, of_any_kind_while_a_delivery_is_dropped_are_told) {
             jobs(), "q",
             [&](const std::string&, Delivery delivery) {
                 if (runs++ > 0) return delivery.settle(ack());
-                // Breaks the worker's next claim in forms that need no clock to drop it.
+                // If the claim strategy releases the job without reading the clock, the worker's
+                // next claim fails instead.
                 BrittleClock::break_after(0);
             })
         .poll_interval(often);

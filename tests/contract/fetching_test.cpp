@@ -1,4 +1,4 @@
-// Rows whose content a statement of the user's reads.
+// Jobs whose content is read by a custom `fetch` statement.
 #include "support/matrix.hpp"
 
 #include <mutex>

@@ -1,4 +1,4 @@
-// Fifo groups: one row in work at a time, in claim order, whoever claims.
+// FIFO groups: one job is in flight at a time, in claim order, across all brokers.
 #include "support/matrix.hpp"
 
 #include <algorithm>
@@ -18,7 +18,7 @@ class Fifo : public QueueTest {
 protected:
     [[nodiscard]] rowq::Table<void> fifo() const { return jobs({.fifo = true}); }
 
-    // Subscribes to a group; what starts is noted.
+    // Subscribes to FIFO group "q" and records which jobs start and whether they overlap.
     Subscription work(Broker& broker, std::function<Outcome(const Delivery&)> handler) {
         return broker
             .subscribe(
@@ -44,7 +44,7 @@ protected:
         return eventually([&] { return started() == ids; });
     }
 
-    // Three more claims found nothing.
+    // Waits until three more claims have found nothing.
     [[nodiscard]] bool waits_on() {
         const auto waited = recorder->count(Event::Kind::idle);
         return eventually_reported(Event::Kind::idle, waited + 3);
@@ -65,7 +65,7 @@ ROWQ_CASES(FifoBesideRenewals, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::lease && c.server != Server::sqlite;
            }));
 
-// Its holder may stand still in the middle of a renewal.
+// The row may be locked because the lease holder has stalled in the middle of a renewal.
 TEST_P(FifoBesideRenewals, a_group_waits_for_an_ended_lease_that_is_locked) {
     add({.id = 1});
     add({.id = 2, .priority = -1});
@@ -232,7 +232,7 @@ TEST_P(FifoByLease, asks_for_an_index_that_finds_the_row_in_work) {
     EXPECT_EQ(warnings(), std::vector<std::string>{});
 }
 
-// All groups by one subscription.
+// One subscription consumes all FIFO groups.
 class FifoAll : public Fifo {
 protected:
     Subscription work_all(Broker& broker, std::function<void(const Delivery&)> handler) {
@@ -262,7 +262,7 @@ protected:
         return started_;
     }
 
-    std::size_t most = 0; // groups at once
+    std::size_t most = 0; // Peak number of groups running concurrently.
 
 private:
     std::mutex mutex_;
@@ -299,7 +299,7 @@ TEST_P(FifoAll, groups_run_side_by_side_each_in_its_order_whoever_claims) {
 class FifoAllByLease : public FifoAll {};
 ROWQ_CASES(FifoAllByLease, cases_of(ClaimStrategy::lease));
 
-// Else its holder, once it goes on, would renew it beside the other.
+// Otherwise a stalled holder could resume and renew its lease while another job of the group runs.
 TEST_P(FifoAllByLease, an_ended_lease_is_cleared_before_another_row_of_its_group_runs) {
     add({.id = 1});
     add({.id = 2, .priority = -1});

@@ -1,5 +1,6 @@
-// Many groups read by one subscription that hardly ever polls: what it is told of must suffice.
-// Without a due time, since a wake-up that may have come before it is followed by a second look.
+// A subscription to many FIFO groups must find every job through wake-ups alone, without polling.
+// The tables omit retry_after: with it, a wake-up is followed by a second poll in case the job was
+// not due yet, which could hide a lost wake-up.
 #include "support/matrix.hpp"
 
 #include <string>
@@ -10,7 +11,7 @@ using namespace std::chrono_literals;
 
 class FifoWakes : public QueueTest {
 protected:
-    // Each row runs twice: it comes back at once, by its outcome or after an exception.
+    // Retries the first attempt immediately and acks the second, so each job runs twice.
     static Outcome second_time(const Delivery& delivery) {
         return delivery.attempt() > 1 ? ack() : retry();
     }

@@ -40,7 +40,7 @@ protected:
             session().run(warning.substr(warning.find("CREATE INDEX")));
     }
 
-    // Checks every search, first with ten delayed jobs and then with a backlog. Half of the finished
+    // Checks every search, first with ten delayed jobs and then with a backlog. Half the finished
     // rows share the group of the unfinished ones; the others have a group each.
     void expect_few_reads(const Roles& roles, const std::string& queue = "q") {
         const auto opened = open(roles, queue);
@@ -59,7 +59,7 @@ protected:
     detail::SubscriptionOptions subscription;
 
 private:
-    // Inserts rows in their final state: updates would leave dead index entries that count as reads.
+    // Inserts rows in their final state: updates would leave dead index entries counted as reads.
     void fill(
         long long rows, const std::string& queue_and_account, const std::string& due,
         const std::string& processed) {

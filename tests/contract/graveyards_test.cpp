@@ -1,4 +1,4 @@
-// Dead letters that move to another table: they arrive whole, or stay where they are.
+// Dead-letter tables: a job either moves with all its columns or stays in its original table.
 #include "support/matrix.hpp"
 
 #include <string>

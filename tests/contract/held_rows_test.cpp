@@ -1,4 +1,5 @@
-// Where claims start: rows held at the head, or not due yet at a better priority, cost no claim a walk, and none is forgotten there.
+// The claim cursor: claims do not rescan in-flight jobs or delayed jobs of higher priority, yet
+// never miss a job before the cursor.
 #include "support/claiming.hpp"
 #include "support/matrix.hpp"
 #include "support/sqlite_steps.hpp"
@@ -12,7 +13,7 @@ protected:
     [[nodiscard]] Claiming claiming(const Roles& roles = {}) {
         return {database(), jobs(roles), "q", 30};
     }
-    // Claims and acks this many rows, each due row being its id.
+    // Claims and acks jobs, expecting the ids `first` to `last` in order.
     void work_off(Claiming& claims, int first, int last) {
         for (int id = first; id <= last; ++id) {
             auto held = claims.next();
@@ -20,7 +21,7 @@ protected:
             claims.settle(std::move(held));
         }
     }
-    // Every third row stays in work.
+    // Checks the claim order of 60 jobs while leaving every third one in flight.
     void expect_in_order(const Roles& roles, const std::string& change = "SELECT 1") {
         session().run("DELETE FROM jobs");
         insert_range(session(), 1, 60);
@@ -31,7 +32,8 @@ protected:
         std::string order = roles.priority ? "priority, " : "";
         order += roles.retry_after ? "retry_after, id" : "id";
         const auto expected = session().column("SELECT id FROM jobs ORDER BY " + order);
-        if (mysql()) { // it would lock all rows without an index for this very order
+        // Without an index for exactly this order, MySQL would lock all rows.
+        if (mysql()) {
             drop_claim_index(database());
             session().run("CREATE INDEX jobs_claim ON jobs(queue, " + order + ")");
         }
@@ -145,7 +147,7 @@ class HeldKeys : public HeldRows {};
 
 ROWQ_CASES(HeldKeys, cases_of(ClaimStrategy::advisory));
 
-// Many rows, so that claims start behind those that they have passed over.
+// Uses enough jobs for the claim cursor to move past the skipped ones.
 TEST_P(HeldKeys, that_come_free_let_the_first_of_their_rows_go_next) {
     for (const int id : {1, 2, 40}) add({.id = id, .account = "busy"});
     for (int id = 3; id < 40; ++id) add({.id = id});
@@ -200,7 +202,7 @@ TEST_P(KeptKeys, by_a_trigger_leave_the_rows_behind_them_their_turn) {
 
 class HeldRowsOnSqlite : public HeldRows {
 protected:
-    // Steps of a claim and its settlement, one of a hundred.
+    // Returns the SQLite VM steps per claim and settlement, averaged over 100 jobs.
     [[nodiscard]] long long steps(Claiming& claims) {
         const auto before = SqliteSteps::count();
         for (int i = 0; i < 100; ++i) claims.settle(claims.next());
@@ -210,7 +212,8 @@ protected:
 
 ROWQ_CASES(HeldRowsOnSqlite, cases_of(Server::sqlite));
 
-// Walked once by each claim they would cost some 20 steps each, and the looks at the head are few.
+// Rescanning would cost each claim about 20 steps per in-flight job. The bound allows for
+// occasional scans from the head of the queue.
 TEST_P(HeldRowsOnSqlite, cost_no_claim_a_walk) {
     const int rows = scaled(1'000);
     insert_range(session(), 1, rows + 200);
@@ -238,7 +241,8 @@ ROWQ_CASES(RowsOfOneKey, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::advisory;
            }));
 
-// However many are asked for: a walk past all of them would cost 20 steps each.
+// A claim that has found a job does not scan all other jobs of that key to fill its batch. Doing so
+// would cost about 20 steps per row.
 TEST_P(RowsOfOneKey, are_not_walked_past_with_one_in_hand) {
     constexpr int rows = 10'000;
     insert_range(session(), 1, rows);
@@ -252,13 +256,13 @@ TEST_P(RowsOfOneKey, are_not_walked_past_with_one_in_hand) {
 
 class HeldRowsOnPostgres : public HeldRows {
 protected:
-    // Nobody else is to read the table.
+    // Disables autovacuum, whose reads would distort the statistics.
     void SetUp() override {
         HeldRows::SetUp();
         if (!IsSkipped()) session().run("ALTER TABLE jobs SET (autovacuum_enabled = false)");
     }
 
-    // Blocks of the table and its indexes that a claim and its settlement look at, one of a hundred.
+    // Returns the table and index blocks accessed per claim and settlement, averaged over 100 jobs.
     [[nodiscard]] long long blocks() {
         const auto done = [&] {
             return session().number(
@@ -269,13 +273,15 @@ protected:
                 "SELECT heap_blks_hit + heap_blks_read + idx_blks_hit + idx_blks_read FROM "
                 "pg_statio_user_tables WHERE relname = 'jobs'");
         };
-        session().run("SELECT pg_stat_force_next_flush()"); // what filled the table is not to count
+        // Flush the statistics now to exclude the work of filling the table.
+        session().run("SELECT pg_stat_force_next_flush()");
         const auto before = count(), done_before = done();
         {
             auto claims = claiming();
             for (int i = 0; i < 100; ++i) claims.settle(claims.next());
         }
-        EXPECT_TRUE(eventually([&] { return done() >= done_before + 100; })) // handed in at its end
+        // The claiming sessions flush their statistics when they end.
+        EXPECT_TRUE(eventually([&] { return done() >= done_before + 100; }))
             << done() << " of " << done_before;
         return (count() - before) / 100;
     }
@@ -304,7 +310,7 @@ TEST_P(HeldRowsOnPostgres, cost_no_more_where_they_are_not_due_at_better_priorit
     EXPECT_LT(blocks(), 150);
 }
 
-// Its statements are planned while it is empty, and nobody counts it afterwards.
+// The statements are planned while the table is empty, and it is never analyzed afterwards.
 TEST_P(HeldRowsOnPostgres, are_not_read_in_a_table_that_has_grown) {
     const auto entries = [&] {
         return session().number(
@@ -320,7 +326,8 @@ TEST_P(HeldRowsOnPostgres, are_not_read_in_a_table_that_has_grown) {
         insert_range(session(), 11, 100'000);
         work_off(claims, 11, 110);
     }
-    EXPECT_TRUE(eventually([&] { // until the sessions have handed in their counts
+    // Wait until the sessions have flushed their statistics.
+    EXPECT_TRUE(eventually([&] {
         return session().number(
                    "SELECT n_tup_del FROM pg_stat_user_tables WHERE relname = 'jobs'") >= 110;
     }));

@@ -1,4 +1,5 @@
-// Holds: within a process, between processes, and when a holder dies or stands still.
+// File locks for SQLite: within a process, between processes, and when the holder is killed or
+// suspended.
 #include "db/ofd_file_locks.hpp"
 #include "db/sqlite/file.hpp"
 #include "support/child.hpp"
@@ -29,7 +30,8 @@ protected:
     std::string url = "sqlite:" + path;
     DatabasePtr database = open_file(path);
 
-    // What the kernel has not yet given back after a kill comes back soon, not at once.
+    // Retries the lock for up to 30 s, because the kernel does not free a killed process's locks
+    // immediately.
     std::optional<FileLock> hold_soon(std::uint64_t number) {
         const auto until = std::chrono::steady_clock::now() + 30s;
         std::optional<FileLock> hold;
@@ -153,7 +155,7 @@ TEST_F(FileLocks, two_databases_of_a_process_share_their_holds) {
     EXPECT_TRUE(second->file_locks()->try_lock(2));
 }
 
-// Closing one user's database must not let go of what the other holds.
+// Closing one Database must not release the locks of another Database on the same file.
 TEST_F(FileLocks, closing_one_database_keeps_the_holds_of_the_other) {
     DatabasePtr second = open_file(path);
     ASSERT_TRUE(second->file_locks()->try_lock(2));
@@ -208,7 +210,8 @@ TEST_F(FileLocks, a_replaced_folder_is_noticed_and_no_row_is_taken_twice) {
     for (const std::uint64_t number : {std::uint64_t{2}, std::uint64_t{3}, same_file})
         EXPECT_TRUE(error_of([&] { (void)database->file_locks()->try_lock(number); })) << number;
     keeper.say("3");
-    EXPECT_EQ(keeper.line(), "held"); // given back by the process that noticed
+    // This process released lock 3 when it detected the replaced directory.
+    EXPECT_EQ(keeper.line(), "held");
 }
 
 TEST_F(FileLocks, what_cannot_be_opened_is_named) {

@@ -1,4 +1,4 @@
-// What subscriptions without work cost, counted.
+// Upper bounds on the threads, connections and polls of idle subscriptions.
 #include "support/counting_clock.hpp"
 #include "support/matrix.hpp"
 #include "support/threads.hpp"
@@ -15,7 +15,7 @@ class Idle : public QueueTest {};
 
 ROWQ_EVERY_CASE(Idle);
 
-// Nothing wakes them: each finds the row when it looks for one.
+// No notifications are sent, so each job must be found by polling.
 TEST_P(Idle, subscriptions_share_threads_and_statements_and_still_find_each_row) {
     constexpr int subscriptions = 100;
     const auto before = threads();
@@ -32,7 +32,7 @@ TEST_P(Idle, subscriptions_share_threads_and_statements_and_still_find_each_row)
             const auto connections = session().number(
                 "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND "
                 "backend_type = 'client backend'");
-            return connections <= 12; // ten of the pool, the listener's, and the test's
+            return connections <= 12; // 10 pooled, 1 for the listener, 1 for the test.
         };
         EXPECT_TRUE(eventually(few_connections)) << "closed ones take a while to go";
     }
@@ -53,7 +53,7 @@ class IdleBesideLocks : public QueueTest {};
 
 ROWQ_CASES(IdleBesideLocks, cases_of(Server::postgres));
 
-// Somebody changes the table: no mistake, and no reason to stop looking.
+// A table lock, as taken by a migration, is not an error and must not stop polling.
 TEST_P(IdleBesideLocks, subscriptions_wait_for_their_table_without_a_word) {
     const auto clock = std::make_shared<CountingClock>();
     Broker broker(database().url(), options().clock(clock));
@@ -61,7 +61,8 @@ TEST_P(IdleBesideLocks, subscriptions_wait_for_their_table_without_a_word) {
     broker.start();
     ASSERT_TRUE(eventually_reported(Event::Kind::idle));
     const auto with_worker = threads();
-    static_cast<void>(eventually(3s, [&] { return threads() < with_worker; })); // or it was gone
+    // Wait for the idle worker thread to exit. A timeout is fine: it may have exited already.
+    static_cast<void>(eventually(3s, [&] { return threads() < with_worker; }));
     session().run("BEGIN");
     session().run("LOCK TABLE jobs");
     const int looks = clock->looks;

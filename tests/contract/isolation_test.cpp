@@ -1,4 +1,4 @@
-// Isolation levels: which a database has, and what runs at them.
+// Isolation levels: which ones each database supports, and which one a settlement uses.
 #include "support/matrix.hpp"
 
 #include <array>
@@ -27,7 +27,8 @@ TEST_P(IsolationOfTables, is_refused_where_the_database_lacks_the_level) {
     }
 }
 
-// Marks enter indexes, where PostgreSQL finds more conflicts than there are, and MySQL makes claims wait for each other.
+// Setting processed_at writes index entries. That causes false serialization conflicts on
+// PostgreSQL and makes claims wait for each other on MySQL.
 TEST_P(IsolationOfTables, lets_settlements_meet_whose_rows_stay) {
     const int rows = scaled(mysql() ? 500 : 2'000);
     insert_range(session(), 1, rows);
@@ -39,7 +40,8 @@ TEST_P(IsolationOfTables, lets_settlements_meet_whose_rows_stay) {
     }
     EXPECT_TRUE(eventually([&] { return count("processed_at IS NULL") == 0; }));
     for (auto& each : brokers) each.stop();
-    // With a transaction that meets another its row lock ends, and somebody may be faster to take it than its worker.
+    // A conflict aborts the transaction and releases its row lock, so another worker may claim the
+    // job before the first one locks it again.
     const auto taken = row_lock() ? recorder->errors(ErrorCode::lock_lost).size() : 0;
     EXPECT_EQ(recorder->count(Event::Kind::started), static_cast<std::size_t>(rows) + taken);
     EXPECT_EQ(recorder->count(Event::Kind::error), taken) << recorder->troubles();
@@ -47,7 +49,7 @@ TEST_P(IsolationOfTables, lets_settlements_meet_whose_rows_stay) {
 
 class IsolationOfSettlements : public QueueTest {
 protected:
-    // As a trigger sees it.
+    // Runs one job and returns the isolation level of its ack, as recorded by a trigger.
     template <class Handler>
     [[nodiscard]] std::string level_of(const Roles& roles, Handler handler) {
         add({.id = 1});

@@ -1,4 +1,4 @@
-// Many rows in one call: exact, and all or none whatever ends it.
+// Large push_many() calls write each job exactly once, and are atomic even when interrupted.
 #include "support/child.hpp"
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"
@@ -16,7 +16,7 @@ namespace rowq::test { namespace {
 
 const int many = scaled(100'000);
 
-// Lengths differ, and there is what statements would have to quote.
+// Returns a payload of varying length with characters that need escaping in SQL.
 std::string text_of(int number) {
     return std::to_string(number) + R"( 'it''s' "ü" \' ?1 $1 %s )" +
            std::string(static_cast<std::size_t>(number % 97), '\n');
@@ -60,7 +60,8 @@ std::vector<int> numbers_to(int last) {
 
 TEST_P(LargePushes, write_each_row_once_and_in_order) {
     Broker broker = this->broker();
-    const auto numbers = numbers_to(many + 1'234); // which no insert of many rows divides
+    // The count is not a multiple of any multi-row INSERT size.
+    const auto numbers = numbers_to(many + 1'234);
     expect_each_once(numbers, push(broker, numbers, [](int) {}));
 }
 
@@ -86,7 +87,7 @@ TEST_P(LargePushes, are_told_the_ids_that_they_came_with) {
     EXPECT_EQ(session().one("SELECT payload FROM jobs WHERE id = 9997"), "1");
 }
 
-// The server counts ids for several calls at a time.
+// The server may interleave the ids that it generates for concurrent calls.
 TEST_P(LargePushes, side_by_side_are_told_their_own_ids) {
     Broker broker = this->broker();
     constexpr int calls = 4;
@@ -158,7 +159,8 @@ TEST_P(LargePushesToServers, leave_nothing_when_their_sessions_end_halfway) {
     EXPECT_EQ(count(), 0);
 }
 
-// The server may have committed them, so they are not written again. Another session's row keeps it from committing until its answers are held back.
+// If the reply to the commit is lost, the jobs may exist, so the push must not be retried. A
+// conflicting row in another session delays the commit until the relay withholds replies.
 TEST_P(LargePushesToServers, say_so_when_nobody_told_whether_they_were_committed) {
     session().run(
         of("ALTER TABLE jobs ADD CONSTRAINT once UNIQUE (payload) DEFERRABLE INITIALLY DEFERRED",

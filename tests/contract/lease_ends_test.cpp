@@ -1,4 +1,4 @@
-// Leases that end although somebody works on their rows, and those beside them, which must not.
+// Leases that expire while their jobs run. Other leases must not be affected.
 #include "support/matrix.hpp"
 
 #include <atomic>
@@ -15,7 +15,8 @@ class LeaseEnds : public QueueTest {};
 
 ROWQ_CASES(LeaseEnds, cases_of(ClaimStrategy::lease));
 
-// Two brokers; what one of them works on for longer than a lease, the other must leave alone, whatever becomes of the leases beside it.
+// Two brokers. Whatever happens to the lease of job 1, the first broker must keep renewing job 2 so
+// that the second broker never claims it.
 class LeasesSideBySide : public QueueTest {
 protected:
     void SetUp() override {
@@ -44,7 +45,7 @@ protected:
         gate_2_.open();
     }
 
-    // Row 2 comes into work now and stays there while its lease is renewed twice.
+    // Starts job 2 and checks that it stays with its worker through two lease renewals.
     void expect_row_2_is_kept() {
         add({.id = 2});
         ASSERT_TRUE(eventually([&] { return runs_of_2_ == 1; }));
@@ -129,7 +130,7 @@ TEST_P(LeaseEnds, are_told_when_they_come_before_a_renewal_and_the_row_may_still
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
 }
 
-// Two hours pass between the claim and its answer, once.
+// Simulates a slow claim: the first reading after the claim commits is two hours ahead.
 class ClockOfASlowAnswer final : public Clock {
 public:
     explicit ClockOfASlowAnswer(TestDatabase& database) : session_(database.connect()) {}
@@ -188,7 +189,8 @@ TEST_P(LeasesBesideALockedTable, are_settled_while_it_is_locked) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 600)) << recorder->troubles();
 }
 
-// Each renewal of the locked table waits for half of what the other's leases have left, and there are two.
+// Two subscriptions renew leases in the locked table. Each may wait for half of the other table's
+// remaining lease time, so their waits must not add up.
 TEST_P(LeasesBesideALockedTable, are_renewed_while_it_is_locked) {
     create_table(database(), "others");
     Gate gate;

@@ -1,4 +1,4 @@
-// The lease form: token, renewal, and what a lost lease means.
+// The lease strategy: fencing tokens, renewal and lost leases.
 #include "support/matrix.hpp"
 
 #include <atomic>
@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 
 class Leases : public QueueTest {
 protected:
-    // Another holder, as far as the row can tell.
+    // Overwrites the lease of job 1, as if another broker had claimed it.
     void take_over(int seconds) {
         session().run(
             "UPDATE jobs SET locked_until = " + instant_from_now(database(), seconds) +
@@ -140,7 +140,7 @@ TEST_P(Leases, that_are_taken_over_stop_the_handler_and_refuse_its_ack) {
     EXPECT_EQ(recorder->count(Event::Kind::settled), 0U);
 }
 
-// Takes its time with each settlement, on the thread that settles.
+// An observer that slows down the settling thread on every settlement.
 class SlowReader final : public Observer {
 public:
     void on(const Event& event) noexcept override {
@@ -152,7 +152,7 @@ public:
 };
 
 TEST_P(Leases, whose_outcomes_pile_up_make_the_workers_wait) {
-    const int rows = 6'000; // far more than may be on their way
+    const int rows = 6'000; // Far above the limit on pending settlements.
     insert_range(session(), 1, rows);
     const auto reader = std::make_shared<SlowReader>();
     Broker broker(database().url(), options().observer(reader));
@@ -166,7 +166,8 @@ class LateSettlement : public Leases {};
 
 ROWQ_CASES(LateSettlement, cases_of(ClaimStrategy::lease));
 
-// No renewal comes between: only the token can tell.
+// The lease is too long for a renewal to occur, so only the settlement's token check detects the
+// takeover.
 TEST_P(LateSettlement, of_every_kind_changes_nothing) {
     const Roles roles{.processed_at = true};
     const std::vector<Outcome> outcomes{ack(), drop(), retry(), retry_after(1h), dead_letter()};
@@ -282,7 +283,7 @@ TEST_P(LeasesOnSqlite, begin_when_the_row_is_written_not_when_the_claim_queued_u
     add({.id = 1});
     session().run("BEGIN IMMEDIATE");
     broker.start();
-    std::this_thread::sleep_for(1500ms); // longer than a lease
+    std::this_thread::sleep_for(1500ms); // Longer than the lease.
     session().run("COMMIT");
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
     EXPECT_EQ(recorder->all(Event::Kind::started).at(0).attempt, 1) << "spent without a run";

@@ -1,4 +1,4 @@
-// Somebody works in some rows of the table for long, by hand perhaps.
+// Another session, such as an operator's, holds row locks on some jobs for a long time.
 #include "support/matrix.hpp"
 
 #include <string>
@@ -44,7 +44,8 @@ TEST_P(LockedRows, are_settled_once_they_are_free_and_the_others_at_once) {
     EXPECT_EQ(recorder->count(Event::Kind::started), static_cast<std::size_t>(rows));
 }
 
-// One that has few attempts left is run when nothing else is in work, for a while after the start.
+// A job that is suspected of causing a crash runs only when no other job is in flight. A blocked
+// ack must not delay a job that has few attempts left.
 TEST_P(LockedRows, keep_no_row_waiting_that_is_to_run_alone) {
     add({.id = 1});
     Gate gate;
@@ -65,7 +66,7 @@ TEST_P(LockedRows, keep_no_row_waiting_that_is_to_run_alone) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
 }
 
-// The lease of that row ends by itself.
+// The worker need not wait to release a locked row, because its lease expires anyway.
 TEST_P(LockedRows, keep_no_worker_that_gives_them_back) {
     add({.id = 1});
     Gate gate;
@@ -87,7 +88,7 @@ TEST_P(LockedRows, keep_no_worker_that_gives_them_back) {
     unlock();
 }
 
-// Where the next row comes with the settlement, and only so many of these may go on at a time.
+// With advisory locks, each worker settles its own job and claims the next in the same round trip.
 class SettledOneByOne : public LockedRows {};
 
 ROWQ_CASES(SettledOneByOne, cases_where([](const Case& c) {

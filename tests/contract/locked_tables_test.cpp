@@ -1,4 +1,5 @@
-// Somebody locks a table as a whole, as whoever changes it does: what is read from others goes on, leases included.
+// While one table is locked, as during a migration, claims, renewals and settlements on other
+// tables continue.
 #include "support/matrix.hpp"
 
 #include <algorithm>
@@ -10,7 +11,7 @@ using namespace std::chrono_literals;
 
 class LockedTable : public QueueTest {
 protected:
-    // "others", whose row 1 stays in work until the gate opens.
+    // Subscribes to a new table "others", whose job 1 runs until `others_` opens.
     void subscribe_to_others(Broker& broker) {
         create_table(database(), "others");
         insert(session(), {.id = 1, .payload = "long"}, "others");
@@ -24,7 +25,7 @@ protected:
             .poll_interval(often)
             .lease(lease_);
     }
-    // Each with one row in work until the gate opens, and a worker that looks for more.
+    // Adds subscriptions that each have one job running until `jobs_` opens and one polling worker.
     void subscribe_to_jobs(Broker& broker) {
         for (int i = 1; i <= subscriptions_; ++i) {
             const std::string group = "g" + std::to_string(i);
@@ -43,7 +44,7 @@ protected:
         return eventually([&] { return end() != last; });
     }
 
-    // MySQL waits for locks in whole seconds.
+    // MySQL's lock timeouts are whole seconds.
     const int subscriptions_ = mysql() ? 12 : 40;
     const std::chrono::milliseconds lease_ = short_lease * (mysql() ? 4 : 3);
     Gate jobs_;
@@ -64,7 +65,7 @@ TEST_P(LockedTable, keeps_neither_renewals_nor_settlements_of_others_waiting) {
     const auto foreign = database().connect();
     lock_table(*foreign);
     for (int i = 0; i < 2; ++i) ASSERT_TRUE(eventually_renewed());
-    jobs_.open(); // their outcomes wait for the table
+    jobs_.open(); // The acks of these jobs block on the table lock.
     for (int i = 2; i <= 4; ++i) {
         insert(session(), {.id = i}, "others");
         ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, static_cast<std::size_t>(i) - 1))
@@ -85,7 +86,7 @@ ROWQ_CASES(ClaimsWithALockLimit, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy != ClaimStrategy::lease;
            }));
 
-// Set by the database's owner: it would end claims again and again, and nobody would know.
+// A lock_timeout set on the database must be reported, or claims would keep failing unnoticed.
 TEST_P(ClaimsWithALockLimit, tell_when_it_ends_them) {
     session().run("DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET lock_timeout = 100', "
                   "current_database()); END $$");

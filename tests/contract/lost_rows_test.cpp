@@ -1,4 +1,5 @@
-// Rows that a handler works on though what held them is gone: nobody can keep another process from them, but this one runs none twice at a time.
+// Jobs whose lease or lock is lost while their handler runs. Another process may claim them, but
+// this process never runs the same job twice concurrently.
 #include "support/matrix.hpp"
 
 #include <algorithm>
@@ -12,7 +13,8 @@ namespace rowq::test { namespace {
 
 class LostRows : public QueueTest {
 protected:
-    // As an operator's mistake or a broken network would.
+    // Clears the leases or terminates the sessions of `number` jobs, simulating an operator's
+    // mistake or a network failure.
     void take_rows_away(int number) {
         if (lease())
             return session().run(
@@ -26,7 +28,7 @@ protected:
         long long ended = 0;
         ASSERT_TRUE(eventually_in_innodb([&] {
             return (ended += terminate_sessions(session(), holders)) >=
-                   number; // a claim may be under way, too
+                   number; // A session in the middle of a claim may be terminated too.
         }));
     }
     [[nodiscard]] bool eventually_acked(const std::string& row) const {
@@ -60,7 +62,8 @@ TEST_P(LostRows, run_again_here_once_their_handler_has_ended) {
     broker.start();
     ASSERT_TRUE(eventually_reported(Event::Kind::started, 2));
     take_rows_away(2);
-    for (const int id : {3, 4, 5}) { // each claimed behind them
+    // These jobs come after the lost ones in claim order.
+    for (const int id : {3, 4, 5}) {
         add({.id = id, .account = "c"});
         ASSERT_TRUE(eventually_acked(std::to_string(id))) << recorder->troubles();
     }
@@ -105,7 +108,7 @@ TEST_P(LostRowsOfWriters, keep_no_others_waiting) {
 
 class LostRowsOfBatches : public LostRows {
 protected:
-    // One commit takes row 1 away and adds the others, so that one claim finds them all.
+    // Frees job 1 and adds the other jobs in one commit, so that a single claim finds them all.
     void take_row_1_away_and_add(std::initializer_list<int> ids) {
         const auto foreign = database().connect();
         foreign->run("BEGIN");

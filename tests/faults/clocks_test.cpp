@@ -1,4 +1,4 @@
-// Hosts whose clocks are wrong, and jump: with the database's clock none of that matters.
+// Skew and jumps of a host's clock have no effect when rowq uses the database clock.
 #include "support/workers.hpp"
 
 #include <string>
@@ -13,7 +13,7 @@ protected:
             {"skew_s", std::to_string(skew)},
             {"jump_s", std::to_string(jump)}};
     }
-    // A row that is due so many seconds from now, by the server's clock.
+    // Adds a job that is due in `seconds`, by the server's clock.
     void add_due(long long id, double seconds) {
         session().run(
             "INSERT INTO jobs(id, retry_after, account, payload) VALUES(" + std::to_string(id) +

@@ -1,4 +1,4 @@
-// Processes that are killed, stopped or kill themselves with rows in work.
+// Tests worker processes that are killed, suspended or crash with jobs in flight.
 #include "support/workers.hpp"
 
 #include <algorithm>
@@ -50,7 +50,7 @@ TEST_P(Crashes, in_the_middle_of_the_work_lose_and_repeat_nothing) {
     const WorkerArguments arguments{{"workers", "4"}, {"sleep_us", "300"}, {"lease_ms", "5000"}};
     for (int round = 1; round <= 4; ++round) {
         const auto victim = start(arguments);
-        // By the table: who is killed between a commit and its history leaves many rows out of that.
+        // Measure progress in the table: a kill just after a commit leaves jobs out of the history.
         ASSERT_TRUE(eventually([&] { return count() <= rows - rows * round / 8; }));
         kill(*victim);
     }
@@ -111,7 +111,8 @@ TEST_P(
     EXPECT_EQ(history().problems(30), "");
 }
 
-// All that is in work at a crash comes back together. In the advisory form claims under way can take what it has freed, and spend more attempts.
+// All jobs in flight during a crash are redelivered together. With advisory locks, claims still
+// running on the server can take the freed jobs and spend extra attempts.
 TEST_P(CrashesThatSpendAnAttempt, by_some_rows_cost_those_of_other_workers_not_their_last) {
     insert_range(session(), 1, 100);
     const int cap = advisory() ? 5 : 2;
@@ -129,7 +130,7 @@ TEST_P(CrashesThatSpendAnAttempt, by_some_rows_cost_those_of_other_workers_not_t
     EXPECT_EQ(session().column("SELECT id FROM jobs ORDER BY id"), to_blame);
 }
 
-// Each row of a batch spends an attempt when its process dies.
+// Every job of a batch spends an attempt when the process dies.
 TEST_P(CrashesThatSpendAnAttempt, by_one_row_of_a_batch_cost_no_other_row_its_last) {
     insert_range(session(), 1, 30);
     const WorkerArguments arguments{
@@ -157,7 +158,7 @@ class CrashesWithLeases : public Crashes {};
 
 ROWQ_CASES(CrashesWithLeases, cases_of(ClaimStrategy::lease));
 
-// A process that stands still past its lease does not know that it has lost its rows.
+// A process that is suspended until its leases expire does not know that it has lost its jobs.
 TEST_P(CrashesWithLeases, that_are_only_a_long_sleep_end_with_one_owner) {
     insert_range(session(), 1, 5);
     const auto sleeper = start({{"workers", "5"}, {"until", gate_file()}, {"lease_ms", "3000"}});
@@ -165,7 +166,7 @@ TEST_P(CrashesWithLeases, that_are_only_a_long_sleep_end_with_one_owner) {
     const auto stopped_at = monotonic_ns();
     sleeper->signal(SIGSTOP);
     const auto other = start({{"workers", "5"}, {"lease_ms", "3000"}});
-    open_gate(); // for the other, too
+    open_gate(); // both processes share the gate
     ASSERT_TRUE(eventually_empty());
     sleeper->signal(SIGCONT);
     ASSERT_TRUE(eventually([&] {
@@ -182,7 +183,7 @@ TEST_P(CrashesWithLeases, that_are_only_a_long_sleep_end_with_one_owner) {
     for (const HistoryLine& line : history.all("settled")) EXPECT_EQ(line.pid, other->pid());
 }
 
-// Nobody has taken its row, but the group went on with an urgent one.
+// No worker took over the suspended job, but its FIFO group continued with a higher-priority one.
 TEST_P(CrashesWithLeases, that_are_only_a_long_sleep_lose_the_group_to_another_row) {
     push({.id = 1});
     const WorkerArguments arguments{{"fifo", "one"}, {"until", gate_file()}, {"lease_ms", "3000"}};

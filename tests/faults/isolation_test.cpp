@@ -1,4 +1,4 @@
-// Every isolation level: conflicts between transactions reach nobody, and each row runs once.
+// At every isolation level, rowq handles transaction conflicts itself and finishes each job once.
 #include "support/workers.hpp"
 
 #include <string>
@@ -8,7 +8,7 @@ namespace rowq::test { namespace {
 
 class IsolationLevels : public FaultTest {
 protected:
-    // Those that the server has.
+    // Returns the isolation levels that the server supports.
     [[nodiscard]] std::vector<std::string> levels() const {
         if (sqlite()) return {"serializable"};
         std::vector<std::string> all{"read_committed", "repeatable_read", "serializable"};
@@ -16,7 +16,7 @@ protected:
         return all;
     }
 
-    // Two processes of four workers each; rows arrive while they claim and settle.
+    // Runs two processes of four workers each, and inserts jobs while they claim and settle.
     void share(long long first, long long rows, const std::string& level) {
         const WorkerArguments arguments{{"workers", "4"}, {"isolation", level}};
         const auto one = start(arguments), other = start(arguments);
@@ -32,7 +32,8 @@ protected:
             EXPECT_EQ(history().count("start"), static_cast<std::size_t>(first + rows - 1));
             return;
         }
-        // A conflict ends a row lock, and somebody may be faster to take it than its worker.
+        // A conflict releases the row lock, and another worker may claim the job before it is
+        // locked again.
         long long taken = 0;
         for (const auto& error : history().all("error")) {
             const bool may =

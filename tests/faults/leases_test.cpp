@@ -1,4 +1,4 @@
-// A lease is renewed for as long as its handler works, whatever becomes of the leases beside it. Seen from other processes.
+// A lease is renewed while its handler runs, whatever happens to the process's other leases.
 #include "support/workers.hpp"
 
 namespace rowq::test { namespace {
@@ -7,14 +7,15 @@ using namespace std::chrono_literals;
 
 class LeasesOfAProcess : public FaultTest {
 protected:
-    // One that works on row 1, and has a worker to spare.
+    // Starts a process that runs job 1 and has one free worker.
     void start_keeper() {
         add({.id = 1});
         keeper_ = start(arguments_);
         ASSERT_TRUE(eventually_running(*keeper_, 1));
     }
 
-    // Row 2 comes into the keeper's work now and stays there while its lease is renewed twice, while another process takes whatever it can get.
+    // Starts job 2 in keeper_ and expects it to stay there for two renewals while another process
+    // competes for jobs.
     void expect_row_2_is_kept() {
         add({.id = 2});
         ASSERT_TRUE(eventually_started("2", *keeper_));
@@ -24,7 +25,7 @@ protected:
             const std::string last = end;
             ASSERT_TRUE(eventually([&] { return (end = end_of_row_2()) != last; }));
         }
-        // One more than the keeper could take.
+        // Add one job more than keeper_ could take, so the other process must get one.
         add({.id = 3});
         add({.id = 4});
         ASSERT_TRUE(eventually([&] { return history().running(other_->pid()) > 0; }))
@@ -93,7 +94,7 @@ TEST_P(LeasesBesideAnAck, are_renewed_while_it_waits_for_a_lock) {
                    "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() "
                    "AND wait_event_type = 'Lock' AND query LIKE 'DELETE%'") == "1";
     })) << "its ack is not blocked";
-    // Until there is nothing left to renew: what comes then must wake the renewer.
+    // Wait until there is nothing left to renew, so that the next lease has to wake the renewer.
     ASSERT_TRUE(eventually(
         [&] { return count("locked_until < " + instant_from_now(database(), 0)) == 1; }));
     expect_row_2_is_kept();

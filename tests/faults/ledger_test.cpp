@@ -1,4 +1,4 @@
-// What handlers write in their rows' transactions is there exactly once, whichever workers and servers die meanwhile.
+// Writes in a job's transaction are committed exactly once, even if workers and servers crash.
 #include "support/private_server.hpp"
 #include "support/workers.hpp"
 
@@ -16,16 +16,17 @@ protected:
         if (crashes() && !missing(GetParam().server)) server_.emplace(GetParam().server);
         FaultTest::SetUp();
         if (IsSkipped() || HasFatalFailure()) return;
-        // No key, so that a row can be there twice.
+        // The table has no unique key, so that duplicate writes are visible.
         session().run("CREATE TABLE ledger(job bigint, worker bigint, attempt bigint)");
     }
 
-    // Of its own, which under a sanitizer would take longer than the rest, and which no proxy knows.
+    // Whether the test crashes a private server. That is too slow under a sanitizer, and the proxy
+    // cannot reach such a server.
     [[nodiscard]] virtual bool crashes() const {
         return !sqlite() && slowdown == 1 && std::getenv("ROWQ_TEST_POSTGRES_PROXY") == nullptr;
     }
 
-    // The server is back when this returns.
+    // Returns once the server has restarted.
     void crash_server() {
         server_->crash();
         database().forget_session();
@@ -35,8 +36,9 @@ protected:
         return eventually([&] { return session().number("SELECT count(*) FROM ledger") >= rows; });
     }
 
-    // Each row that is not there exactly once, with who wrote it. elsewhere: rows that a handler without a transaction ran to its end, and
-    // whether their ack is known to be committed; they are not there, or, if that is not known, need not be.
+    // Lists the jobs that are not in the ledger exactly once, with their writers. `elsewhere` holds
+    // jobs completed by a handler that does not write to the ledger. If the value is true, that ack
+    // is known to be committed and the job must be absent; otherwise it may be absent.
     [[nodiscard]] std::string problems(int rows, const std::map<long long, bool>& elsewhere = {}) {
         std::map<long long, std::string> writers;
         std::map<long long, int> times;
@@ -70,7 +72,7 @@ TEST_P(Ledger, has_every_row_exactly_once_while_workers_are_killed) {
         {"workers", "4"}, {"ledger", "1"}, {"sleep_us", "50000"}, {"lease_ms", "1000"}};
     std::vector<std::unique_ptr<Worker>> workers;
     for (int i = 0; i < 4; ++i) workers.push_back(start(arguments));
-    std::minstd_rand random(7); // NOLINT: the same each time
+    std::minstd_rand random(7); // NOLINT: reproducible
     for (int kill_number = 1; kill_number <= kills; ++kill_number) {
         ASSERT_TRUE(eventually_written(rows / (kills + 1) * kill_number)) << kill_number;
         if (crashes() && kill_number % 30 == 0) crash_server();
@@ -104,10 +106,10 @@ TEST_P(ServerCrashes, lose_no_row_and_finish_none_twice) {
     for (int round = 1; round <= 2; ++round) {
         const auto enough = static_cast<std::size_t>(rows * round / 4);
         ASSERT_TRUE(eventually([&] { return history().count("settled") >= enough; })) << round;
-        crash_server(); // claims and settlements are on their way
+        crash_server(); // with claims and settlements in flight
     }
     ASSERT_TRUE(eventually_empty()) << "rows are stuck";
-    crash_server(); // nothing is
+    crash_server(); // with idle workers
     insert_range(session(), rows + 1, rows + 10);
     ASSERT_TRUE(eventually_empty()) << "the brokers did not come back";
     for (const auto& worker : {&plain, &writer}) {

@@ -1,4 +1,4 @@
-// Sessions that the server ends while handlers run and while claims go on.
+// Tests recovery when the server terminates sessions during handlers and claims.
 #include "support/workers.hpp"
 
 #include <map>
@@ -23,7 +23,7 @@ TEST_P(OutagesInLeaseForm, do_not_cost_a_lease_its_ack) {
     ASSERT_TRUE(eventually_running(*worker, 50));
     const std::string name = session().one("SELECT current_database()");
     const auto elsewhere = make_database(Server::postgres);
-    // Nobody gets in for a while, and everybody inside is thrown out.
+    // Reject new connections and terminate the existing ones.
     elsewhere->session().run("ALTER DATABASE " + name + " ALLOW_CONNECTIONS false");
     terminate_sessions(session());
     open_gate();
@@ -53,7 +53,7 @@ TEST_P(Outages, again_and_again_end_with_every_row_finished) {
     ASSERT_TRUE(eventually_empty());
     worker->signal(SIGTERM);
     EXPECT_TRUE(worker->ends_well());
-    // A commit whose answer was lost leaves no line of its own, so only what must never happen is checked.
+    // A commit whose reply was lost is missing from the history, so check only for duplicate acks.
     std::map<std::string, int> finished;
     for (const HistoryLine& line : history().all("settled")) {
         if (line.rest != "ack") continue;

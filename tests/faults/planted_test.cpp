@@ -1,11 +1,11 @@
-// The history shows what it is there to show: workers with a fault on purpose are found out.
+// Validates the history checker: it must detect workers with deliberate bugs.
 #include "support/workers.hpp"
 
 namespace rowq::test { namespace {
 
 class PlantedFaults : public FaultTest {
 protected:
-    // With all that they have to write.
+    // Stops the workers gracefully, so that their history is complete.
     void end(const std::vector<Worker*>& workers) {
         open_gate();
         ASSERT_TRUE(eventually_empty());
@@ -30,7 +30,8 @@ TEST_P(PlantedFaults, a_worker_that_minds_no_group_is_found_out) {
 
 class PlantedRenewals : public PlantedFaults {};
 
-// MySQL and MariaDB tell no tokens: rowq looks at them before it lets one's own statement renew anything.
+// This bug cannot be planted on MySQL or MariaDB, where rowq checks the lease tokens itself before
+// it runs a custom renewal.
 ROWQ_CASES(PlantedRenewals, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::lease &&
                       (c.server == Server::postgres || c.server == Server::sqlite);

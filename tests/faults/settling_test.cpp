@@ -1,4 +1,4 @@
-// Processes that are killed between the end of a handler and the word that its outcome is committed.
+// Kills workers after a handler has returned but before the commit of its outcome is confirmed.
 #include "support/postgres_driver.hpp"
 #include "support/relay.hpp"
 #include "support/workers.hpp"
@@ -11,14 +11,15 @@ class CrashesWhileSettling : public FaultTest {
 protected:
     static constexpr int rows = 20;
 
-    // All rows are in work of one process, whose handlers wait at the gate.
+    // Starts one process that runs all jobs, with its handlers blocked at the gate.
     [[nodiscard]] std::unique_ptr<Worker> start_all(const std::string& url) {
         insert_range(session(), 1, rows);
         if (mysql())
             session().run(
                 "CREATE TRIGGER held_up BEFORE DELETE ON jobs FOR EACH ROW SET @held_up = " +
                 gate_ + " + RELEASE_LOCK(DATABASE())");
-        // It has seen the queue's end, so that no claim takes the connection that a settlement needs.
+        // The extra worker finds the queue empty, so no later claim takes a connection that a
+        // settlement needs.
         auto victim = start(
             {{"workers", std::to_string(rows + 1)},
              {"poll_ms", "60000"},
@@ -28,7 +29,8 @@ protected:
         return victim;
     }
 
-    // From now on, until told otherwise. On MySQL, whoever locks a table waits for the transactions that have rows of it.
+    // Blocks settlements until let_settlements_go(). MySQL uses a named lock in a trigger, because
+    // a table lock would wait for the transactions that hold row locks.
     void hold_settlements_up() {
         if (mysql()) return session().run("DO " + gate_);
         lock_table(session(), Lock::against_writers);
@@ -43,19 +45,20 @@ protected:
         return eventually([&] { return history().count("end") == rows; });
     }
 
-    // A server goes on with what it was sent.
+    // Terminates all other sessions: a server keeps executing statements after their client has
+    // died.
     [[nodiscard]] bool eventually_alone() {
         return eventually([&] {
             if (sqlite()) return true;
             if (postgres())
-                session().run("SELECT pg_stat_clear_snapshot()"); // a transaction keeps one
+                // Statistics are cached for the duration of a transaction.
+                session().run("SELECT pg_stat_clear_snapshot()");
             return terminate_sessions(session()) == 0;
         });
     }
 
     void expect_the_rest_to_be_done() {
-        if (lease())
-            session().run("UPDATE jobs SET locked_until = NULL"); // they would end after 30 s
+        if (lease()) session().run("UPDATE jobs SET locked_until = NULL"); // skip the 30 s wait
         const auto heir = start({{"workers", "4"}});
         ASSERT_TRUE(eventually_empty());
         heir->signal(SIGTERM);
@@ -92,7 +95,7 @@ TEST_P(CrashesBehindALine, behind_the_commit_run_none_of_its_rows_again) {
     const auto victim = start_all("postgresql://rowq@" + between.host_and_port() + "/" + name);
     between.hold_answers();
     ASSERT_TRUE(eventually_ended());
-    // Where outcomes are settled together, the others wait for the first answer.
+    // With batched settlement, the remaining outcomes wait for the first batch's reply.
     ASSERT_TRUE(eventually([&] { return count() < rows; }));
     kill(*victim);
     ASSERT_TRUE(eventually_alone());

@@ -1,4 +1,4 @@
-// Many processes on one queue: each row once, whatever the form and the database.
+// Processes that share a queue run each job once, on every database and claim strategy.
 #include "support/workers.hpp"
 
 #include <set>
@@ -9,7 +9,7 @@ using namespace std::chrono_literals;
 
 class Sharing : public FaultTest {
 protected:
-    // So many processes, all at work before the first row arrives, until the queue is empty again.
+    // Starts the worker processes, then inserts the jobs and waits until the queue is empty.
     template <class Insert>
     void share(int processes, const WorkerArguments& arguments, Insert insert_rows) {
         std::vector<std::unique_ptr<Worker>> workers;

@@ -1,4 +1,4 @@
-// SIGTERM to processes with rows in every stage.
+// Tests graceful shutdown by SIGTERM with jobs in every state.
 #include "support/workers.hpp"
 
 namespace rowq::test { namespace {
@@ -15,7 +15,7 @@ TEST_P(Stops, leave_rows_that_never_started_to_others_as_they_were) {
     ASSERT_TRUE(eventually_running(*first, 3));
     first->signal(SIGTERM);
     const auto second = start({{"workers", "3"}});
-    // The first is still within its grace.
+    // The first process is still in its grace period.
     ASSERT_TRUE(eventually([&] { return history().count("settled") == 7; }));
     EXPECT_EQ(history().running(first->pid()), 3U);
     for (const HistoryLine& line : history().all("start")) EXPECT_EQ(line.attempt, 1) << line.row;

@@ -1,4 +1,5 @@
-// Rows of many groups come in while workers are killed, stopped past their leases, and lied to about the time: each group keeps its order.
+// FIFO groups keep their order while jobs arrive and workers are killed, suspended past their
+// leases, or given a wrong clock.
 #include "support/stalls.hpp"
 #include "support/workers.hpp"
 
@@ -19,7 +20,7 @@ class Torture : public FaultTest {
 protected:
     static constexpr auto lease_length = short_lease;
 
-    // fifo: as workers take it; empty: the lock key keeps rows apart.
+    // `fifo` is the worker's fifo= argument. If it is empty, the advisory lock key serializes jobs.
     void torment(int groups, const std::string& fifo) {
         groups_ = groups;
         fifo_ = fifo;
@@ -52,7 +53,7 @@ protected:
     }
 
 private:
-    // A minute for each form and database, whose tests share it; less under a sanitizer.
+    // The tests of each database and strategy share one minute, or less under a sanitizer.
     [[nodiscard]] std::chrono::seconds length() const {
         if (torture() > 0s) return torture();
         if (slowdown > 1) return 6s;
@@ -90,7 +91,7 @@ private:
             {"dead_letter", "failed"},
             {"lease_ms", std::to_string(lease_length.count())}};
         if (!fifo_.empty()) arguments.emplace_back("fifo", fifo_);
-        if (sqlite()) return arguments; // its clock is the host's
+        if (sqlite()) return arguments; // SQLite has no server clock
         const int skew = static_cast<int>(random(1'200)) - 600;
         arguments.emplace_back("clock", "database");
         arguments.emplace_back("skew_s", std::to_string(skew));
@@ -98,7 +99,7 @@ private:
         return arguments;
     }
 
-    // Enough for every worker, and no more than can be worked off in time.
+    // Adds enough jobs to keep all workers busy, but keeps the backlog small.
     void feed() {
         if (count("queue <> 'failed'") > 100) return std::this_thread::sleep_for(5ms);
         for (int i = 0; i < 20; ++i) {
@@ -130,7 +131,8 @@ private:
         }
     }
 
-    // Whatever it has locked: we may wait for that, so another thread lets it go on.
+    // Suspends the worker. Another thread resumes it, because this one may block on the worker's
+    // locks.
     static void stop(Victim& victim, std::chrono::nanoseconds length) {
         victim.stop = std::async(std::launch::async, [&worker = *victim.worker, length] {
             const auto from = monotonic_ns();
@@ -145,10 +147,10 @@ private:
     void wait_for_end_of_stop(Victim& victim) {
         if (!victim.stop.valid()) return;
         const Stop stop = victim.stop.get();
-        if (lease()) stops_.push_back(stop); // in the other forms it still has what it had
+        if (lease()) stops_.push_back(stop); // only leases expire during a suspension
     }
 
-    std::minstd_rand random_{7}; // NOLINT: the same each time
+    std::minstd_rand random_{7}; // NOLINT: reproducible
     std::array<Victim, 4> victims_;
     std::vector<Stop> stops_;
     Stalls stalls_;

@@ -1,4 +1,4 @@
-// The text of every statement, for each form and the roles that shape it, as the repository keeps it.
+// Compares the generated SQL with golden files, for each claim strategy and set of column roles.
 #include "support/described_tables.hpp"
 #include "support/golden_file.hpp"
 
@@ -23,7 +23,7 @@ class Golden : public testing::TestWithParam<File> {
 protected:
     [[nodiscard]] Server server() const { return GetParam().server; }
     [[nodiscard]] std::string_view mark() const { return server() == Server::postgres ? "$" : "?"; }
-    // Described tables whose names begin with the file's form.
+    // Returns the tables that use this golden file's claim strategy.
     [[nodiscard]] std::vector<DescribedTable> tables() const {
         auto all = described_tables();
         std::erase_if(all, [&](const DescribedTable& each) {
@@ -37,7 +37,7 @@ protected:
         for (const auto& [event, statement] : named_statements(dialect.statements(
                  described.table, catalog_of(server(), described), described.dead_letter)))
             text += golden_text(event, statement, mark());
-        if (!described.table.ordered_by_key()) // a subscription's alone
+        if (!described.table.ordered_by_key()) // ordering by key affects subscriptions only
             for (const auto& [event, statement] : other_statements(dialect, described.table))
                 text += golden_text(event, statement, mark());
         if (described.name.ends_with("_full") || described.name.ends_with("_one_queue"))
@@ -94,7 +94,7 @@ INSTANTIATE_TEST_SUITE_P(
     Servers, GoldenTables, testing::Values(Server::postgres, Server::sqlite, Server::mysql),
     [](const auto& each) { return std::string(to_string(each.param)); });
 
-// The recommended tables, and what is asked of the catalog.
+// Covers the DDL of `rowq init` and the catalog queries.
 TEST_P(GoldenTables, ddl_and_catalog) {
     using detail::ClaimStrategy;
     const Server server = GetParam();

@@ -1,6 +1,8 @@
-// Takes holds on a database and keeps them until its input ends or it is killed.
+// Takes file locks on an SQLite database and holds them until stdin closes or it is killed.
 //
-//   hold_keeper URL NUMBER..     prints "held" or "refused" for each number, as for each number it then reads from its input
+//   hold_keeper URL NUMBER..
+//
+// Prints "held" or "refused" for each lock number in the arguments, then for each one on stdin.
 #include "db/database.hpp"
 #include "db/sqlite/driver.hpp"
 

@@ -1,9 +1,9 @@
-// Pushes rows in one call, and tells what that took of this process.
+// Pushes jobs in one call and reports the memory used.
 //
 //   measured_publisher URL ROWS BYTES [ROW]
 //
-// Each payload is made when it is encoded. Prints the most memory that was resident, in KiB. With ROW, says "halfway" before it encodes the row of that
-// number, and waits there to be killed.
+// Payloads are generated during encoding. Prints the peak resident memory in KiB. With ROW, prints
+// "halfway" before encoding that row and waits to be killed.
 #include "support/job_table.hpp"
 #include "support/peak_memory.hpp"
 

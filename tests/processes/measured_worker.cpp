@@ -1,8 +1,8 @@
-// Works a queue off with handlers that do nothing, and tells what that took of this process.
+// Drains a queue with empty handlers and reports the memory used.
 //
-//   measured_worker URL FORM WORKERS [MAX_IN_WORK]
+//   measured_worker URL STRATEGY WORKERS [MAX_IN_FLIGHT]
 //
-// Prints the number of calls of operator new from start to stop, and the most memory that was resident, in KiB.
+// Prints the number of calls to operator new and the peak resident memory in KiB.
 #include "support/job_table.hpp"
 #include "support/peak_memory.hpp"
 

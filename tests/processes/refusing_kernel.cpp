@@ -1,4 +1,4 @@
-// Runs a program on a kernel that refuses one thing, with an error of the test's choice.
+// Runs a program under a seccomp filter that fails one system call with a given errno.
 //
 //   refusing_kernel memory_files|file_watches|commands ERRNO PROGRAM [ARGUMENT ..]
 #include <linux/filter.h>
@@ -14,7 +14,7 @@
 #include <string_view>
 
 int main(int, char** argv) {
-    // Commands are started as vfork does it; threads and other processes are not.
+    // Only --exec commands are started with CLONE_VFORK, so threads and other forks still work.
     const std::string_view what = argv[1];
     const bool commands = what == "commands";
     const unsigned call = commands                 ? SYS_clone

@@ -1,7 +1,9 @@
 // Writes rows from several threads, each row into two tables in one transaction.
 //
-//   sqlite_rows URL NAME THREADS ROWS     rows a thread; 0: until killed. Prints "NAME-thread-row" for each row that is committed, and
-//                                         "error: .." for each that failed.
+//   sqlite_rows URL NAME THREADS ROWS
+//
+// ROWS is per thread; 0 means until killed. Prints "NAME-thread-row" for each committed row and
+// "error: .." for each failure.
 #include "db/database.hpp"
 #include "db/sqlite/driver.hpp"
 

@@ -1,27 +1,30 @@
-// Serves one queue and writes what it does into a history, until it is told to stop, drains, or is killed.
+// Worker process for fault tests. Consumes a queue and logs its activity to a history file.
 //
 //   worker NAME=VALUE..
-//     url=, form=, history=        required: the database, row_lock|lease|advisory, the history's path
-//     table=jobs queue=q           what to read
+//     url= history=                required: connection URL and path of the history file
+//     form=                        required: claim strategy (row_lock, lease or advisory)
+//     table=jobs queue=q           what to consume
 //     workers=1 poll_ms=20 lease_ms=30000 grace_ms=30000 pool=0
-//     max_attempts= dead_letter=   the cap
-//     batch=0                      how many rows the handler gets at once; 0: it takes single rows
-//     sleep_us=0                   how long each handler works
-//     until=PATH                   handlers wait until this file exists, or PATH.ID for that row, or until they are asked to stop if
-//                                  heed_stop=1
-//     abort_on=ID                  the handler of this row kills the process
-//     fail_on=ID                   the handler of this row throws
-//     drain=1                      end when the queue is empty
-//     clock=host|database          whose clock counts
-//     skew_s=0 jump_s=0            how far the host's clock is ahead, and how far from SIGUSR1 on
-//     isolation=                   the level that the table declares, as its enumerator is written
-//     fifo=one|all|key             one row of a group at a time, in order; all: of every group; key: of every partition key (account)
-//     mixed=1                      some rows take 300 ms more; some are retried, put off, or moved to the dead letter instead of acked
-//     careless=1                   leases are renewed whoever has the row by now: a fault that the history must show
-//     ledger=1                     the handler writes the row's id, its own process and the attempt into the table `ledger`, in the row's
-//                                  transaction
+//     max_attempts= dead_letter=   attempt limit and dead-letter destination
+//     batch=0                      batch size; 0 uses a single-job handler
+//     sleep_us=0                   duration of each handler
+//     until=PATH                   handlers wait until PATH or PATH.<job id> exists
+//     heed_stop=1                  a stop request also ends that wait
+//     abort_on=ID,..               these jobs kill the process
+//     fail_on=ID                   this job's handler throws
+//     drain=1                      exit when the queue is empty
+//     clock=host                   time source: host or database
+//     skew_s=0 jump_s=0            offset of the host clock before and after SIGUSR1
+//     isolation=                   the table's isolation level, as an enumerator name
+//     fifo=                        keep order in one queue (one), in every queue (all), or per
+//                                  partition key (key)
+//     mixed=1                      some jobs take 300 ms longer; some are retried, delayed or
+//                                  dead-lettered
+//     careless=1                   deliberate bug: renew leases without checking the token
+//     ledger=1                     write job id, pid and attempt to the table `ledger` in the
+//                                  job's transaction
 //
-// Prints "opened" once it works. Ends with 0 after a stop.
+// Prints "opened" once the subscription has started. Exits with 0 after a graceful stop.
 #include "support/history.hpp"
 #include "support/job_table.hpp"
 
@@ -49,7 +52,7 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-std::atomic<long> skew{0}; // of the host's clock, in seconds
+std::atomic<long> skew{0}; // offset of the host clock, in seconds
 std::atomic<long> jump{0};
 
 class Arguments {
@@ -152,7 +155,7 @@ private:
 
     std::chrono::microseconds sleep_;
     std::string until_;
-    std::string abort_on_; // between commas
+    std::string abort_on_; // job ids, each enclosed in commas
     std::string fail_on_;
     bool heed_stop_;
     bool mixed_;
@@ -166,7 +169,7 @@ void write_into_ledger(Tx& tx, const Delivery& delivery, bool numbered) {
         std::get<std::int64_t>(delivery.id()), getpid(), delivery.attempt());
 }
 
-// Empty: none.
+// Returns nullopt for an empty or unknown name.
 std::optional<Isolation> level_named(const std::string& name) {
     for (const auto level :
          {Isolation::read_uncommitted, Isolation::read_committed, Isolation::repeatable_read,
@@ -231,7 +234,7 @@ void serve(const Arguments& arguments) {
 
 }} // namespace rowq::test
 
-// The C library's, for the whole process: a host whose clock is wrong.
+// Overrides the C library's function for the whole process to simulate clock skew.
 extern "C" int clock_gettime(clockid_t clock, timespec* now) noexcept {
     const auto result = static_cast<int>(syscall(SYS_clock_gettime, clock, now));
     if (clock == CLOCK_REALTIME) now->tv_sec += rowq::test::skew;

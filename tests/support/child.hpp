@@ -1,4 +1,4 @@
-// A program that a test starts, talks to by lines, stops and kills.
+// A child process that a test controls with signals and line-based I/O.
 #pragma once
 
 #include "support/paths.hpp"
@@ -20,7 +20,7 @@ extern char** environ;
 
 namespace rowq::test {
 
-// Killed and waited for at the end, whatever the test did. `program` is a name in tests/processes.
+// `program` names a program in tests/processes. The destructor kills and reaps it.
 class Child {
 public:
     Child(const std::string& program, const std::vector<std::string>& arguments) {
@@ -56,7 +56,7 @@ public:
     Child(const Child&) = delete;
     Child& operator=(const Child&) = delete;
 
-    // -1 once waited for.
+    // Returns -1 after wait().
     [[nodiscard]] pid_t pid() const { return pid_; }
 
     [[nodiscard]] pid_t id() const { return pid_; }
@@ -83,7 +83,8 @@ public:
         to_ = -1;
     }
 
-    // The next line without its end; empty when the child has closed its output or says nothing for a minute.
+    // Returns the next line without its newline, or nullopt on EOF or after a minute without
+    // output.
     std::optional<std::string> line() {
         for (;;) {
             const std::size_t end = buffer_.find('\n');

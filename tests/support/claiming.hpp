@@ -1,4 +1,4 @@
-// The claims of one subscription without its broker: each made, kept and settled when the test says so.
+// Lets a test claim and settle jobs step by step, without a broker.
 #pragma once
 
 #include "claim/claims.hpp"
@@ -16,24 +16,26 @@ namespace rowq::test {
 
 class Claiming {
 public:
-    // pool_size: connections at most; a row in work may keep one.
+    // `pool_size` limits the connections. Each job in flight may hold one.
     Claiming(
         const TestDatabase& database, const rowq::Table<void>& table, std::string group = "q",
         std::size_t pool_size = 10);
 
     using HeldPtr = std::unique_ptr<detail::claim::Held>;
 
-    // Returns once the next claim may look at the head again, which a slow one puts off.
+    // Claims up to `n` jobs. A slow claim postpones the next scan from the head of the queue, so
+    // this also waits out that delay.
     [[nodiscard]] detail::claim::Claimed claim(std::size_t n = 1);
 
-    // The next row; null if there is none.
+    // Claims one job. Returns null if there is none.
     [[nodiscard]] HeldPtr next();
 
-    // Returns when it is committed; throws what refused it. The claims are told of a row that returns, as a subscription does.
+    // Blocks until the outcome is committed, and throws if it fails. Calls wake() after a retry, as
+    // a subscription does.
     void settle(HeldPtr held, Outcome::Kind outcome = Outcome::Kind::ack);
     void release(HeldPtr held);
 
-    // A row has entered.
+    // Signals that a job has become available.
     void wake() { claims_->wake(""); }
 
 private:

@@ -1,4 +1,4 @@
-// Counts claims and looks for work without asking a database.
+// Counts claims and polls without querying the database.
 #pragma once
 
 #include <rowq/clock.hpp>
@@ -7,7 +7,7 @@
 
 namespace rowq::test {
 
-// Whoever claims or looks for work reads it.
+// Every claim and poll reads the clock, so the number of reads measures that activity.
 class CountingClock final : public Clock {
 public:
     [[nodiscard]] Timestamp now() const override {

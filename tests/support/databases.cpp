@@ -1,4 +1,4 @@
-// What both kinds of database share.
+// Test database helpers that are common to all servers.
 #include "support/databases.hpp"
 
 #include "support/mysql_database.hpp"

@@ -1,4 +1,4 @@
-// A database of the test's own, looked at past the library.
+// A private database for each test, with direct sessions that bypass rowq.
 #pragma once
 
 #include "db/kind.hpp"
@@ -13,35 +13,35 @@ namespace rowq::test {
 
 using Server = detail::db::Kind;
 
-// "postgres"
+// For example, "postgres".
 [[nodiscard]] std::string_view to_string(Server server) noexcept;
 
-// Those that this build has drivers for.
+// Returns the servers for which this build has drivers.
 [[nodiscard]] std::vector<Server> all_servers();
 
-// What differs from server to server, in SQL and in what it tells.
+// Selects the value for `server`. MariaDB uses the MySQL value.
 template <class T>
 [[nodiscard]] T of(Server server, T postgres, T sqlite, T mysql) {
     if (server == Server::postgres) return postgres;
     return server == Server::sqlite ? sqlite : mysql;
 }
 
-// 'it''s'
+// Quotes `text` as an SQL string literal.
 [[nodiscard]] std::string literal(std::string_view text);
 
-// Why tests of this server cannot run here; empty if they can.
+// Returns why tests cannot use this server, or nullopt if they can.
 [[nodiscard]] std::optional<std::string> missing(Server server);
 
-// The same for tests that need PostgreSQL by TCP and with a password.
+// Like missing(), for tests that need PostgreSQL over TCP with a password.
 [[nodiscard]] std::optional<std::string> missing_tcp();
 
 // ROWQ_REQUIRE=all: a missing server fails the test instead of skipping it.
 [[nodiscard]] bool all_required();
 
-// A result as the database writes it; a NULL reads "NULL".
+// A result set as text. NULL appears as "NULL".
 using Rows = std::vector<std::vector<std::string>>;
 
-// One session past the library. Used by one thread at a time. Throws std::runtime_error with the server's text.
+// A direct database session. Not thread safe. Throws std::runtime_error with the server's message.
 class Session {
 public:
     virtual ~Session() = default;
@@ -56,14 +56,15 @@ public:
     // The first column of each row.
     [[nodiscard]] std::vector<std::string> column(const std::string& sql);
 
-    // Its PGconn, sqlite3 or MYSQL.
+    // Returns the native PGconn, sqlite3 or MYSQL handle.
     [[nodiscard]] virtual void* handle() noexcept = 0;
 
-    // Ends the database's other sessions and tells how many. which: a condition on the server's list of sessions. A database without a server has none.
+    // Terminates the database's other sessions that match the SQL condition `which`, and returns
+    // their number (always 0 on SQLite).
     virtual long long terminate(const std::string& which) { return static_cast<void>(which), 0; }
 };
 
-// Created empty, dropped with whatever still uses it. Must not be made where missing() has a reason.
+// An empty database that is dropped on destruction, even if still in use. Check missing() first.
 class TestDatabase {
 public:
     virtual ~TestDatabase() = default;
@@ -78,12 +79,12 @@ public:
         return test::of(server(), postgres, sqlite, mysql);
     }
 
-    // The address for rowq.
+    // The connection URL for rowq.
     [[nodiscard]] virtual const std::string& url() const noexcept = 0;
 
     [[nodiscard]] virtual std::unique_ptr<Session> connect() const = 0;
 
-    // A session that is always there; after forget_session() it is a new one.
+    // Returns a shared session, opened on first use and again after forget_session().
     [[nodiscard]] Session& session();
     void forget_session() noexcept { session_.reset(); }
 
@@ -93,7 +94,7 @@ private:
 
 [[nodiscard]] std::unique_ptr<TestDatabase> make_database(Server server);
 
-// The address with another database's name in it.
+// Replaces the database name in a connection URL.
 [[nodiscard]] std::string with_database(const std::string& url, const std::string& name);
 
 inline long long terminate_sessions(Session& session, const std::string& which = "true") {

@@ -1,4 +1,5 @@
-// One set of columns for every description but one, whose names need quoting and whose types are unusual.
+// Builds the sample tables. All have the same columns, except one with quoted names and unusual
+// types.
 #include "support/described_tables.hpp"
 
 #include "support/job_table.hpp"
@@ -19,7 +20,7 @@ struct Transfer {
 
 struct ColumnTypes {
     std::string_view name;
-    std::string_view postgres; // as its catalog writes it
+    std::string_view postgres; // type name as spelled in the catalog
     std::string_view sqlite;
     std::string_view mysql;
     bool nullable = true;

@@ -1,4 +1,4 @@
-// Tables in every form with the roles that shape their statements, as golden texts and real servers both see them.
+// Sample tables for each claim strategy and set of roles, used by golden and live-server tests.
 #pragma once
 
 #include "sql/dialect.hpp"
@@ -22,22 +22,22 @@ struct DescribedTable {
 
 [[nodiscard]] std::vector<DescribedTable> described_tables();
 
-// What each server's catalog says of the table; and the DDL that makes it so, with what dead letters need.
+// The table's expected catalog entry, and the DDL that creates it and any dead-letter table.
 [[nodiscard]] detail::sql::Catalog catalog_of(Server server, const DescribedTable& described);
 [[nodiscard]] std::string ddl_of(Server server, const DescribedTable& described);
 
 [[nodiscard]] std::string_view to_string(detail::sql::Parameter parameter) noexcept;
 [[nodiscard]] std::string_view to_string(detail::sql::Output output) noexcept;
 
-// Statements by the names of their events, in a fixed order; those that a form lacks are left out.
+// Returns labelled statements in a fixed order, omitting those that the strategy does not use.
 [[nodiscard]] std::vector<std::pair<std::string, detail::sql::Statement>> named_statements(
     const detail::sql::Statements& statements);
 
-// What people and publishers send: inserts in two shapes, stats, list.
+// Returns the statements of publishers and the CLI: insert, stats and list.
 [[nodiscard]] std::vector<std::pair<std::string, detail::sql::Statement>> other_statements(
     const detail::sql::Dialect& dialect, const detail::Table& table);
 
-// What changes many rows on a person's word.
+// Returns the statements for multi-row insert, redrive and purge.
 [[nodiscard]] std::vector<std::pair<std::string, detail::sql::Statement>> bulk_statements(
     const detail::sql::Dialect& dialect, const DescribedTable& described,
     const detail::sql::Catalog& catalog);

@@ -8,7 +8,7 @@
 
 namespace rowq::test {
 
-// Asks again and again until the condition holds; false once the bound has passed.
+// Polls until the condition holds. Returns false if `bound` elapses first.
 template <class Condition>
 [[nodiscard]] bool eventually(
     std::chrono::milliseconds bound, Condition condition,
@@ -26,7 +26,7 @@ template <class Condition>
     return eventually(soon, std::move(condition));
 }
 
-// For what information_schema.innodb_trx says: the server repeats its last answer to those who ask again within 100 ms.
+// For conditions on information_schema.innodb_trx, which stays stale if read again within 100 ms.
 template <class Condition>
 [[nodiscard]] bool eventually_in_innodb(Condition condition) {
     return eventually(soon, std::move(condition), std::chrono::milliseconds(150));

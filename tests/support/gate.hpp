@@ -1,4 +1,4 @@
-// A door that handlers wait at until the test opens it.
+// A latch that blocks handlers until the test opens it.
 #pragma once
 
 #include "support/scale.hpp"
@@ -9,7 +9,7 @@
 
 namespace rowq::test {
 
-// Opens once, for all. Opened at the end at the latest, so that a test that fails still ends.
+// Once open, a gate stays open. The destructor opens it so that a failing test does not hang.
 class Gate {
 public:
     Gate() = default;
@@ -23,13 +23,13 @@ public:
         changed_.notify_all();
     }
 
-    // Handlers call this. False if nobody opened.
+    // Blocks until the gate opens. Returns false on timeout.
     bool wait() {
         std::unique_lock lock(mutex_);
         return changed_.wait_for(lock, 3 * soon, [&] { return open_; });
     }
 
-    // As wait(), but a stop ends it too; true if it was the stop.
+    // Like wait(), but also ends on a stop request. Returns whether a stop was requested.
     bool wait_for_stop(const std::stop_token& stop) {
         std::unique_lock lock(mutex_);
         changed_.wait_for(lock, stop, 3 * soon, [&] { return open_; });

@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::size_t width = 100;
 
-// Lines as `text` has them, too long ones broken at blanks.
+// Wraps long lines at spaces and keeps existing line breaks.
 std::string folded(std::string_view text) {
     std::string result;
     std::size_t column = 0;
@@ -39,7 +39,7 @@ std::string folded(std::string_view text) {
             column = 0;
         }
         text.remove_prefix(end + 1);
-        if (column == 0) { // the indentation of a text's own lines stays
+        if (column == 0) { // keep the original indentation
             const auto first = std::min(text.find_first_not_of(' '), text.size());
             result.append(text.substr(0, first));
             text.remove_prefix(first);
@@ -55,7 +55,7 @@ std::string read(const std::filesystem::path& path) {
     return content.str();
 }
 
-// The first line that differs, for a message that can be read.
+// Describes the first line that differs.
 std::string difference(const std::string& expected, const std::string& found) {
     std::istringstream a(expected), b(found);
     std::string left, right;

@@ -1,4 +1,4 @@
-// Texts kept in the repository, compared with what the code writes now.
+// Compares generated text with golden files in the repository.
 #pragma once
 
 #include "sql/statement.hpp"
@@ -8,11 +8,11 @@
 
 namespace rowq::test {
 
-// Fails where tests/golden/expected/NAME does not hold exactly `text`; with ROWQ_UPDATE_GOLDEN=1 writes it there instead.
+// Expects tests/golden/expected/NAME to equal `text`. With ROWQ_UPDATE_GOLDEN=1, rewrites the file.
 void expect_golden(const std::string& name, const std::string& text);
 
-// The event, what goes in and what comes out as a comment, then the text, broken at blanks: a line break with its indentation
-// stands for one blank.
+// Formats a statement for a golden file: a comment with its label, parameters and outputs, then the
+// wrapped SQL. An added line break and its indentation stand for one space.
 [[nodiscard]] std::string golden_text(
     std::string_view event, const detail::sql::Statement& statement,
     std::string_view placeholder_mark);

@@ -1,4 +1,4 @@
-// Lines: what pid at row attempt rest..
+// Writes, parses and checks history files. Each line holds the fields of a HistoryLine in order.
 #include "support/history.hpp"
 
 #include <fcntl.h>
@@ -17,7 +17,8 @@ namespace rowq::test {
 
 namespace {
 
-// Ends each line, and each begins with a new one: a process that is killed may leave half of its last.
+// Marks a complete line. A killed process may leave a partial one, so each write also starts with a
+// newline.
 constexpr char complete = ';';
 
 } // namespace
@@ -64,7 +65,7 @@ History History::parse(const std::string& text) {
         words >> next.what >> next.pid >> next.at >> next.row >> next.attempt;
         std::getline(words >> std::ws, next.rest);
     }
-    // The order of events, not of writes.
+    // Sort by event time, which can differ from the order of writes.
     std::stable_sort(
         history.lines_.begin(), history.lines_.end(),
         [](const HistoryLine& a, const HistoryLine& b) { return a.at < b.at; });
@@ -140,7 +141,8 @@ std::string History::row_problems(
     std::size_t finished = 0;
     std::int64_t finished_at = 0;
     bool ran = false;
-    bool died_telling = false; // perhaps: a process may die between the commit and its line here
+    // A process may die after committing an outcome but before logging it.
+    bool died_telling = false;
     for (const HistoryLine& line : lines) {
         ran = ran || line.what == "start";
         died_telling = died_telling || (line.what == "end" && deaths_.contains(line.pid));
@@ -197,7 +199,7 @@ std::map<std::string, std::vector<Run>> History::runs_by_group() const {
             row.place->put_off_from = run.end;
             row.place->put_off_until = run.told;
         } else if (run.returned && run.outcome.empty()) {
-            row.place.reset(); // it may have been put off
+            row.place.reset(); // the job may have been delayed, so its position is unknown
         }
         if (!run.late) groups[row.group].push_back(std::move(run));
     }

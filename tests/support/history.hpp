@@ -1,4 +1,4 @@
-// Everything that worker processes did with rows, in one file that outlives them, and what must be true of it.
+// A log of what worker processes did with each job, and checks of rowq's guarantees against it.
 #pragma once
 
 #include "support/runs.hpp"
@@ -11,7 +11,7 @@
 
 namespace rowq::test {
 
-// Written by any number of processes at once: each line is one write to a file opened for appending.
+// Safe for concurrent processes: each line is a single write to a file opened with O_APPEND.
 class HistoryWriter {
 public:
     explicit HistoryWriter(const std::string& path);
@@ -19,15 +19,16 @@ public:
     HistoryWriter(const HistoryWriter&) = delete;
     HistoryWriter& operator=(const HistoryWriter&) = delete;
 
-    // what: "start", "end", "settled", "lost", "error", "released". row: the id, or "-". rest: outcome or error text.
-    // "pushed": a row that others can see; rest: its group or key, and its priority.
+    // `what` is "start", "end", "settled", "lost", "error", "released" or "pushed" (the insert is
+    // committed). `row` is the job id or "-". `rest` is the outcome or error text; for "pushed",
+    // the FIFO group or key followed by the priority.
     void line(std::string_view what, std::string_view row, int attempt, std::string_view rest = "");
 
 private:
     int file_ = -1;
 };
 
-// Nanoseconds that all processes of a host agree on.
+// Monotonic time in nanoseconds, comparable between the processes of a host.
 [[nodiscard]] std::int64_t monotonic_ns();
 
 struct HistoryLine {
@@ -41,15 +42,15 @@ struct HistoryLine {
 
 class History {
 public:
-    // What the file holds now; a line that is still being written is left out.
+    // Reads the file, skipping incomplete lines.
     static History read(const std::string& path);
     static History parse(const std::string& text);
 
-    // The process died, so runs that it had begun ended then. Taken just before the signal.
+    // Records a process's death, which ends its runs. Take `at` just before sending the signal.
     void killed(int pid, std::int64_t at) { deaths_[pid] = at; }
 
-    // The process stood still past its leases, and may not have known of it before `until`. What it ran and could not settle had the row
-    // only until `from`, if at all.
+    // Records that a process was suspended past its leases and may not have noticed before `until`.
+    // Runs that it failed to settle count as owning their jobs only before `from`.
     void stopped(int pid, std::int64_t from, std::int64_t until) {
         stops_.push_back({pid, from, until});
     }
@@ -57,15 +58,16 @@ public:
     [[nodiscard]] std::vector<HistoryLine> all(std::string_view what) const;
     [[nodiscard]] std::vector<HistoryLine> all(std::string_view what, std::string_view row) const;
     [[nodiscard]] std::size_t count(std::string_view what) const { return all(what).size(); }
-    // Rows in work of this process now.
+    // Returns the number of jobs that the process is running.
     [[nodiscard]] std::size_t running(int pid) const;
 
-    // Everything that breaks a promise, one a line; empty if nothing does. For every row of 1..rows: it ran; no two runs overlap; it was
-    // finished exactly once and never ran afterwards; a run that did not end belongs to a process that died.
+    // Returns one line per violation. Each job in 1..rows must have run, have no overlapping runs,
+    // be finished exactly once and never run afterwards. Only a dead process may leave a run
+    // incomplete.
     [[nodiscard]] std::string problems(long long rows) const;
 
-    // The same for rows that were told as pushed: of a group or key, no run overlaps another, and, where order is kept, none passes over a
-    // row that stands before its own.
+    // Like problems(), for jobs logged as "pushed". Runs of one FIFO group or key must not overlap
+    // and, if `ordered`, must not overtake an earlier job.
     [[nodiscard]] std::string group_problems(bool ordered) const;
 
 private:

@@ -1,4 +1,4 @@
-// DDL and inserts, in the words of each database.
+// DDL and inserts for the standard test table, in each SQL dialect.
 #include "support/job_table.hpp"
 
 #include <stdexcept>

@@ -1,4 +1,4 @@
-// The table that tests work on: one set of columns for every form, described with the roles that a test asks for.
+// The standard test table. Its columns are fixed; each test chooses which roles rowq is given.
 #pragma once
 
 #include "support/databases.hpp"
@@ -17,11 +17,12 @@ using rowq::to_string;
 
 enum class ClaimStrategy { row_lock, lease, advisory };
 
-// "row_lock", as test names and programs' arguments have it.
+// The spelling used in test names and program arguments, such as "row_lock".
 [[nodiscard]] std::string_view to_string(ClaimStrategy strategy) noexcept;
 [[nodiscard]] ClaimStrategy strategy_named(std::string_view name);
 
-// Which roles play beside id, payload and the form's own. All columns exist whatever plays.
+// The roles to declare besides id, payload and those of the claim strategy. The columns always
+// exist.
 struct Roles {
     bool queue = true;
     bool priority = true;
@@ -29,30 +30,30 @@ struct Roles {
     bool attempt = true;
     bool headers = true;
     bool processed_at = false;
-    bool partition_key = false; // account
+    bool partition_key = false; // uses the account column
     bool fifo = false;
     std::optional<Isolation> isolation = {};
 };
 
-// Columns: id, queue ('q'), priority (0), retry_after, attempt (1), locked_until, processed_at, account (random), headers, payload.
-// In the lock key form the key is "accounts-{account}".
+// Columns and defaults: id, queue ('q'), priority (0), retry_after, attempt (1), locked_until,
+// processed_at, account (random), headers, payload. The advisory lock key is "accounts-{account}".
 void create_table(
     TestDatabase& database, const std::string& name = "jobs",
     const std::string& payload_type = "text");
 
-// The index that serves the claim order of the description with all its roles.
+// Creates the index that matches the claim order of the default roles.
 void create_claim_index(TestDatabase& database, const std::string& name = "jobs");
 void drop_claim_index(TestDatabase& database);
 
-// From now on every row has an account.
+// Makes the account column NOT NULL.
 void require_account(TestDatabase& database);
-// The same, with the indexes that serve the order of each account.
+// Calls require_account() and adds the indexes for ordering jobs per account.
 void order_by_account(TestDatabase& database);
 
 [[nodiscard]] rowq::Table<void> describe(
     ClaimStrategy strategy, const Roles& roles = {}, std::string_view name = "jobs");
 
-// A row as a test writes it past the library. Due since long ago unless delayed.
+// A row to insert with plain SQL. By default it is already due.
 struct JobRow {
     long long id = 1;
     std::string payload = "\"work\"";
@@ -60,7 +61,7 @@ struct JobRow {
     int priority = 0;
     std::string due = "2020-01-01 00:00:00.000000"; // UTC
     int attempt = 1;
-    std::optional<std::string> account = {}; // its own id unless given
+    std::optional<std::string> account = {}; // defaults to the id
     std::string headers = "{}";
 };
 inline constexpr const char* far_future = "2100-01-01 00:00:00.000000";
@@ -71,7 +72,7 @@ void insert(Session& session, const JobRow& row, const std::string& table = "job
 void insert_range(
     Session& session, long long first, long long last, const std::string& table = "jobs");
 
-// SQL for an instant so many seconds from now, as the columns hold it.
+// Returns an SQL expression for the time `seconds` from now, in the columns' format.
 [[nodiscard]] std::string instant_from_now(const TestDatabase& database, double seconds);
 
 // SQL for the seconds from now until the instant in a column.

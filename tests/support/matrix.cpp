@@ -1,4 +1,4 @@
-// Cases, and the way into a test.
+// Builds the matrix of databases and claim strategies, and sets up QueueTest.
 #include "support/matrix.hpp"
 
 #include "support/required.hpp"

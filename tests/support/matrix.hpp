@@ -1,4 +1,4 @@
-// The fixture of tests that run on every database in every form: a database, its table, a broker and what it told.
+// Fixture for tests that run on every database and claim strategy.
 #pragma once
 
 #include "support/databases.hpp"
@@ -27,7 +27,7 @@ struct Case {
     ClaimStrategy strategy = ClaimStrategy::row_lock;
 };
 
-// "postgres_lease"
+// For example, "postgres_lease".
 [[nodiscard]] std::string to_string(const Case& c);
 std::ostream& operator<<(std::ostream& out, const Case& c);
 [[nodiscard]] std::string name_of(const testing::TestParamInfo<Case>& info);
@@ -41,7 +41,7 @@ std::ostream& operator<<(std::ostream& out, const Case& c);
 // process, and registering thousands of others would cost more than most tests do.
 [[nodiscard]] std::vector<Case> if_selected(const char* fixture, std::vector<Case> cases);
 
-// A database of the test's own with the standard table. Skips, or fails, where the server is missing.
+// Provides a private database with the standard table. Skips or fails if the server is missing.
 class QueueTest : public testing::TestWithParam<Case> {
 protected:
     void SetUp() override;
@@ -65,7 +65,7 @@ protected:
         return session().number("SELECT count(*) FROM jobs WHERE " + condition);
     }
 
-    // Keeps everybody else from the table, or from writing to it.
+    // Whether a table lock blocks all other sessions or only writers.
     enum class Lock { against_all, against_writers };
     void lock_table(Session& by, Lock lock = Lock::against_all) const {
         const bool all = lock == Lock::against_all;
@@ -78,16 +78,16 @@ protected:
         by.run(of("COMMIT", "COMMIT", "COMMIT; UNLOCK TABLES"));
     }
 
-    // The standard table as this case's form reads it.
+    // Describes the standard table for this case's claim strategy.
     [[nodiscard]] rowq::Table<void> jobs(const Roles& roles = {}) const {
         return describe(strategy(), roles);
     }
 
-    // Told to `recorder`; a short grace, so that what hangs ends.
+    // Options that send events to `recorder` and use a short grace period to limit hangs.
     [[nodiscard]] BrokerOptions options() const;
     [[nodiscard]] Broker broker() const { return Broker(database_->url(), options()); }
 
-    // The code and text of what start() throws.
+    // Returns the error that start() throws, if any.
     [[nodiscard]] static std::optional<Error> start_error(Broker& broker) {
         return error_of([&] { broker.start(); });
     }
@@ -105,7 +105,7 @@ private:
     std::unique_ptr<TestDatabase> database_;
 };
 
-// Often enough that a test need not wait for it.
+// A poll interval short enough not to slow tests down.
 inline constexpr std::chrono::milliseconds often{20};
 
 #define ROWQ_CASES(fixture, cases)                                                                 \

@@ -1,4 +1,4 @@
-// libmariadb, used directly.
+// Test databases and sessions that use libmariadb directly.
 #include "support/mysql_database.hpp"
 
 #if ROWQ_WITH_MYSQL
@@ -54,14 +54,14 @@ public:
         return rows;
     }
 
-    // which: on information_schema.processlist.
+    // `which` is a condition on information_schema.processlist.
     long long terminate(const std::string& which) override {
         const auto ids = column(
             "SELECT id FROM information_schema.processlist WHERE db = DATABASE() AND id <> "
             "CONNECTION_ID() AND (" +
             which + ")");
         for (const auto& id : ids) {
-            const std::string end = "KILL " + id; // an error: it has ended meanwhile
+            const std::string end = "KILL " + id; // fails harmlessly if already gone
             static_cast<void>(mysql_real_query(connection_.get(), end.data(), end.size()));
         }
         return static_cast<long long>(ids.size());
@@ -98,14 +98,14 @@ public:
             " CHARACTER SET utf8mb4 COLLATE utf8mb4_bin");
     }
 
-    // What still uses it would hold its tables.
+    // Terminates remaining sessions first, because their locks would block the drop.
     ~MysqlDatabase() override {
         try {
             MysqlSession session(url_);
             session.terminate("true");
             session.run("DROP DATABASE " + name_);
         } catch (const std::exception&) {
-            return; // the server went first
+            return; // the server has already stopped
         }
     }
 

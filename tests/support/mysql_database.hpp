@@ -7,7 +7,7 @@ namespace rowq::test {
 
 [[nodiscard]] std::unique_ptr<TestDatabase> make_mysql_database(Server server);
 
-// A session of its own, by the server's socket.
+// Opens a direct session through the server's Unix socket.
 [[nodiscard]] std::unique_ptr<Session> connect_to_mysql(const std::string& url);
 
 } // namespace rowq::test

@@ -1,4 +1,4 @@
-// Where this build and its sources lie.
+// Paths of the build output and the sources.
 #include "support/paths.hpp"
 
 namespace rowq::test {

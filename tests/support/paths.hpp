@@ -1,4 +1,5 @@
-// Where this build and its sources lie. One source file knows, so that all others compile to the same in any folder.
+// Paths of the build output and the sources. Only paths.cpp embeds them, so other object files do
+// not depend on the checkout's location.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// What a process has used of memory at most.
+// Measures the peak resident memory of this process.
 #pragma once
 
 #include <fstream>
@@ -7,7 +7,7 @@
 
 namespace rowq::test {
 
-// In KiB, since it began to run this program: getrusage() begins with what its parent used.
+// Returns the peak in KiB since exec. getrusage() would include the parent's usage.
 inline long peak_memory() {
     std::ifstream status("/proc/self/status");
     for (std::string word; status >> word;) {

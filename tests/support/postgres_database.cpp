@@ -1,4 +1,4 @@
-// libpq, used directly.
+// Test databases and sessions that use libpq directly.
 #include "support/postgres_database.hpp"
 
 #if ROWQ_WITH_POSTGRES
@@ -43,7 +43,7 @@ public:
         return rows;
     }
 
-    // which: on pg_stat_activity.
+    // `which` is a condition on pg_stat_activity.
     long long terminate(const std::string& which) override {
         return number(
             "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE datname = "
@@ -72,7 +72,7 @@ public:
         try {
             PostgresSession(server_).run("DROP DATABASE IF EXISTS " + name_ + " WITH (FORCE)");
         } catch (const std::exception&) {
-            return; // the server went first
+            return; // the server has already stopped
         }
     }
 
@@ -86,7 +86,7 @@ private:
     std::string server_;
     std::string name_;
     std::string direct_;
-    std::string url_; // through a proxy if there is one for all tests
+    std::string url_; // goes through ROWQ_TEST_POSTGRES_PROXY if that is set
 };
 
 } // namespace

@@ -7,7 +7,7 @@ namespace rowq::test {
 
 [[nodiscard]] std::unique_ptr<TestDatabase> make_postgres_database();
 
-// Past the library, to whatever address.
+// Opens a direct libpq session to `url`.
 [[nodiscard]] std::unique_ptr<Session> connect_to_postgres(const std::string& url);
 
 } // namespace rowq::test

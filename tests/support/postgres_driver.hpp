@@ -1,4 +1,4 @@
-// The PostgreSQL driver on a database of the test's own.
+// Fixture for testing the PostgreSQL driver on a private database.
 #pragma once
 
 #include "db/database.hpp"
@@ -18,7 +18,7 @@
 
 namespace rowq::test {
 
-// What an action throws.
+// Returns the Error that `action` throws, if any.
 template <class F>
 std::optional<Error> thrown_by(F action) {
     try {
@@ -29,7 +29,7 @@ std::optional<Error> thrown_by(F action) {
     }
 }
 
-// What a test server's address says.
+// Returns a query parameter of a connection URL, or "" if it is absent.
 inline std::string option_of(const std::string& url, const std::string& key) {
     const auto at = url.find(key + "=");
     if (at == std::string::npos) return "";
@@ -78,13 +78,13 @@ protected:
             option_of(created->url(), "host"), option_of(created->url(), "port"));
     }
 
-    // A session of the test's own, made on first use.
+    // A driver connection, acquired on first use.
     detail::db::Connection& session() {
         if (!connection) connection = database->pool()->acquire();
         return **connection;
     }
 
-    // Past the driver.
+    // A direct session that bypasses the driver.
     rowq::test::Session& beside() { return created->session(); }
 
     // Statements live as long as the test, as those of a subscription do.

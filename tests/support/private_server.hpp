@@ -14,7 +14,7 @@
 
 namespace rowq::test {
 
-// Takes the place of the common server for databases that are made while it lives.
+// While this object exists, make_database() uses its server instead of the shared one.
 class PrivateServer {
 public:
     explicit PrivateServer(Server server) : name_(to_string(server)), variable_("ROWQ_TEST_") {
@@ -38,11 +38,11 @@ public:
     PrivateServer(const PrivateServer&) = delete;
     PrivateServer& operator=(const PrivateServer&) = delete;
 
-    // It is back when this returns.
+    // Crashes the server and returns once it has restarted.
     void crash() const { static_cast<void>(servers("crash")); }
 
 private:
-    // What the command prints.
+    // Runs tools/servers and returns its output.
     [[nodiscard]] std::string servers(const std::string& command) const {
         const std::string line = "ROWQ_SERVERS=" + name_ + " '" + source_folder() +
                                  "/tools/servers' " + command + " '" + folder_.path().string() +

@@ -1,4 +1,4 @@
-// Keeps copies, since an event's views end with its call.
+// Records copies of events, because an Event's views are valid only during the callback.
 #include "support/recorder.hpp"
 
 #include <algorithm>
@@ -10,7 +10,8 @@ namespace rowq::test {
 
 namespace {
 
-// Where all tests go through a proxy, each broker begins by saying what it cannot hear there.
+// Recognizes the warning about missing notifications that every broker emits behind a pooling
+// proxy.
 bool is_of_the_proxy(const Event& event) noexcept {
     static const char* const pooling = std::getenv("ROWQ_POOL_MODE");
     static const bool proxied = std::getenv("ROWQ_TEST_POSTGRES_PROXY") != nullptr &&

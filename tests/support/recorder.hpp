@@ -1,4 +1,4 @@
-// An observer that remembers everything it was told.
+// An observer that records every event.
 #pragma once
 
 #include <rowq/observer.hpp>
@@ -13,12 +13,12 @@
 
 namespace rowq::test {
 
-// An event that outlives its call.
+// An owning copy of an Event.
 struct RecordedEvent {
     Event::Kind kind = Event::Kind::opened;
     std::string subscription;
     std::string table;
-    std::string row; // as people write the id; empty: none
+    std::string row; // the job id as text; empty if there is none
     int attempt = 0;
     std::size_t count = 0;
     std::optional<Outcome> outcome;
@@ -36,16 +36,16 @@ public:
     [[nodiscard]] std::vector<RecordedEvent> all(Kind kind) const;
     [[nodiscard]] std::size_t count(Kind kind) const { return all(kind).size(); }
 
-    // Settlements by this outcome.
+    // Counts the settlements with this outcome.
     [[nodiscard]] std::size_t settled(Outcome::Kind outcome) const;
 
     // Errors with this code.
     [[nodiscard]] std::vector<RecordedEvent> errors(ErrorCode code) const;
 
-    // Whether a text of this kind had these words.
+    // Whether the text of any event of this kind contains `words`.
     [[nodiscard]] bool has_said(Kind kind, std::string_view words) const;
 
-    // Everything that went wrong, one a line, for a test's message.
+    // Lists errors and failures, one per line, for use in assertion messages.
     [[nodiscard]] std::string troubles() const;
 
 private:

@@ -1,4 +1,4 @@
-// Stands between a client and a server: passes bytes on, holds answers back, cuts the line.
+// A TCP proxy for fault injection. It can delay or alter replies and drop connections.
 #pragma once
 
 #include <arpa/inet.h>
@@ -19,7 +19,8 @@
 
 namespace rowq::test {
 
-// Listens on a free port of 127.0.0.1. The server is `host` (a folder: its unix socket) and `port`; an empty host: nobody ever answers.
+// Listens on a free port of 127.0.0.1 and forwards to `host` and `port`. A directory as `host`
+// means PostgreSQL's Unix socket; an empty `host` simulates a server that never replies.
 class Relay {
 public:
     Relay(std::string host, std::string port) : host_(std::move(host)), port_(std::move(port)) {
@@ -44,25 +45,25 @@ public:
     [[nodiscard]] std::string port() const { return std::to_string(listening_); }
     [[nodiscard]] std::string host_and_port() const { return "127.0.0.1:" + port(); }
 
-    // Once it has returned, the server's answers stay here.
+    // Pauses or resumes forwarding of replies. Takes effect before it returns.
     void hold_answers(bool hold = true) {
         hold_ = hold;
         for (const int begun = rounds_; rounds_ < begun + 2;) std::this_thread::yield();
     }
 
-    // In what the server says from now on; both of one length. Before the first client comes.
+    // Replaces `what` in replies with `by`, which must be as long. Call before any client connects.
     void replace(std::string what, std::string by) {
         what_ = std::move(what);
         by_ = std::move(by);
     }
 
-    // How often a client has spoken up after it had been answered.
+    // Counts a client's first request and every request that follows a reply.
     [[nodiscard]] int round_trips() const noexcept { return round_trips_; }
 
-    // That PostgreSQL was sent, prepared or not.
+    // Counts the Execute messages sent to PostgreSQL.
     [[nodiscard]] int statements() const noexcept { return statements_; }
 
-    // Ends every connection, without a word to either side. Returns when it is done.
+    // Closes every connection abruptly and waits until that is done.
     void cut() {
         cut_ = true;
         while (cut_) std::this_thread::yield();
@@ -110,8 +111,7 @@ private:
             pollfd ready{listener_, POLLIN, 0};
             if (::poll(&ready, 1, 1) > 0)
                 lines_.push_back({::accept(listener_, nullptr, nullptr), connect_to_server()});
-            const bool cut =
-                cut_; // once for all lines: what is asked for meanwhile is the next round's
+            const bool cut = cut_; // read once, so that a cut applies to all connections
             lines_.remove_if([this, cut](Line& line) {
                 bool asks = false;
                 bool goes_on = !cut && pass(line.client, line.server, asks);
@@ -130,7 +130,7 @@ private:
         if (line.server >= 0) ::close(line.server);
     }
 
-    // What is there now; false when one side has ended.
+    // Forwards the available bytes. Returns false if either side has closed.
     bool pass(int from, int to, bool& passed, bool answer = false) {
         pollfd ready{from, POLLIN, 0};
         if (from < 0 || ::poll(&ready, 1, 0) <= 0) return true;
@@ -149,7 +149,7 @@ private:
         return true;
     }
 
-    // The message that runs one: for all its rows, without a name.
+    // Looks for Execute messages with an unnamed portal and no row limit.
     void count_statements(std::string_view said) {
         constexpr std::string_view execute("E\0\0\0\x09\0\0\0\0\0", 10);
         for (auto at = said.find(execute); at != said.npos; at = said.find(execute, at + 1))
@@ -173,7 +173,7 @@ private:
     std::atomic<bool> cut_{false};
     std::atomic<int> round_trips_{0};
     std::atomic<int> statements_{0};
-    std::list<Line> lines_; // the thread's own
+    std::list<Line> lines_; // used only by thread_
     std::jthread thread_;
 };
 

@@ -1,4 +1,4 @@
-// A relay before a test's database.
+// A Relay in front of a test database.
 #pragma once
 
 #include "support/databases.hpp"
@@ -17,7 +17,7 @@ public:
               port_of(database)),
           url_(database.url()) {}
 
-    // The database's address by TCP, through here.
+    // The connection URL that reaches the database through this relay.
     [[nodiscard]] std::string url() const {
         const auto user = url_.find('@') + 1;
         const auto path = url_.substr(url_.find('/', user));

@@ -1,4 +1,4 @@
-// The one way for a test to be skipped: what it needs is missing on this machine.
+// Skips tests whose prerequisites are missing. Tests are skipped for no other reason.
 #pragma once
 
 #include "support/databases.hpp"
@@ -8,8 +8,8 @@
 #include <optional>
 #include <string>
 
-// Ends the test if there is a reason, as skipped or, under ROWQ_REQUIRE=all, as failed. A test that means nothing to some databases or forms
-// is not made for them, see ROWQ_CASES.
+// If `reason` has a value, skips the test, or fails it under ROWQ_REQUIRE=all. Use ROWQ_CASES
+// instead to exclude databases or claim strategies that a test does not apply to.
 #define ROWQ_SKIP_IF(reason)                                                                       \
     if (const std::optional<std::string> rowq_reason = (reason)) {                                 \
         if (rowq::test::all_required()) FAIL() << *rowq_reason;                                    \

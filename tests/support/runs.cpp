@@ -1,4 +1,4 @@
-// Each run is compared with those that began around it.
+// Detects overlapping and out-of-order handler runs.
 #include "support/runs.hpp"
 
 #include <algorithm>
@@ -23,7 +23,7 @@ std::string at(const Run& run) { return " at " + std::to_string(run.begin) + "\n
 bool surely_before(const Place& a, const Place& b) {
     if (a.priority != b.priority) return a.priority < b.priority;
     if (a.put_off_until == 0 && b.put_off_until == 0) return a.id < b.id;
-    // Each process goes by its own idea of the time.
+    // Allow for differences between the processes' clocks.
     constexpr std::int64_t differing_clocks = 100'000'000;
     return a.put_off_until == 0 || a.put_off_until + differing_clocks < b.put_off_from;
 }
@@ -45,7 +45,8 @@ std::string passed_over(std::vector<Run> runs) {
     std::string problems;
     for (std::size_t i = 1; i < runs.size(); ++i) {
         if (!runs[i].place) continue;
-        // It was claimed after the run before it had ended: what was free by then could have been claimed instead.
+        // This job was claimed after the previous run ended, so any job available by then was a
+        // candidate.
         const auto claimed = std::min(runs[i - 1].end, runs[i].begin);
         const auto other = std::find_if(
             runs.begin() + static_cast<std::ptrdiff_t>(i) + 1, runs.end(), [&](const Run& later) {

@@ -1,4 +1,4 @@
-// Runs of handlers whose rows go one at a time, since they share a group or a key: what must be true of them.
+// Checks that the jobs of one FIFO group or key ran one at a time and in order.
 #pragma once
 
 #include <cstdint>
@@ -9,16 +9,17 @@
 
 namespace rowq::test {
 
-// Where a row stands in the claim order.
+// A job's position in the claim order.
 struct Place {
     int priority = 0;
-    // When it was last put off, in nanoseconds: between these two. Rows that never were stand before those that were.
+    // Bounds on when the job was last delayed, in nanoseconds. Jobs that were never delayed sort
+    // first.
     std::int64_t put_off_from = 0;
     std::int64_t put_off_until = 0;
     long long id = 0;
 };
 
-// False where it is in doubt.
+// Returns false if the order is uncertain.
 [[nodiscard]] bool surely_before(const Place& a, const Place& b);
 
 struct Run {
@@ -27,25 +28,25 @@ struct Run {
     int pid = 0;
     std::string row;
     std::int64_t begin = 0;
-    // The handler returned, its process died, or others may have taken the row over.
+    // When the handler returned, the process died, or the claim may have been lost.
     std::int64_t end = never;
     bool returned = false;
-    // As committed. Empty: refused, or its process died before it could tell.
+    // The committed outcome. Empty if it was rejected or the process died before logging it.
     std::string outcome = {};
     std::int64_t told = 0;
-    // It began with a lease that may have ended before.
+    // The lease may already have expired when the run began.
     bool late = false;
 
-    // The row could have been claimed since then, and stood there. No place: in doubt.
+    // When the job became claimable, and its position at that time (empty if unknown).
     std::int64_t free_since = 0;
     std::optional<Place> place = {};
 };
 
-// Both take the runs of one group or key and tell everything that is wrong, a line each.
+// Both checks take the runs of one FIFO group or key and return one line per violation.
 
-// No run begins while another goes on.
+// Finds runs that began before another had ended.
 [[nodiscard]] std::string overlaps(std::vector<Run> runs);
-// No run begins while a row that stands before it waits.
+// Finds runs that began while an earlier job was waiting.
 [[nodiscard]] std::string passed_over(std::vector<Run> runs);
 
 } // namespace rowq::test

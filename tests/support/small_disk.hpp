@@ -1,4 +1,4 @@
-// A file system of a test's own, small enough to be full soon.
+// A small private file system for disk-full tests.
 #pragma once
 
 #include "support/sqlite_files.hpp"
@@ -15,7 +15,8 @@
 
 namespace rowq::test {
 
-// In memory. Made before the process has threads: who may not mount does so in a user name space of this process's own.
+// Mounts a tmpfs. Create it before starting threads: without the privilege to mount, it enters a
+// new user namespace, which requires a single-threaded process.
 class SmallDisk {
 public:
     explicit SmallDisk(const std::string& size) {
@@ -28,7 +29,7 @@ public:
     SmallDisk(const SmallDisk&) = delete;
     SmallDisk& operator=(const SmallDisk&) = delete;
 
-    // Why there is none.
+    // Returns why the mount failed, or nullopt if it succeeded.
     [[nodiscard]] const std::optional<std::string>& missing() const { return missing_; }
     [[nodiscard]] bool resize(const std::string& size) { return mount(size, MS_REMOUNT); }
     [[nodiscard]] std::string operator/(std::string_view name) const { return folder_ / name; }
@@ -44,7 +45,7 @@ private:
         const auto group = std::to_string(::getgid());
         if (::unshare(CLONE_NEWUSER | CLONE_NEWNS) != 0) return false;
         std::ofstream("/proc/self/uid_map") << "0 " << user << " 1";
-        std::ofstream("/proc/self/setgroups") << "deny"; // or the next is refused
+        std::ofstream("/proc/self/setgroups") << "deny"; // required before writing gid_map
         std::ofstream("/proc/self/gid_map") << "0 " << group << " 1";
         return true;
     }

@@ -1,4 +1,4 @@
-// sqlite3, used directly.
+// Test databases and sessions that use sqlite3 directly.
 #include "support/sqlite_database.hpp"
 
 #if ROWQ_WITH_SQLITE

@@ -1,4 +1,4 @@
-// SQLite databases in a folder of the test's own, and short ways to use them.
+// Temporary folders and shorthands for using the SQLite driver.
 #pragma once
 
 #include "db/database.hpp"

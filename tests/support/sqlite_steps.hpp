@@ -1,4 +1,4 @@
-// What statements cost in SQLite: the steps of its machine, over all connections that are opened while this is alive.
+// Measures query cost as SQLite VM steps, on all connections opened while a SqliteSteps exists.
 #pragma once
 
 #include <sqlite3.h>

@@ -1,4 +1,4 @@
-// When the whole machine stood still: nobody renews a lease in that time, but it goes on.
+// Detects pauses of the whole machine, during which leases can expire without being renewed.
 #pragma once
 
 #include "support/history.hpp"
@@ -19,7 +19,7 @@ public:
         std::int64_t until;
     };
 
-    // So far.
+    // Returns the stalls detected so far.
     [[nodiscard]] std::vector<Stall> all() const {
         const std::lock_guard lock(mutex_);
         return stalls_;

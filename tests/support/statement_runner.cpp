@@ -1,4 +1,4 @@
-// Literals in place of parameters.
+// Runs generated statements with literals substituted for their parameters.
 #include "support/statement_runner.hpp"
 
 #include "support/described_tables.hpp"
@@ -33,7 +33,7 @@ std::string unnumbered(const detail::sql::Statement& statement) {
     return text;
 }
 
-// A statement without its parameters: ?12 is replaced before ?1. A list stands there as it is.
+// Substitutes the arguments in reverse order, so that ?1 does not match ?12. Lists are not quoted.
 std::string filled(const detail::sql::Statement& statement, const Arguments& arguments) {
     std::string text = statement.text;
     for (std::size_t n = statement.parameters.size(); n > 0; --n) {
@@ -47,7 +47,8 @@ std::string filled(const detail::sql::Statement& statement, const Arguments& arg
     return text;
 }
 
-// As drivers read results: `kinds` has for each column a letter, for text, number or flag.
+// Converts text to driver values. `kinds` has a letter per column: t (text), n (number) or f
+// (flag).
 std::vector<Value> values_of(const Rows& rows, std::string_view kinds) {
     std::vector<Value> values;
     for (const auto& row : rows) {

@@ -1,4 +1,4 @@
-// Runs a statement of the sql room as it stands, past the drivers: its parameters by their meaning, as literals of the server.
+// Runs statements from src/sql on a direct session, bypassing rowq's drivers.
 #pragma once
 
 #include "sql/dialect.hpp"
@@ -9,18 +9,18 @@
 
 namespace rowq::test {
 
-// The content of each parameter, unquoted; one that is not given is NULL.
+// The unquoted value of each parameter. Missing parameters are NULL.
 using Arguments = std::map<detail::sql::Parameter, std::string>;
 
-// Prepares the statement on the server and throws its words if that refuses it.
+// Prepares the statement. Throws with the server's message if it is rejected.
 void prepare(Session& session, Server server, const detail::sql::Statement& statement);
 
-// PostgreSQL: as a prepared statement, so that the server infers the parameters' types and plans as it does for a driver.
+// On PostgreSQL this uses a prepared statement, so type inference and planning match the driver's.
 Rows execute(
     Session& session, Server server, const detail::sql::Statement& statement,
     const Arguments& arguments = {});
 
-// What the server's catalog says of the table.
+// Reads the table's columns and indexes from the server's catalog.
 [[nodiscard]] detail::sql::Catalog read_catalog(
     Session& session, Server server, const detail::Table& table);
 

@@ -14,7 +14,7 @@ namespace rowq::test {
 
 using WorkerArguments = std::vector<std::pair<std::string, std::string>>;
 
-// A worker process (see tests/processes/worker.cpp), killed at the end at the latest.
+// A worker process (see tests/processes/worker.cpp). The destructor kills it.
 class Worker {
 public:
     explicit Worker(const std::vector<std::string>& words) : child_("worker", words) {
@@ -23,9 +23,9 @@ public:
     [[nodiscard]] int pid() const noexcept { return pid_; }
     [[nodiscard]] bool opened() { return child_.line() == "opened"; }
     void signal(int number) const { child_.signal(number); }
-    // True if it ends by itself, well, while somebody waits for it.
+    // Waits for the process to end and returns whether it exited with status 0.
     [[nodiscard]] bool ends_well();
-    // Dead when this returns; the instant before it was.
+    // Kills and reaps the process. Returns the time just before the signal.
     std::int64_t kill();
 
 private:
@@ -35,24 +35,24 @@ private:
 
 class FaultTest : public QueueTest {
 protected:
-    // Runs when this returns.
+    // Starts a worker and waits until its subscription is open.
     [[nodiscard]] std::unique_ptr<Worker> start(const WorkerArguments& arguments);
 
     // As start(), without waiting until it runs.
     [[nodiscard]] std::unique_ptr<Worker> launch(const WorkerArguments& arguments);
 
-    // As add(), for History::group_problems().
+    // Like add(), but also logs the job for History::group_problems().
     void push(const JobRow& row) {
         add(row);
         pushed(row.id, advisory() ? row.account.value() : row.queue, row.priority);
     }
-    // A row that was added, with its group or key.
+    // Logs an already inserted job with its FIFO group or key.
     void pushed(long long id, const std::string& group, int priority = 0) {
         pushes_.line("pushed", std::to_string(id), 1, group + " " + std::to_string(priority));
     }
 
     void kill(Worker& worker) { deaths_.emplace_back(worker.pid(), worker.kill()); }
-    // It ended by itself, as a crash.
+    // Records that a worker died without a call to kill().
     void died(const Worker& worker, std::int64_t at) { deaths_.emplace_back(worker.pid(), at); }
 
     [[nodiscard]] History history() const;
@@ -63,10 +63,10 @@ protected:
         return eventually(3 * soon, [&] { return count(condition) == 0; });
     }
 
-    // A file that tells handlers with until= to end.
+    // The path to pass as until=. Handlers block until open_gate() creates it.
     [[nodiscard]] std::string gate_file() const { return folder_ / "gate"; }
     void open_gate() const;
-    void open_gate(const std::string& row) const; // for the handler of this row alone
+    void open_gate(const std::string& row) const; // unblocks only this job's handler
 
     [[nodiscard]] std::string history_file() const { return folder_ / "history"; }
 

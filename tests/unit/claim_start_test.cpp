@@ -1,4 +1,4 @@
-// Where claims start, step by step and without a clock.
+// Tests where ClaimCursor starts each claim, using simulated time.
 #include "claim/claim_cursor.hpp"
 
 #include <gtest/gtest.h>
@@ -11,12 +11,12 @@ const ClaimCursor::Time begun{1'000s};
 
 Position row(std::int64_t id) { return {std::int64_t{0}, std::string("2020"), Id{id}}; }
 
-// The id of the row behind which a claim starts; 0: at the head.
+// Returns the id after which a claim starts, or 0 for the head of the queue.
 std::int64_t behind(const ClaimCursor::Start& start) {
     return start.behind ? std::get<std::int64_t>(start.behind->id) : 0;
 }
 
-// A long queue, where a claim has just looked at the head and found this row.
+// Returns a cursor on a long queue whose latest scan from the head found row `id`.
 ClaimCursor after_finding(std::int64_t id, std::chrono::milliseconds took = 0ms) {
     ClaimCursor starts;
     for (int i = 0; i < ClaimCursor::few; ++i) starts.found(starts.begin(begun), row(1), begun);

@@ -1,4 +1,4 @@
-// What a history must say before anybody believes it. Lines: what, process, instant, row, attempt, rest.
+// Tests the history checker. Line format: event, pid, time, job id, attempt, details.
 #include "support/history.hpp"
 #include "support/sqlite_files.hpp"
 
@@ -12,7 +12,7 @@ namespace rowq::test { namespace {
 // Rows 1 to 3 of a group, in this order.
 const std::string pushed = "pushed 9 1 1 1 g 0\npushed 9 1 2 1 g 0\npushed 9 1 3 1 g 0\n";
 
-// One run, finished.
+// Returns the lines of one settled run. The caller appends the outcome.
 std::string run(int pid, int from, int to, const std::string& row, int attempt = 1) {
     const std::string who = " " + std::to_string(pid) + " ";
     const std::string what = " " + row + " " + std::to_string(attempt);
@@ -109,7 +109,7 @@ TEST(HistoryOfAGroup, forgives_a_stopped_process_only_what_it_could_not_settle) 
     EXPECT_TRUE(says(accepted.problems(1), "finished 2 times"));
 }
 
-// It woke up with a row in hand, put it off, and was killed before it could tell.
+// The process may have resumed with a claimed job, delayed it, and died before logging the outcome.
 TEST(HistoryOfAGroup, knows_no_place_of_a_row_that_a_late_run_may_have_put_off) {
     auto history = told(
         "start 7 10 1 1\nend 7 20 1 1\n" + run(8, 30, 40, "2") + "ack\n" + run(8, 50, 60, "1", 2) +
@@ -125,7 +125,7 @@ TEST(HistoryOfRows, believes_a_process_that_died_between_its_work_and_its_word) 
     EXPECT_EQ(history.problems(1).find("row 1 was finished 0 times"), 0U);
     history.killed(7, 30);
     EXPECT_EQ(history.problems(1).find("row 1 "), std::string::npos);
-    history.stopped(7, 5, 40); // so that it may have been somebody else's by then
+    history.stopped(7, 5, 40); // another worker may have owned the job by then
     EXPECT_EQ(history.problems(1).find("row 1 "), std::string::npos);
 }
 

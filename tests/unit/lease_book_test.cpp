@@ -1,4 +1,4 @@
-// Every step that a lease can take, those it must not, and all orders of them.
+// Tests the state transitions of LeaseTable, individually and in every order.
 #include "claim/lease/lease_table.hpp"
 
 #include <gtest/gtest.h>
@@ -42,7 +42,7 @@ TEST_F(Book, ReportsNoExpiryWhenTheClockStepsBack) {
     EXPECT_EQ(ids(book.ended(start + 10s)), std::vector<std::int64_t>{3});
 }
 
-// Two in a row may have taken effect, the first one alone, or none.
+// After two renewals with unknown outcomes, the row may hold any of three tokens.
 TEST_F(Book, AsksForEachTokenThatARenewalOfUnknownOutcomeMayHaveLeft) {
     const auto number = add(1);
     for (const auto end : {70s, 80s}) {
@@ -65,8 +65,8 @@ TEST_F(Book, RenewsHalfALeaseBeforeTheEnd) {
 
 TEST_F(Book, ARoundTakesAllThatArePastAQuarter) {
     add(1);
-    add(2, start + 49s); // due for renewal at 29 s, but at 20 s it is old enough to come along
-    add(3, start + 51s); // at 31 s: too fresh
+    add(2, start + 49s); // due at 29 s, but old enough to join the round at 20 s
+    add(3, start + 51s); // due at 31 s: too recent to join
     EXPECT_EQ(book.begin_round(start + 20s).size(), 2U);
 }
 
@@ -166,10 +166,10 @@ TEST_F(Book, ForgetsWhatIsRemoved) {
     EXPECT_TRUE(book.begin_settling(number));
 }
 
-// The book beside the plainest account of the same leases, which looks at all of them each time.
+// Compares LeaseTable with a naive reference model that scans all leases.
 class Account {
 public:
-    // Every order of steps from here on, so many long. False as soon as the two differ.
+    // Tries every sequence of `steps` operations. Returns false if table and model disagree.
     bool all_orders(int steps) const {
         if (!agrees()) return false;
         if (steps == 0) return true;

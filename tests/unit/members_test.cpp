@@ -1,4 +1,4 @@
-// What handlers take of columns and payloads: all of it, or an error.
+// Columns and payloads convert to handler types without truncation, or fail with an error.
 #include <rowq/detail/batch_handler.hpp>
 #include <rowq/json.hpp>
 #include <rowq/table.hpp>

@@ -1,4 +1,4 @@
-// Who may start of a partition key.
+// Tests which job of a partition key may start next.
 #include "consume/partition_queues.hpp"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// A payload is as large as users make it: between the database and the handler it changes its owner and is never copied.
+// Payloads can be large, so they must be moved, never copied, between database and handler.
 #include "query/prepared.hpp"
 
 #include <rowq/detail/batch_handler.hpp>
@@ -15,7 +15,7 @@
 
 namespace rowq::detail { namespace {
 
-const std::string long_text(1'000, 'x'); // beyond what a string holds in place
+const std::string long_text(1'000, 'x'); // too long for the small-string optimization
 
 class FakeState final : public DeliveryState {
 public:

@@ -1,4 +1,4 @@
-// When a subscription may look for work, step by step and without a clock.
+// Tests when PollPacer allows the next claim, using simulated time.
 #include "consume/poll_pacer.hpp"
 
 #include <gtest/gtest.h>
@@ -50,7 +50,7 @@ TEST(PollPacer, AShortClaimWaitsForThePollIntervalLessUpToAQuarter) {
 
 using Waits = std::vector<std::chrono::milliseconds>;
 
-// The waits after claims that find nothing, until they are as long as the poll interval.
+// Returns the delays after successive empty claims, until they reach the poll interval.
 Waits waits(PollPacer& pacer, std::chrono::milliseconds interval) {
     Waits result;
     do {
@@ -127,7 +127,7 @@ TEST(PollPacer, AFullClaimTurnsHot) {
 TEST(PollPacer, RefusedSettlementsPauseLongerUntilOneIsAccepted) {
     PollPacer pacer(1h, 2);
     pacer.pause(start, 0);
-    pacer.pause(start, 0); // the same trouble, met by another worker
+    pacer.pause(start, 0); // another worker hits the same failure
     pacer.claim_was_full();
     pacer.wake();
     EXPECT_FALSE(may_claim(pacer, start + 99ms, 0));

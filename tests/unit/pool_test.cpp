@@ -1,4 +1,4 @@
-// The pool: who gets a connection, in which order, and what becomes of those that come back.
+// Tests the connection pool: fairness, reuse and failure handling.
 #include "db/pool.hpp"
 #include "support/eventually.hpp"
 
@@ -17,7 +17,7 @@ namespace rowq::test { namespace {
 using namespace std::chrono_literals;
 using namespace detail::db;
 
-// What happens to the sessions of one test.
+// Counters shared by the fake connections of one test.
 struct Log {
     std::atomic<int> made{0};
     std::atomic<int> open{0};
@@ -137,7 +137,7 @@ TEST(Pool, a_loan_moves_and_is_given_back_once) {
     auto a = pool.acquire();
     auto b = std::move(a);
     EXPECT_TRUE(b);
-    b = pool.acquire(); // the first goes back
+    b = pool.acquire(); // releases the first connection
     auto c = pool.acquire();
     b.release();
     b.release();
@@ -172,7 +172,7 @@ TEST(Pool, a_place_is_free_again_after_a_wait_in_vain) {
 TEST(Pool, serves_who_waits_longest_first) {
     Log log;
     Pool pool(make_in(log), 2, 1min);
-    auto kept = pool.acquire(); // with one more place, a spare would be a way past the waiters
+    auto kept = pool.acquire(); // leaves one connection for the waiters to share
     auto busy = pool.acquire();
     std::mutex mutex;
     std::vector<std::size_t> order;
@@ -206,7 +206,7 @@ TEST(Pool, constant_demand_starves_nobody) {
             }
         });
     while (turns == 0) std::this_thread::yield();
-    // Under constant demand, whoever asks is served after those before, not at some time.
+    // Each request must be served in turn despite the constant demand.
     for (int i = 0; i < 200; ++i) static_cast<void>(pool.acquire());
     done = true;
     greedy.clear();
@@ -224,7 +224,7 @@ TEST(Pool, the_last_connection_is_no_spare) {
         const auto third = pool.acquire_spare(line, {});
         served = true;
     });
-    // Others come and go meanwhile, past the claim that waits.
+    // Ordinary requests still succeed while the claim waits for a spare connection.
     for (int i = 0; i < 100; ++i) static_cast<void>(pool.acquire());
     EXPECT_FALSE(served);
     first.release();
@@ -293,7 +293,7 @@ TEST(Pool, closing_ends_waits_and_refuses_but_leaves_loans_alone) {
     auto busy = pool.acquire();
     auto waiting = std::async(
         std::launch::async, [&] { return error_of([&] { static_cast<void>(pool.acquire()); }); });
-    std::this_thread::sleep_for(10ms); // either way the answer must be the same
+    std::this_thread::sleep_for(10ms); // the test holds even if the wait has not begun
     pool.close();
     const auto error = waiting.get();
     ASSERT_TRUE(error);
@@ -344,11 +344,11 @@ TEST(Pool, after_a_failure_to_connect_it_fails_at_once_for_a_while) {
         EXPECT_EQ(error->code(), ErrorCode::connect);
         EXPECT_EQ(error->text(), "refused");
     }
-    // 50 attempts in a row would take no time; the pause lets through a few at most.
+    // The backoff lets only a few of the 50 calls try to connect.
     EXPECT_LT(attempts, 25);
     up = true;
     EXPECT_TRUE(eventually([&] { return !acquire(); }));
-    EXPECT_FALSE(acquire()); // no pause is left over
+    EXPECT_FALSE(acquire()); // success resets the backoff
     EXPECT_EQ(log.made, 1);
 }
 
@@ -364,7 +364,7 @@ TEST(Pool, a_failure_to_connect_frees_the_place) {
     for (int i = 0; i < 3; ++i) {
         const auto error = error_of([&] { static_cast<void>(pool.acquire()); });
         ASSERT_TRUE(error);
-        EXPECT_EQ(error->code(), ErrorCode::connect); // and not: no connection came free
+        EXPECT_EQ(error->code(), ErrorCode::connect); // not a pool timeout
     }
     up = true;
     EXPECT_TRUE(eventually([&] { return !error_of([&] { static_cast<void>(pool.acquire()); }); }));

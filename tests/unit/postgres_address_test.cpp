@@ -1,4 +1,4 @@
-// Addresses of PostgreSQL: what rowq adds to libpq's options, and the attempts they make.
+// Tests PostgreSQL connection URLs: default libpq options and per-host connection attempts.
 #if ROWQ_WITH_POSTGRES
 
 #include "db/postgres/url.hpp"

@@ -1,4 +1,4 @@
-// How far ahead of their workers subscriptions claim.
+// Tests how many jobs a subscription prefetches.
 #include "consume/prefetch_window.hpp"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// Which statements a session keeps.
+// Tests the per-connection cache of prepared statements.
 #include "db/prepared_statements.hpp"
 
 #include <gtest/gtest.h>
@@ -11,7 +11,7 @@ using namespace detail::db;
 
 class KeptStatements : public testing::Test {
 protected:
-    // As a driver does for a run of one statement; true if it had to be prepared.
+    // Uses the cache as a driver would for one statement. Returns true on a cache miss.
     bool use(const std::string& text) {
         const Query query(text);
         statements.begin_run();

@@ -1,4 +1,4 @@
-// Names of queues.
+// Tests how routes map names to tables and queues.
 #include <rowq/error.hpp>
 #include <rowq/routes.hpp>
 

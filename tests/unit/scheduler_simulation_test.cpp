@@ -27,7 +27,7 @@ private:
     std::unique_ptr<Content> content_;
 };
 
-// Throws std::logic_error when an invariant is broken. The poll interval is an hour and every change
+// Throws std::logic_error if an invariant is broken. The poll interval is an hour and every change
 // to the table comes with a wake-up, so a lost wake-up shows as a simulation that takes too long.
 class Simulation {
 public:

@@ -1,4 +1,4 @@
-// Addresses of SQLite databases.
+// Tests parsing of SQLite connection URLs.
 #include "db/sqlite/url.hpp"
 #include "support/sqlite_files.hpp"
 

@@ -1,4 +1,5 @@
-// What a statement asks for and nobody gives is an error, never a NULL; so is a kind of database that a choice does not know.
+// Tests parameter binding. A missing value is an error rather than NULL, as is an unknown database
+// kind.
 #include "query/prepared.hpp"
 #include "sql/dialect.hpp"
 

@@ -1,4 +1,4 @@
-// Table descriptions: what the builder refuses, and what the rooms read from it.
+// Tests validation and accessors of table descriptions.
 #include "table/description.hpp"
 
 #include <rowq/table.hpp>
@@ -11,7 +11,7 @@
 
 namespace rowq::test { namespace {
 
-// "nothing" if it is not refused.
+// Returns the error message, or "nothing" if `build` does not throw.
 std::string refusal(const std::function<void()>& build) {
     try {
         build();

@@ -1,4 +1,4 @@
-// ThreadPool that workers of all subscriptions jitter.
+// Tests the thread pool that the workers of all subscriptions share.
 #include "consume/thread_pool.hpp"
 
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@
 
 namespace rowq::detail::consume { namespace {
 
-// Not at once: the next task may come before the thread of the last one is free.
+// Reuse may take several tries: a task can arrive before the previous task's thread is free.
 TEST(ThreadsTest, AreUsedAgain) {
     std::set<std::thread::id> used;
     std::size_t tasks = 0;

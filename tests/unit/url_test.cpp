@@ -1,4 +1,4 @@
-// Addresses: which driver they ask for, what is wrong with them, and that no password is ever shown.
+// Tests connection URLs: driver selection, validation and password redaction.
 #include "db/database.hpp"
 #include "db/url.hpp"
 

@@ -1,4 +1,4 @@
-// Readings of values: exact, or none.
+// Value conversions are exact or return nullopt.
 #include "db/call.hpp"
 #include "db/values.hpp"
 

@@ -1,4 +1,4 @@
-// Which groups a claim of all groups has to look at.
+// Tests which FIFO groups a fifo_all subscription polls after a wake-up.
 #include "claim/fifo/woken_groups.hpp"
 
 #include <gtest/gtest.h>

@@ -28,14 +28,13 @@ struct Limit {
     Server server;
     ClaimStrategy strategy;
     long long rows; // enough jobs for claim and commit batches to reach their usual size
-    long target;
     long at_most;
 };
 
 constexpr std::array limits{
-    Limit{Server::postgres, ClaimStrategy::row_lock, 1'000, 20'000, 43'500},
-    Limit{Server::postgres, ClaimStrategy::lease, 10'000, 8'000, 18'000},
-    Limit{Server::postgres, ClaimStrategy::advisory, 1'000, 30'000, 54'500},
+    Limit{Server::postgres, ClaimStrategy::row_lock, 1'000, 43'500},
+    Limit{Server::postgres, ClaimStrategy::lease, 10'000, 18'000},
+    Limit{Server::postgres, ClaimStrategy::advisory, 1'000, 54'500},
 };
 
 long long run(TestDatabase& database, ClaimStrategy strategy, long long rows) {
@@ -67,8 +66,8 @@ bool measure(const Limit& limit) {
     const auto many = instructions(*database, limit.strategy, 2 * limit.rows);
     const auto a_row = (many - few) / limit.rows;
     fmt::print(
-        "| {:<20} | {:>9} | {:>7} | {:>7} | {:<6} |\n", queue_of(limit.server, limit.strategy),
-        a_row, limit.at_most, limit.target, a_row <= limit.target ? "met" : "missed");
+        "| {:<20} | {:>9} | {:>7} |\n", queue_of(limit.server, limit.strategy), a_row,
+        limit.at_most);
     return a_row <= limit.at_most;
 }
 
@@ -81,8 +80,8 @@ int main(int argc, char** argv) try {
         return 2;
     }
     fmt::print("CPU instructions per job in rowq and the client library, with one worker.\n\n"
-               "|                      |   per job |   limit |  target |        |\n"
-               "| ---                  |      ---: |    ---: |    ---: | ---    |\n");
+               "|                      |   per job |   limit |\n"
+               "| ---                  |      ---: |    ---: |\n");
     bool all_hold = true;
     for (const Limit& limit : limits)
         if (queue_of(limit.server, limit.strategy).starts_with(options->only))

@@ -1,4 +1,4 @@
-// Compares rowq's throughput relative to baselines and peers with target ratios.
+// Summarises rowq's throughput relative to baselines and peers.
 #include "results.hpp"
 
 #include <fmt/format.h>
@@ -15,41 +15,40 @@ struct Target {
     std::string_view queue;
     std::size_t workers;
     std::string_view other;
-    double least; // minimum ratio of rowq's throughput to that of `other`
 };
 
 constexpr std::array targets{
-    Target{"postgresql/row_lock", 1, "baseline, 4 trips", 1.6},
-    Target{"postgresql/row_lock", 4, "baseline, 4 trips", 1.1},
-    Target{"postgresql/row_lock", 8, "baseline, 4 trips", 1.0},
-    Target{"postgresql/lease", 8, "baseline, batch 500", 1.2},
-    Target{"postgresql/lease", 8, "graphile-worker", 3},
-    Target{"postgresql/lease", 8, "pg-boss", 10},
-    Target{"postgresql/advisory", 1, "baseline", 1.3},
-    Target{"postgresql/advisory", 8, "baseline", 1.0},
-    Target{"mariadb/row_lock", 1, "baseline, 4 trips", 1.0},
-    Target{"mariadb/row_lock", 8, "baseline, 4 trips", 1.0},
-    Target{"mariadb/lease", 1, "baseline, batch 1", 5},
-    Target{"mariadb/lease", 8, "baseline, batch 1", 5},
-    Target{"mariadb/advisory", 1, "baseline", 1.0},
-    Target{"mariadb/advisory", 8, "baseline", 1.0},
-    Target{"mysql/row_lock", 1, "baseline, 4 trips", 1.0},
-    Target{"mysql/row_lock", 8, "baseline, 4 trips", 1.0},
-    Target{"mysql/lease", 1, "baseline, batch 1", 5},
-    Target{"mysql/lease", 8, "baseline, batch 1", 5},
-    Target{"mysql/advisory", 1, "baseline", 1.0},
-    Target{"mysql/advisory", 8, "baseline", 1.0},
-    Target{"sqlite/lease", 1, "baseline, batch 1", 3},
-    Target{"sqlite/lease", 4, "baseline, batch 1", 3},
-    Target{"sqlite/lease", 8, "baseline, batch 1", 3},
+    Target{"postgresql/row_lock", 1, "baseline, 4 trips"},
+    Target{"postgresql/row_lock", 4, "baseline, 4 trips"},
+    Target{"postgresql/row_lock", 8, "baseline, 4 trips"},
+    Target{"postgresql/lease", 8, "baseline, batch 500"},
+    Target{"postgresql/lease", 8, "graphile-worker"},
+    Target{"postgresql/lease", 8, "pg-boss"},
+    Target{"postgresql/advisory", 1, "baseline"},
+    Target{"postgresql/advisory", 8, "baseline"},
+    Target{"mariadb/row_lock", 1, "baseline, 4 trips"},
+    Target{"mariadb/row_lock", 8, "baseline, 4 trips"},
+    Target{"mariadb/lease", 1, "baseline, batch 1"},
+    Target{"mariadb/lease", 8, "baseline, batch 1"},
+    Target{"mariadb/advisory", 1, "baseline"},
+    Target{"mariadb/advisory", 8, "baseline"},
+    Target{"mysql/row_lock", 1, "baseline, 4 trips"},
+    Target{"mysql/row_lock", 8, "baseline, 4 trips"},
+    Target{"mysql/lease", 1, "baseline, batch 1"},
+    Target{"mysql/lease", 8, "baseline, batch 1"},
+    Target{"mysql/advisory", 1, "baseline"},
+    Target{"mysql/advisory", 8, "baseline"},
+    Target{"sqlite/lease", 1, "baseline, batch 1"},
+    Target{"sqlite/lease", 4, "baseline, batch 1"},
+    Target{"sqlite/lease", 8, "baseline, batch 1"},
 };
 
 } // namespace
 
 std::string targets_of(const std::vector<Queue>& queues, const std::vector<std::size_t>& workers) {
     std::string text =
-        "| case               | workers | compared with      |   target | ratio               |        |\n"
-        "| ---                |    ---: | ---                |     ---: |                ---: | ---    |\n";
+        "| case               | workers | compared with      | ratio               |\n"
+        "| ---                |    ---: | ---                |                ---: |\n";
     for (const Target& target : targets) {
         const auto queue = std::ranges::find(queues, target.queue, &Queue::name);
         if (queue == queues.end() || std::ranges::count(workers, target.workers) == 0) continue;
@@ -58,9 +57,8 @@ std::string targets_of(const std::vector<Queue>& queues, const std::vector<std::
         if (other == queue->ways.end()) continue;
         const auto ratios = queue->ratios(*other, target.workers);
         text += fmt::format(
-            "| {:<18} | {:>7} | {:<18} | {:>8} | {:>19} | {:<6} |\n", target.queue, target.workers,
-            target.other, target.least, shown(ratios, 2),
-            median(ratios) >= target.least ? "met" : "missed");
+            "| {:<18} | {:>7} | {:<18} | {:>19} |\n", target.queue, target.workers, target.other,
+            shown(ratios, 2));
     }
     return text;
 }

@@ -53,7 +53,7 @@ INSTANTIATE_TEST_SUITE_P(Servers, BadInput, testing::ValuesIn(all_servers()), []
     return std::string(to_string(each.param));
 });
 
-TEST_P(BadInput, addresses) {
+TEST_P(BadInput, connection_urls) {
     for (const std::string command :
          {"push x", "work --exec true", "ls", "stats", "redrive --from a --to b"}) {
         refused("rowq " + command + " --db nonsense", 1, "unrecognized connection URL");
@@ -76,7 +76,7 @@ TEST_P(BadInput, addresses) {
         EXPECT_EQ(run("rowq " + misplaced).err.find("secret"), std::string::npos) << misplaced;
 }
 
-TEST_P(BadInput, tables_that_are_not_there) {
+TEST_P(BadInput, missing_tables) {
     for (const std::string command :
          {"push x", "work --exec true", "ls", "stats", "redrive --from a --to b"}) {
         refused("rowq " + command + " --table nothing", 1, "rowq init");
@@ -87,7 +87,7 @@ TEST_P(BadInput, tables_that_are_not_there) {
     refused("rowq ls --table " + std::string(300, 'x'), 1, "xxx");
 }
 
-TEST_P(BadInput, tables_that_do_not_fit) {
+TEST_P(BadInput, incompatible_tables) {
     session().run("CREATE TABLE other (id INTEGER PRIMARY KEY, queue varchar(99))");
     for (const std::string command :
          {"push x", "work --exec true", "ls", "stats", "redrive --from a --to b"})
@@ -188,7 +188,7 @@ TEST_P(BadInput, options) {
     refused("rowq init --key x", 2, "--key");
 }
 
-TEST_P(BadInput, a_table_beside_a_file_that_names_its_own) {
+TEST_P(BadInput, table_option_conflicts_with_config_file) {
     folder.write(
         "rowq.toml",
         "[[route]]\nname = 'mail'\ntable = 'rowq_jobs'\n[[subscription]]\nexec = 'true'\n");
@@ -204,7 +204,7 @@ TEST_P(BadInput, standard_input_that_cannot_be_read) {
 }
 
 // Reads the options from --help, so that new options are covered automatically.
-TEST_P(BadInput, options_with_nothing_behind_the_equals_sign) {
+TEST_P(BadInput, options_with_empty_values) {
     for (const std::string command : {"init", "push", "work", "ls", "stats", "redrive", "purge"}) {
         std::istringstream help(run("rowq --help; rowq " + command + " --help").out);
         std::set<std::string> options;
@@ -234,7 +234,7 @@ TEST_P(BadInput, standard_output_that_cannot_be_written) {
     rows_ = 2; // the push succeeded; only printing its id failed
 }
 
-TEST_P(BadInput, a_worker_whose_events_nobody_reads_any_more_stops) {
+TEST_P(BadInput, worker_stops_when_events_cannot_be_written) {
     ASSERT_EQ(run("rowq push -q --queue events a; rowq push -q --queue events b").status, 0);
     rows_ = 3;
     const auto ended = run("rowq work --json --queue events --exec 'exit 75' >/dev/full");
@@ -252,7 +252,7 @@ TEST_P(BadInput, help_is_no_error) {
     }
 }
 
-TEST(FullDisk, loses_nothing_and_says_so) {
+TEST(FullDisk, fails_the_push_and_keeps_existing_jobs) {
     const SmallDisk disk("600k");
     ROWQ_SKIP_IF(disk.missing());
     TemporaryFolder outside;

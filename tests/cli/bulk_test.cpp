@@ -21,7 +21,7 @@ protected:
 };
 ROWQ_EVERY_CASE(Redrive);
 
-TEST_P(Redrive, brings_dead_rows_back_to_begin_anew) {
+TEST_P(Redrive, requeues_dead_letters_and_resets_attempts) {
     add_dead(3);
     session().run("UPDATE rowq_jobs SET retry_after = '2100-01-01 00:00:00.000000'");
     const auto ended = run("rowq redrive --from failed --to again");
@@ -40,7 +40,7 @@ TEST_P(Redrive, brings_dead_rows_back_to_begin_anew) {
     EXPECT_EQ(run("rowq redrive --from failed --to again").out, "0 moved\n");
 }
 
-TEST_P(Redrive, moves_the_rows_that_are_named_and_no_more_than_asked) {
+TEST_P(Redrive, respects_id_and_limit) {
     add_dead(5);
     EXPECT_EQ(run("rowq redrive --from failed --to a --id 2 --id 4 --id 2").out, "2 moved\n");
     EXPECT_EQ(
@@ -68,7 +68,7 @@ ROWQ_CASES(RedriveBesideWorkers, cases_where([](const Case& c) {
                       (c.strategy == ClaimStrategy::row_lock && c.server != Server::sqlite);
            }));
 
-TEST_P(RedriveBesideWorkers, leaves_rows_in_work_alone) {
+TEST_P(RedriveBesideWorkers, skips_running_jobs) {
     add_dead(3);
     const auto worker = start(
         "exec " +
@@ -121,7 +121,7 @@ protected:
 };
 ROWQ_CASES(Bulk, cases_of(ClaimStrategy::lease));
 
-TEST_P(Bulk, redrive_moves_rows_between_tables_where_there_are_no_groups) {
+TEST_P(Bulk, redrive_moves_rows_between_tables_without_a_queue_column) {
     create_flat("flat");
     create_flat("graveyard", ", died_at integer");
     session().run("INSERT INTO graveyard (due, tries, lease, note, payload) VALUES"
@@ -183,7 +183,7 @@ TEST_P(Bulk, purge_deletes_what_was_finished_long_ago) {
         session().column("SELECT payload FROM flat"), (std::vector<std::string>{"kept", "kept"}));
 }
 
-TEST_P(Bulk, purges_at_once_share_the_rows_and_pass_over_those_that_are_locked) {
+TEST_P(Bulk, concurrent_purges_skip_locked_rows) {
     create_flat("flat");
     add_finished(20'000, "3");
     const bool locks = GetParam().server != Server::sqlite;

@@ -60,7 +60,7 @@ TEST_P(Commands, have_their_whole_payload_though_their_worker_was_killed) {
     EXPECT_EQ(lines("seen"), std::vector<std::string>{"2999999"});
 }
 
-TEST_P(KilledWorkers, leave_no_command_that_ends_with_less_than_its_payload) {
+TEST_P(KilledWorkers, never_truncate_a_commands_payload) {
     for (int row = 0; row < 4; ++row) static_cast<void>(run(push_3_mb));
     for (std::size_t kills = 0; kills < 12; ++kills) {
         const auto worker =
@@ -83,7 +83,7 @@ TEST_P(Commands, read_a_file_that_they_cannot_change) {
     EXPECT_EQ(lines("seen"), (std::vector<std::string>{"one", "one", "", ""}));
 }
 
-TEST_P(Commands, have_their_payload_where_the_kernel_has_no_files_in_memory) {
+TEST_P(Commands, get_their_payload_without_memfd) {
     static_cast<void>(run(push_3_mb));
     const auto ended =
         run("mkdir tmp; TMPDIR=$PWD/tmp " + refused("memory_files", ENOSYS) +
@@ -95,7 +95,7 @@ TEST_P(Commands, have_their_payload_where_the_kernel_has_no_files_in_memory) {
     EXPECT_EQ(run("ls tmp").out, "");
 }
 
-TEST_P(Commands, get_files_of_any_content_as_they_are) {
+TEST_P(Commands, receive_binary_payloads_unchanged) {
     if (GetParam().server == Server::postgres)
         session().run("ALTER TABLE rowq_jobs ALTER COLUMN payload TYPE bytea USING NULL");
     else if (GetParam().server != Server::sqlite)
@@ -107,7 +107,7 @@ TEST_P(Commands, get_files_of_any_content_as_they_are) {
     EXPECT_EQ(lines("seen"), std::vector<std::string>{" 61 00 ff"});
 }
 
-TEST_P(Commands, find_signals_as_any_program_does) {
+TEST_P(Commands, start_with_default_signal_handling) {
     static_cast<void>(run("rowq push -q x"));
     const auto ended = run(
         "env --ignore-signal=CHLD " + work("--drain --exec 'grep Sig /proc/self/status >>seen'"));
@@ -121,7 +121,7 @@ TEST_P(Commands, find_signals_as_any_program_does) {
     EXPECT_GE(lines("seen").size(), 2U);
 }
 
-TEST_P(Commands, that_cannot_be_started_cost_their_rows_nothing) {
+TEST_P(Commands, that_fail_to_start_spend_no_attempt) {
     static_cast<void>(run("rowq push -q x"));
     const std::vector<std::pair<std::string, int>> wants{
         {"memory_files", EMFILE}, {"commands", EAGAIN}, {"commands", ENOMEM}};
@@ -139,7 +139,7 @@ TEST_P(Commands, that_cannot_be_started_cost_their_rows_nothing) {
     EXPECT_EQ(lines("seen"), std::vector<std::string>{"1"});
 }
 
-TEST_P(Commands, are_started_no_more_once_their_keeper_was_killed) {
+TEST_P(Commands, are_not_started_after_the_helper_process_dies) {
     static_cast<void>(run("printf '1\\n2\\n' | rowq push -q --lines"));
     const auto busy = start(
         "exec " +

@@ -14,7 +14,7 @@ ROWQ_CASES(Unwatched, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
 
-TEST_P(Unwatched, files_are_polled_and_that_is_told_once) {
+TEST_P(Unwatched, files_are_polled_with_one_warning) {
     const auto worker = start(
         "exec " + helper_program("refusing_kernel") + " file_watches " + std::to_string(EMFILE) +
         " " + work("--exec 'echo >>seen' 2>log"));

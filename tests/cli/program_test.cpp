@@ -8,7 +8,7 @@ namespace rowq::test { namespace {
 
 ROWQ_EVERY_CASE(ProgramTest);
 
-TEST_P(ProgramTest, rows_go_in_by_push_and_out_by_work) {
+TEST_P(ProgramTest, work_runs_pushed_jobs) {
     const auto push = run("printf 'one\\ntwo\\n\\n' | rowq push --lines && rowq push 'thr ee'");
     ASSERT_EQ(push.status, 0) << push.err;
     EXPECT_EQ(push.out, "1\n2\n3\n4\n");
@@ -26,7 +26,7 @@ TEST_P(ProgramTest, rows_go_in_by_push_and_out_by_work) {
     EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 0);
 }
 
-TEST_P(ProgramTest, commands_learn_of_their_row) {
+TEST_P(ProgramTest, commands_get_job_metadata_in_the_environment) {
     static_cast<void>(run("rowq push --queue g --header to=ada --header 'a b=c\"d' x"));
     const auto work = run(this->work(
         "--drain --queue g --exec 'echo \"$ROWQ_ID $ROWQ_ATTEMPT $ROWQ_QUEUE $ROWQ_HEADERS\" >seen'"));
@@ -51,7 +51,7 @@ TEST_P(ProgramTest, batches_are_lines_of_json) {
             R"({"id":2,"attempt":1,"queue":"g","headers":{},"payload":"c"})"}));
 }
 
-TEST_P(ProgramTest, a_file_may_describe_all_that_is_to_be_served) {
+TEST_P(ProgramTest, config_file_defines_routes_and_subscriptions) {
     folder.write(
         "rowq.toml", "[[route]]\nprefix = 'mail.'\ntable = 'rowq_jobs'\n"
                      "[[subscription]]\nroute = 'mail.welcome'\nexec = 'cat >>welcome'\n"
@@ -66,7 +66,7 @@ TEST_P(ProgramTest, a_file_may_describe_all_that_is_to_be_served) {
     EXPECT_EQ(lines("images"), (std::vector<std::string>{"moon"}));
 }
 
-TEST_P(ProgramTest, groups_run_in_order_where_asked) {
+TEST_P(ProgramTest, fifo_all_keeps_each_queue_in_order) {
     for (const char* group : {"a", "b"})
         static_cast<void>(
             run(std::string("printf '1\\n2\\n3\\n' | rowq push --lines --queue ") + group));
@@ -106,7 +106,7 @@ TEST_P(ProgramTest, exit_codes_are_outcomes) {
     EXPECT_NE(dead.out.find(R"("payload":"kill","state":"dead")"), std::string::npos) << dead.out;
 }
 
-TEST_P(ProgramTest, dead_letters_are_listed_from_their_own_table_where_there_are_no_groups) {
+TEST_P(ProgramTest, ls_reads_a_separate_dead_letter_table) {
     session().run("CREATE TABLE flat (id INTEGER PRIMARY KEY, payload TEXT)");
     session().run("CREATE TABLE graveyard (id INTEGER PRIMARY KEY, payload TEXT)");
     session().run("INSERT INTO flat VALUES (1, 'a')");
@@ -206,7 +206,7 @@ TEST_P(ProgramTest, a_standard_error_that_cannot_be_written_stops_nothing) {
     EXPECT_EQ(run("rowq ls --colour 2>/dev/full").status, 2);
 }
 
-TEST_P(ProgramTest, names_cannot_draw_a_table_of_their_own) {
+TEST_P(ProgramTest, control_characters_in_names_are_not_printed) {
     static_cast<void>(run("rowq push -q --queue \"$(printf 'a\\nforged\\033[2J')\" x"));
     for (const std::string command : {"rowq ls", "rowq stats"}) {
         const auto ended = run(command);
@@ -215,7 +215,7 @@ TEST_P(ProgramTest, names_cannot_draw_a_table_of_their_own) {
     }
 }
 
-TEST_P(ProgramTest, rows_of_plain_sql_wake_workers_where_init_made_a_trigger) {
+TEST_P(ProgramTest, init_trigger_wakes_workers_on_plain_inserts) {
     const std::string init = "exec rowq init --trigger --claim " + strategy_option();
     if (GetParam().server != Server::postgres) {
         const auto refused = run(init);
@@ -242,7 +242,7 @@ TEST_P(ProgramTest, rows_of_plain_sql_wake_workers_where_init_made_a_trigger) {
     EXPECT_TRUE(eventually([&] { return lines("seen") == std::vector<std::string>{"plain"}; }));
 }
 
-TEST_P(ProgramTest, init_is_safe_to_repeat_and_to_run_at_once) {
+TEST_P(ProgramTest, init_is_idempotent_and_safe_to_run_concurrently) {
     session().run("DROP TABLE rowq_jobs");
     std::vector<std::unique_ptr<Program>> all;
     for (int i = 0; i < 8; ++i) all.push_back(start("exec rowq init --claim " + strategy_option()));
@@ -270,7 +270,7 @@ ROWQ_CASES(OtherProcesses, cases_where([](const Case& c) {
                return c.server == Server::postgres || c.server == Server::sqlite;
            }));
 
-TEST_P(OtherProcesses, hear_of_a_push_without_a_poll) {
+TEST_P(OtherProcesses, are_notified_of_a_push_without_polling) {
     const auto worker =
         start("exec rowq work --poll 1h" + key() + "--verbose --exec 'echo >>seen' 2>log");
     ASSERT_TRUE(eventually_logs("idle"));

@@ -12,7 +12,7 @@ std::optional<Error> error_at(const std::string& url, const BrokerOptions& optio
     return error_of([&] { const Broker broker(url, options); });
 }
 
-TEST(Addresses, that_are_none_are_refused_without_their_password) {
+TEST(ConnectionUrls, invalid_urls_are_rejected_without_leaking_the_password) {
     for (const std::string url :
          {"", "nonsense", "postgresql", "://", "postgresql//u:hunter2@h/d"}) {
         const auto error = error_at(url);
@@ -24,7 +24,7 @@ TEST(Addresses, that_are_none_are_refused_without_their_password) {
 }
 
 #if !ROWQ_WITH_MYSQL
-TEST(Addresses, of_databases_without_a_driver_say_so) {
+TEST(ConnectionUrls, missing_driver_is_reported) {
     const auto error = error_at("mysql://u:hunter2@host/app");
     ASSERT_TRUE(error);
     EXPECT_EQ(error->code(), ErrorCode::dialect);
@@ -32,7 +32,7 @@ TEST(Addresses, of_databases_without_a_driver_say_so) {
 }
 #endif
 
-TEST(Addresses, come_with_options_that_can_work) {
+TEST(ConnectionUrls, invalid_broker_options_are_rejected) {
     for (const auto& options :
          {BrokerOptions().pool_size(1), BrokerOptions().connect_timeout(0ms),
           BrokerOptions().statement_timeout(0ms), BrokerOptions().grace(-1ms)}) {
@@ -50,7 +50,7 @@ std::optional<Error> start_at(const std::string& url) {
     return error_of([&] { broker.start(); });
 }
 
-TEST(Addresses, of_a_server_that_is_gone_end_in_connect) {
+TEST(ConnectionUrls, unreachable_server_is_a_connect_error) {
     const auto error = start_at("postgresql://rowq:hunter2@127.0.0.1:1/app");
     ASSERT_TRUE(error);
     EXPECT_EQ(error->code(), ErrorCode::connect);
@@ -58,7 +58,7 @@ TEST(Addresses, of_a_server_that_is_gone_end_in_connect) {
     EXPECT_EQ(std::string(error->what()).find("hunter2"), std::string::npos) << error->what();
 }
 
-TEST(Addresses, with_a_wrong_password_end_in_connect_and_do_not_repeat_it) {
+TEST(ConnectionUrls, wrong_password_is_a_connect_error_and_is_not_leaked) {
     const char* tcp = std::getenv("ROWQ_TEST_POSTGRES_TCP");
     ROWQ_SKIP_IF(missing_tcp());
     const std::string url = tcp;
@@ -73,7 +73,7 @@ TEST(Addresses, with_a_wrong_password_end_in_connect_and_do_not_repeat_it) {
 
 #if ROWQ_WITH_SQLITE
 
-TEST(Addresses, of_a_file_in_no_folder_end_in_connect) {
+TEST(ConnectionUrls, missing_directory_is_a_connect_error) {
     Broker broker("sqlite:/nowhere/at/all/app.db");
     broker.subscribe(describe(ClaimStrategy::row_lock), "q", [](const std::string&) {});
     const auto error = error_of([&] { broker.start(); });

@@ -66,7 +66,7 @@ TEST_P(Advisory, rows_of_a_key_run_one_at_a_time) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-TEST_P(Advisory, rows_of_different_keys_run_side_by_side) {
+TEST_P(Advisory, jobs_with_different_keys_run_concurrently) {
     for (int id = 1; id <= 4; ++id) add({.id = id, .account = "a" + std::to_string(id)});
     Gate gate;
     Broker broker = this->broker();
@@ -79,7 +79,7 @@ TEST_P(Advisory, rows_of_different_keys_run_side_by_side) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 4));
 }
 
-TEST_P(Advisory, a_held_key_is_passed_over_however_many_rows_wait_for_it) {
+TEST_P(Advisory, a_locked_key_is_skipped_however_many_jobs_share_it) {
     for (int id = 1; id <= 150; ++id) add({.id = id, .account = "busy"});
     add({.id = 151, .payload = "free", .account = "free"});
     Gate gate;
@@ -225,7 +225,7 @@ TEST_P(
 }
 
 // A settlement and the next claim are sent in one round trip.
-TEST_P(AdvisoryOnServers, a_claim_that_fails_leaves_the_settlement_before_it_as_it_is) {
+TEST_P(AdvisoryOnServers, a_failed_claim_does_not_undo_the_preceding_settlement) {
     add({.id = 1, .account = "a"});
     add({.id = 2, .account = "b"});
     session().run(

@@ -26,7 +26,7 @@ protected:
 
 ROWQ_CASES(Announcements, cases_of(Server::postgres));
 
-TEST_P(Announcements, of_a_group_start_its_rows_without_a_poll) {
+TEST_P(Announcements, notification_starts_jobs_without_polling) {
     Broker broker = this->broker();
     never_poll(broker);
     broker.start();
@@ -39,7 +39,7 @@ TEST_P(Announcements, of_a_group_start_its_rows_without_a_poll) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
 }
 
-TEST_P(Announcements, are_heard_again_after_each_end_of_the_session_that_listens) {
+TEST_P(Announcements, listener_reconnects_after_each_terminated_session) {
     Broker broker = this->broker();
     never_poll(broker);
     broker.start();
@@ -59,7 +59,7 @@ ROWQ_CASES(SilentLines, cases_where([](const Case& c) {
            }));
 
 // Simulates a firewall that drops the listener's connection without informing either end.
-TEST_P(SilentLines, are_found_out_and_replaced) {
+TEST_P(SilentLines, unresponsive_listener_connection_is_replaced) {
     RelayTo between(database());
     Broker broker(between.url(), options().connect_timeout(3s));
     never_poll(broker);
@@ -75,7 +75,7 @@ TEST_P(SilentLines, are_found_out_and_replaced) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
 }
 
-TEST_P(Announcements, are_few_and_short_however_much_is_published) {
+TEST_P(Announcements, notifications_are_coalesced_and_omit_long_queue_names) {
     const auto beside = detail::db::open_database(database().url(), {});
     const auto listener = beside->connect_unpooled();
     const detail::db::Query listen("LISTEN jobs");

@@ -22,7 +22,7 @@ protected:
 
 ROWQ_EVERY_CASE(Attempts);
 
-TEST_P(Attempts, used_up_move_the_row_to_the_dead_letter_group) {
+TEST_P(Attempts, exhausted_job_moves_to_the_dead_letter_queue) {
     add({.id = 1, .payload = "\"keep\""});
     std::mutex mutex;
     std::vector<int> attempts;
@@ -47,7 +47,7 @@ TEST_P(Attempts, used_up_move_the_row_to_the_dead_letter_group) {
         1);
 }
 
-TEST_P(Attempts, of_one_move_the_row_on_its_first_failure) {
+TEST_P(Attempts, limit_of_one_dead_letters_on_the_first_failure) {
     add({.id = 1});
     Broker broker = this->broker();
     broker
@@ -65,7 +65,7 @@ TEST_P(Attempts, of_one_move_the_row_on_its_first_failure) {
     EXPECT_EQ(failed[0].outcome, dead_letter());
 }
 
-TEST_P(Attempts, used_up_do_not_stop_an_ack) {
+TEST_P(Attempts, last_attempt_can_be_acked) {
     add({.id = 1, .attempt = 3});
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {})
@@ -98,7 +98,7 @@ ROWQ_CASES(AttemptsSpentByClaims, cases_where([](const Case& c) {
            }));
 
 // A job that crashes its process never returns an outcome, so the claim must check max_attempts.
-TEST_P(AttemptsSpentByClaims, above_the_cap_move_the_row_without_running_it) {
+TEST_P(AttemptsSpentByClaims, job_over_max_attempts_is_dead_lettered_without_running) {
     add({.id = 1, .attempt = 3});
     add({.id = 2});
     Broker broker = this->broker();
@@ -117,7 +117,7 @@ TEST_P(AttemptsSpentByClaims, above_the_cap_move_the_row_without_running_it) {
     EXPECT_TRUE(recorder->has_said(Event::Kind::failed, "max_attempts")) << recorder->troubles();
 }
 
-TEST_P(Attempts, of_a_handler_that_asks_for_the_dead_letter_need_not_be_used_up) {
+TEST_P(Attempts, handler_can_dead_letter_before_max_attempts) {
     add({.id = 1});
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) { return dead_letter(); })
@@ -145,7 +145,7 @@ TEST_P(Attempts, dead_letter_without_a_destination_is_an_error_and_a_retry) {
     EXPECT_EQ(recorder->errors(ErrorCode::invalid_config).front().row, "1");
 }
 
-TEST_P(Attempts, used_up_in_a_table_that_is_one_queue_move_the_row_to_another_table) {
+TEST_P(Attempts, exhausted_job_moves_to_a_table_when_there_is_no_queue_column) {
     create_table(database(), "graveyard");
     add({.id = 7, .payload = "\"keep\"", .queue = "a", .priority = 4, .headers = R"({"h": 1})"});
     add({.id = 8, .queue = "b"});
@@ -185,7 +185,7 @@ TEST_P(Attempts, a_dead_letter_that_cannot_be_written_moves_nothing) {
     EXPECT_EQ(session().number("SELECT count(*) FROM graveyard"), 1);
 }
 
-TEST_P(Attempts, stay_at_the_greatest_integer_and_stop_no_queue) {
+TEST_P(Attempts, saturate_at_int_max_without_blocking_the_queue) {
     add({.id = 1, .attempt = std::numeric_limits<int>::max()});
     add({.id = 2});
     std::atomic<int> runs{0};

@@ -124,7 +124,7 @@ TEST_P(Batches, settle_each_row_by_its_own_outcome) {
     EXPECT_EQ(recorder->settled(Outcome::Kind::drop), 1U);
 }
 
-TEST_P(Batches, follow_one_outcome_with_all_rows) {
+TEST_P(Batches, apply_a_single_outcome_to_all_jobs) {
     add_rows(3);
     Broker broker = this->broker();
     broker
@@ -159,7 +159,7 @@ TEST_P(Batches, retry_all_rows_of_a_handler_that_throws) {
     EXPECT_EQ(recorder->count(Event::Kind::failed), 3U);
 }
 
-TEST_P(Batches, take_a_row_that_does_not_decode_out_of_their_middle) {
+TEST_P(Batches, exclude_undecodable_jobs) {
     long long id = 0;
     for (const char* payload : {"1", "2", "three", "4"}) add({.id = ++id, .payload = payload});
     auto sum = std::make_shared<std::atomic<int>>(0);
@@ -181,7 +181,7 @@ TEST_P(Batches, take_a_row_that_does_not_decode_out_of_their_middle) {
     EXPECT_EQ(count(), 0);
 }
 
-TEST_P(Batches, lose_no_more_than_the_row_whose_settlement_is_refused) {
+TEST_P(Batches, rejected_settlement_affects_only_its_job) {
     add_rows(5);
     session().run(
         of("CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS "
@@ -211,7 +211,7 @@ ROWQ_CASES(BatchesOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres;
            }));
 
-TEST_P(BatchesOnPostgres, lose_no_more_than_the_row_that_a_commit_would_be_refused_for) {
+TEST_P(BatchesOnPostgres, deferred_constraint_violation_affects_only_its_job) {
     add_rows(5);
     session().run(
         "CREATE TABLE bills (job bigint REFERENCES jobs(id) DEFERRABLE INITIALLY DEFERRED);"
@@ -234,7 +234,7 @@ ROWQ_CASES(BatchesOfLeases, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::lease;
            }));
 
-TEST_P(BatchesOfLeases, lose_no_more_than_the_row_whose_lease_is_lost) {
+TEST_P(BatchesOfLeases, lost_lease_affects_only_its_job) {
     add_rows(5);
     Broker broker = this->broker();
     broker
@@ -304,7 +304,7 @@ ROWQ_CASES(BatchesHeldBySessions, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::row_lock && c.server != Server::sqlite;
            }));
 
-TEST_P(BatchesHeldBySessions, that_are_lost_here_keep_no_other_worker_from_the_rows_behind_them) {
+TEST_P(BatchesHeldBySessions, lost_batch_does_not_block_later_jobs) {
     add_rows(3);
     Gate gate;
     Broker broker = this->broker();
@@ -331,7 +331,7 @@ TEST_P(BatchesHeldBySessions, that_are_lost_here_keep_no_other_worker_from_the_r
     EXPECT_TRUE(eventually([&] { return count() == 0; })) << recorder->troubles();
 }
 
-TEST_P(Batches, go_back_whole_when_the_broker_stops_without_waiting) {
+TEST_P(Batches, are_released_on_stop_without_a_grace_period) {
     add_rows(4);
     Gate gate;
     Broker broker(database().url(), options().grace(0ms));
@@ -354,7 +354,7 @@ TEST_P(Batches, go_back_whole_when_the_broker_stops_without_waiting) {
     gate.open();
 }
 
-TEST_P(Batches, refuse_options_that_do_not_fit) {
+TEST_P(Batches, reject_incompatible_options) {
     Broker single = this->broker();
     single.subscribe(jobs(), "q", [](const std::string&) {}).batch(5);
     EXPECT_EQ(start_error(single)->code(), ErrorCode::invalid_config);

@@ -27,7 +27,7 @@ protected:
 
 ROWQ_CASES(Bridges, cases_of(ClaimStrategy::lease));
 
-TEST_P(Bridges, of_soci_write_into_its_transaction) {
+TEST_P(Bridges, push_joins_a_soci_transaction) {
     std::string options = postgres() ? url() : "db=" + file() + " timeout=60";
     if (mysql()) {
         const detail::db::MysqlUrl address(url());
@@ -56,7 +56,7 @@ ROWQ_CASES(BridgesOfOneDatabase, cases_where([](const Case& c) {
                       c.strategy == ClaimStrategy::lease;
            }));
 
-TEST_P(BridgesOfOneDatabase, write_into_their_transactions) {
+TEST_P(BridgesOfOneDatabase, push_joins_a_libpqxx_or_sqlitecpp_transaction) {
     Broker broker = this->broker();
     Publisher<std::string> publisher(broker, jobs(), "q");
     if (postgres()) {

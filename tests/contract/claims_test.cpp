@@ -39,7 +39,7 @@ protected:
 
 ROWQ_EVERY_CASE(Claims);
 
-TEST_P(Claims, come_by_priority_then_due_instant_then_id) {
+TEST_P(Claims, are_ordered_by_priority_then_due_time_then_id) {
     add({.id = 1, .priority = 2, .due = "2020-01-01 00:00:00.000001"});
     add({.id = 2, .priority = -1, .due = "2020-01-03 00:00:00.000000"});
     add({.id = 3, .priority = -1, .due = "2020-01-02 00:00:00.000000"});
@@ -50,7 +50,7 @@ TEST_P(Claims, come_by_priority_then_due_instant_then_id) {
     EXPECT_EQ(run_all(jobs(), 6), expected);
 }
 
-TEST_P(Claims, come_by_id_alone_where_no_other_role_orders_them) {
+TEST_P(Claims, are_ordered_by_id_without_priority_and_retry_after) {
     add({.id = 3, .priority = 0});
     add({.id = 1, .priority = 9});
     add({.id = 2, .priority = 5});
@@ -59,7 +59,7 @@ TEST_P(Claims, come_by_id_alone_where_no_other_role_orders_them) {
 }
 
 // Statistics and claims must agree that a job with a NULL retry_after is due.
-TEST_P(Claims, take_rows_without_an_instant_at_once) {
+TEST_P(Claims, treat_null_retry_after_as_due) {
     const std::string time = of("timestamptz", "TEXT", "datetime(6)");
     for (const bool priority : {false, true}) {
         SCOPED_TRACE(priority);
@@ -107,7 +107,7 @@ TEST_P(Claims, take_a_row_whose_lease_has_ended) {
     EXPECT_EQ(run_all(jobs(), 1), (std::vector<std::string>{"1"}));
 }
 
-TEST_P(Claims, of_a_table_that_is_one_queue_take_every_group) {
+TEST_P(Claims, take_all_jobs_when_there_is_no_queue_column) {
     add({.id = 1, .queue = "a"});
     add({.id = 2, .queue = "b"});
     Broker broker = this->broker();
@@ -182,7 +182,7 @@ TEST_P(Claims, hold_no_more_rows_than_there_are_workers) {
     gate.open();
 }
 
-TEST_P(Claims, report_the_attempt_as_it_stood_before) {
+TEST_P(Claims, report_the_attempt_before_it_is_incremented) {
     add({.id = 1, .attempt = 1});
     add({.id = 2, .attempt = 4});
     session().run(
@@ -204,7 +204,7 @@ TEST_P(Claims, report_the_attempt_as_it_stood_before) {
     EXPECT_EQ(attempts, (std::vector<int>{1, 4, 1}));
 }
 
-TEST_P(Claims, report_group_headers_and_payload) {
+TEST_P(Claims, report_queue_headers_and_payload) {
     add({.id = 7, .payload = "\"ä, 'q' and \\\\\"", .headers = R"({"trace": "a b"})"});
     std::string payload;
     std::string group;
@@ -247,7 +247,7 @@ TEST_P(Claims, without_the_roles_report_no_attempt_and_empty_headers) {
     EXPECT_EQ(headers, "{}");
 }
 
-TEST_P(Claims, of_two_brokers_never_meet_in_a_row) {
+TEST_P(Claims, two_brokers_never_claim_the_same_job) {
     const int rows = scaled(1'000);
     insert_range(session(), 1, rows);
     std::mutex mutex;
@@ -293,7 +293,7 @@ class ClaimsOnPostgres : public Claims {};
 
 ROWQ_CASES(ClaimsOnPostgres, cases_of(Server::postgres));
 
-TEST_P(ClaimsOnPostgres, pass_over_rows_that_plain_sql_has_locked) {
+TEST_P(ClaimsOnPostgres, skip_rows_locked_by_another_session) {
     insert_range(session(), 1, 102);
     // Job 102 shares its lock key with a locked row.
     session().run("UPDATE jobs SET account = '1' WHERE id = 102");

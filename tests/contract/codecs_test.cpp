@@ -147,7 +147,7 @@ TEST_P(Codecs, a_json_type_is_taken_from_text_and_json_columns) {
     EXPECT_EQ(round_trip(email), email);
 }
 
-TEST_P(Codecs, of_ones_own_are_used_both_ways) {
+TEST_P(Codecs, custom_codec_encodes_and_decodes) {
     EXPECT_EQ(round_trip(1203, ReversedNumber{}), 1203);
     Broker broker = this->broker();
     static_cast<void>(
@@ -155,7 +155,7 @@ TEST_P(Codecs, of_ones_own_are_used_both_ways) {
     EXPECT_EQ(session().one("SELECT payload FROM jobs"), "3021");
 }
 
-TEST_P(Codecs, of_ones_own_that_throw_make_the_row_undecodable) {
+TEST_P(Codecs, throwing_codec_makes_the_job_undecodable) {
     add({.id = 1, .payload = "no digits"});
     Broker broker = this->broker();
     broker

@@ -115,7 +115,7 @@ protected:
 
 ROWQ_CASES(Columns, cases_of(ClaimStrategy::row_lock));
 
-TEST_P(Columns, of_types_of_ones_own_come_back_as_they_were_pushed) {
+TEST_P(Columns, user_defined_types_round_trip) {
     Parcel plain = parcel();
     Parcel full = parcel();
     full.id = 2;
@@ -153,7 +153,7 @@ TEST_P(Columns, that_do_not_decode_follow_the_decode_policy) {
     EXPECT_EQ(recorder->count(Event::Kind::undecodable), 3U);
 }
 
-TEST_P(Columns, are_read_by_the_same_codecs_from_statements) {
+TEST_P(Columns, codecs_apply_to_tx_parameters_and_results) {
     add({.id = 1});
     Broker broker = this->broker();
     broker

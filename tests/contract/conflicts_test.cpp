@@ -57,7 +57,7 @@ ROWQ_CASES(ConflictsOfSessions, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy != ClaimStrategy::lease;
            }));
 
-TEST_P(ConflictsOfSessions, of_other_settlements_return_the_row) {
+TEST_P(ConflictsOfSessions, settlement_conflict_redelivers_the_job) {
     make_conflicts("DELETE");
     add({.id = 1});
     Broker broker = this->broker();
@@ -69,7 +69,7 @@ TEST_P(ConflictsOfSessions, of_other_settlements_return_the_row) {
     EXPECT_EQ(count(), 0);
 }
 
-TEST_P(ConflictsOfSessions, of_other_settlements_are_retried_where_a_level_is_declared) {
+TEST_P(ConflictsOfSessions, settlement_is_retried_with_an_explicit_isolation_level) {
     make_conflicts("DELETE");
     add({.id = 1});
     Broker broker = this->broker();
@@ -89,7 +89,7 @@ class ConflictsOfMany : public QueueTest {};
 ROWQ_EVERY_CASE(ConflictsOfMany);
 
 // Concurrent inserts and deletes may cause deadlocks and lock timeouts, which rowq must retry.
-TEST_P(ConflictsOfMany, workers_and_publishers_reach_nobody) {
+TEST_P(ConflictsOfMany, conflicts_between_workers_and_publishers_are_retried) {
     const int pushes = scaled(40);
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).workers(8).poll_interval(often);

@@ -50,7 +50,7 @@ asio::awaitable<void> pause(std::chrono::milliseconds span) {
     co_await timer.async_wait(asio::use_awaitable);
 }
 
-TEST_P(Coroutines, ten_thousand_are_in_work_on_few_threads_and_connections) {
+TEST_P(Coroutines, ten_thousand_are_in_flight_on_few_threads_and_connections) {
     constexpr int rows = 10'000;
     insert_range(session(), 1, rows);
     std::atomic<int> in_work = 0;
@@ -102,7 +102,7 @@ TEST_P(Coroutines, settle_by_what_they_return_or_throw) {
     EXPECT_EQ(session().one("SELECT id FROM jobs"), "2");
 }
 
-TEST_P(Coroutines, that_are_given_up_return_their_rows) {
+TEST_P(Coroutines, release_their_jobs_when_destroyed) {
     add({.id = 1});
     Broker broker = this->broker();
     std::atomic<bool> begun = false;

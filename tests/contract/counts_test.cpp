@@ -27,7 +27,7 @@ ROWQ_CASES(Counts, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
-TEST_P(Counts, twenty_rows_and_more_share_a_commit) {
+TEST_P(Counts, at_least_twenty_jobs_share_a_commit) {
     constexpr int rows = 10'000;
     insert_range(session(), 1, rows);
     const auto before = commits();
@@ -47,7 +47,7 @@ TEST_P(Counts, twenty_rows_and_more_share_a_commit) {
 }
 
 // All subscriptions share the threads that renew leases and settle jobs.
-TEST_P(Counts, a_subscription_more_is_a_worker_more_and_no_other_thread) {
+TEST_P(Counts, each_subscription_adds_only_its_worker_thread) {
     constexpr int more = 49;
     // Sanitizers start a background thread along with the first user thread. Include it in the
     // baseline.
@@ -74,7 +74,7 @@ ROWQ_CASES(RoundTrips, cases_where([](const Case& c) {
            }));
 
 // Settling a job and claiming the next one share a round trip.
-TEST_P(RoundTrips, are_as_many_as_rows) {
+TEST_P(RoundTrips, one_per_job) {
     constexpr int rows = 200;
     insert_range(session(), 1, rows);
     Relay between(option_of(database().url(), "host"), option_of(database().url(), "port"));
@@ -101,7 +101,7 @@ TEST_P(RoundTrips, are_as_many_as_rows) {
 }
 
 // The listener and the idle poller share their statements among all subscriptions.
-TEST_P(RoundTrips, are_one_a_second_while_a_hundred_subscriptions_have_nothing_to_do) {
+TEST_P(RoundTrips, are_shared_by_a_hundred_idle_subscriptions) {
     Relay between(option_of(database().url(), "host"), option_of(database().url(), "port"));
     const auto name = session().one("SELECT current_database()");
     const auto clock = std::make_shared<CountingClock>();
@@ -132,7 +132,7 @@ ROWQ_CASES(CountsOfKeys, cases_where([](const Case& c) {
 
 // Each job needs one commit to claim and one to settle. Contention between workers must not add
 // more.
-TEST_P(CountsOfKeys, a_message_takes_two_commits_however_many_workers_there_are) {
+TEST_P(CountsOfKeys, a_job_takes_two_commits_regardless_of_worker_count) {
     constexpr int rows = 3'000;
     for (const std::size_t workers : {8U, 32U}) {
         insert_range(session(), 1, rows);

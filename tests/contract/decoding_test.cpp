@@ -47,7 +47,7 @@ TEST_P(Decoding, failures_go_to_the_dead_letter_where_there_is_one) {
     EXPECT_EQ(reported(), dead_letter());
 }
 
-TEST_P(Decoding, failures_are_delayed_where_the_table_can) {
+TEST_P(Decoding, failures_are_delayed_if_the_table_has_retry_after) {
     Broker broker = this->broker();
     auto subscription = broker.subscribe(jobs(), "q", ignore);
     run_bad_and_good(broker, subscription.backoff(1h, 2h));
@@ -60,7 +60,7 @@ TEST_P(Decoding, failures_are_delayed_where_the_table_can) {
     EXPECT_EQ(reported()->kind(), Outcome::Kind::retry_after);
 }
 
-TEST_P(Decoding, failures_are_skipped_where_nothing_else_is_possible) {
+TEST_P(Decoding, failures_are_skipped_without_dead_letter_or_retry_after) {
     Broker broker = this->broker();
     run_bad_and_good(broker, broker.subscribe(jobs({.retry_after = false}), "q", ignore));
     EXPECT_EQ(count("id = 1"), 1);
@@ -200,7 +200,7 @@ TEST_P(UndecodableIdsOnSqlite, are_counted_in_tables_without_rowid) {
     EXPECT_EQ(recorder->all(Event::Kind::undecodable)[0].count, 1U);
 }
 
-TEST_P(UndecodableIds, are_not_texts_of_any_content) {
+TEST_P(UndecodableIds, any_valid_text_is_accepted_as_an_id) {
     create("NOT NULL");
     // MySQL and MariaDB ignore trailing spaces when comparing text.
     const std::string blank = mysql() ? "x" : " ";

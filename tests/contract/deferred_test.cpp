@@ -140,7 +140,7 @@ TEST_P(Deferred, a_handler_that_throws_is_left_to_its_failure_policy) {
     EXPECT_EQ(count("id = 2"), 1);
 }
 
-TEST_P(Deferred, a_handler_that_always_throws_comes_to_its_cap) {
+TEST_P(Deferred, a_handler_that_always_throws_reaches_max_attempts) {
     add({.id = 1});
     Broker broker = this->broker();
     broker
@@ -185,7 +185,7 @@ TEST_P(Deferred, a_delivery_kept_past_the_stop_is_released_and_refused_afterward
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
 }
 
-TEST_P(Deferred, deliveries_kept_past_their_broker_are_refused_as_closed_and_dropped_in_silence) {
+TEST_P(Deferred, deliveries_that_outlive_the_broker_throw_closed_and_emit_no_events) {
     add({.id = 1});
     add({.id = 2});
     Shelf shelf;
@@ -220,7 +220,7 @@ TEST_P(Deferred, deliveries_kept_past_their_broker_are_refused_as_closed_and_dro
 }
 
 // A settle() that races with the broker's destruction either commits or throws.
-TEST_P(Deferred, deliveries_settled_while_their_broker_goes_are_done_or_refused) {
+TEST_P(Deferred, settling_during_broker_destruction_commits_or_throws) {
     constexpr int rows = 20;
     insert_range(session(), 1, rows);
     Shelf shelf;
@@ -250,7 +250,7 @@ TEST_P(Deferred, deliveries_settled_while_their_broker_goes_are_done_or_refused)
     EXPECT_GE(count(), rows - done - unknown);
 }
 
-TEST_P(Deferred, a_delivery_settled_within_the_grace_counts) {
+TEST_P(Deferred, settlement_within_the_grace_period_commits) {
     add({.id = 1});
     Broker broker(database().url(), options().grace(soon));
     Shelf shelf;
@@ -275,7 +275,7 @@ class DeferredLeases : public Deferred {};
 ROWQ_CASES(DeferredLeases, cases_of(ClaimStrategy::lease));
 
 // A worker is free as soon as its handler returns, even if the delivery is not settled yet.
-TEST_P(DeferredLeases, deliveries_in_work_do_not_keep_a_worker) {
+TEST_P(DeferredLeases, deliveries_in_flight_do_not_occupy_a_worker) {
     insert_range(session(), 1, 50);
     Broker broker = this->broker();
     Shelf shelf;
@@ -295,7 +295,7 @@ TEST_P(DeferredLeases, deliveries_in_work_do_not_keep_a_worker) {
     }));
 }
 
-TEST_P(Deferred, deliveries_that_are_settled_still_belong_to_a_handler) {
+TEST_P(Deferred, handler_cannot_call_stop_even_after_settling) {
     add({.id = 1});
     std::optional<Error> error;
     std::atomic<bool> asked = false;
@@ -319,7 +319,7 @@ class DeferredByLease : public Deferred {};
 
 ROWQ_CASES(DeferredByLease, cases_of(ClaimStrategy::lease));
 
-TEST_P(DeferredByLease, deliveries_leave_workers_free_for_rows_that_have_failed) {
+TEST_P(DeferredByLease, unsettled_deliveries_do_not_block_retries) {
     for (int id = 1; id <= 4; ++id) add({.id = id});
     Broker broker = this->broker();
     Shelf shelf;
@@ -340,7 +340,7 @@ TEST_P(DeferredByLease, deliveries_leave_workers_free_for_rows_that_have_failed)
 }
 
 // If such jobs were prefetched, a crash would use up their last attempt without running them.
-TEST_P(DeferredByLease, deliveries_spend_no_last_attempt_before_a_worker_is_free) {
+TEST_P(DeferredByLease, jobs_on_their_last_attempt_are_not_prefetched) {
     insert_range(session(), 1, 10);
     Gate gate;
     Broker broker = this->broker();

@@ -80,7 +80,7 @@ TEST_P(Dialects, change_every_statement) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-TEST_P(Dialects, without_advisory_locks_keep_no_order) {
+TEST_P(Dialects, without_advisory_locks_reject_fifo) {
     if (advisory()) return;
     auto broker = other();
     broker.subscribe(jobs({.fifo = true}), "q", [](const std::string&) {});
@@ -89,7 +89,7 @@ TEST_P(Dialects, without_advisory_locks_keep_no_order) {
     EXPECT_NE(error->text().find("ordered delivery needs"), std::string::npos) << error->what();
 }
 
-TEST(OwnDialect, is_for_postgresql) {
+TEST(CustomDialect, is_for_postgresql) {
     const auto options = BrokerOptions().dialect(std::make_shared<PostgresDialect>());
     EXPECT_THROW(Broker("sqlite::memory:", options), Error);
 }

@@ -39,7 +39,7 @@ protected:
 
 ROWQ_EVERY_CASE(Failures);
 
-TEST_P(Failures, are_told_and_retried_after_a_back_off_less_a_random_part) {
+TEST_P(Failures, are_reported_and_retried_with_backoff_and_jitter) {
     insert_range(session(), 1, 20);
     Broker broker = this->broker();
     broker
@@ -64,7 +64,7 @@ TEST_P(Failures, are_told_and_retried_after_a_back_off_less_a_random_part) {
     EXPECT_LE(rest(), 3'600);
 }
 
-TEST_P(Failures, back_off_longer_each_time_up_to_the_longest) {
+TEST_P(Failures, backoff_grows_up_to_the_maximum) {
     add({.id = 1, .attempt = 3});
     add({.id = 2, .attempt = 100'000});
     Broker broker = this->broker();
@@ -80,7 +80,7 @@ TEST_P(Failures, back_off_longer_each_time_up_to_the_longest) {
     }
 }
 
-TEST_P(Failures, come_back_at_once_where_the_table_has_no_delay) {
+TEST_P(Failures, are_retried_immediately_without_retry_after) {
     add({.id = 1});
     std::atomic<int> runs{0};
     Broker broker = this->broker();
@@ -132,7 +132,7 @@ TEST_P(Failures, of_the_policy_itself_fall_back_to_the_default) {
     EXPECT_TRUE(warned);
 }
 
-TEST_P(Failures, of_the_policy_by_anything_at_all_fall_back_too) {
+TEST_P(Failures, non_standard_exception_from_the_policy_falls_back_to_the_default) {
     add({.id = 1});
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) { throw std::runtime_error("first"); })
@@ -143,7 +143,7 @@ TEST_P(Failures, of_the_policy_by_anything_at_all_fall_back_too) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::retry_after)) << recorder->troubles();
 }
 
-TEST_P(Failures, by_anything_at_all_are_failures) {
+TEST_P(Failures, include_non_standard_exceptions) {
     add({.id = 1});
     add({.id = 2});
     Broker broker = this->broker();
@@ -162,7 +162,7 @@ TEST_P(Failures, by_anything_at_all_are_failures) {
     EXPECT_EQ(recorder->count(Event::Kind::failed), 1U);
 }
 
-TEST_P(Failures, of_any_length_and_content_are_cleaned_and_cut) {
+TEST_P(Failures, messages_are_sanitized_and_truncated) {
     add({.id = 1});
     Broker broker = this->broker();
     broker
@@ -204,7 +204,7 @@ TEST_P(Failures, of_one_row_do_not_strand_the_others_of_its_claim) {
     EXPECT_EQ(count("locked_until IS NOT NULL"), 0);
 }
 
-TEST_P(Failures, of_any_kind_inside_a_settlement_are_told_and_the_row_comes_back) {
+TEST_P(Failures, exception_during_settlement_is_reported_and_the_job_redelivered) {
     add({.id = 1});
     add({.id = 2});
     std::atomic<int> runs{0};
@@ -230,7 +230,7 @@ TEST_P(Failures, of_any_kind_inside_a_settlement_are_told_and_the_row_comes_back
     EXPECT_EQ(count(), 0);
 }
 
-TEST_P(Failures, of_any_kind_reach_who_settles_as_an_error) {
+TEST_P(Failures, settle_wraps_any_exception_in_error) {
     add({.id = 1});
     std::atomic<int> runs{0};
     std::optional<Error> error;
@@ -251,7 +251,7 @@ TEST_P(Failures, of_any_kind_reach_who_settles_as_an_error) {
     EXPECT_EQ(error->row(), std::optional<Id>(Id{std::int64_t{1}}));
 }
 
-TEST_P(Failures, of_any_kind_while_a_delivery_is_dropped_are_told) {
+TEST_P(Failures, exception_while_destroying_a_delivery_is_reported) {
     add({.id = 1});
     std::atomic<int> runs{0};
     Broker broker(database().url(), brittle());

@@ -40,7 +40,7 @@ auto in_form(ClaimStrategy strategy, const Description& description) {
     return strategy == ClaimStrategy::advisory ? description.lock_key("{id}") : description;
 }
 
-TEST_P(Fetching, gives_handlers_what_another_statement_reads) {
+TEST_P(Fetching, delivers_the_result_of_a_custom_fetch) {
     const auto table = in_form(
         strategy(), rowq::table<Order>("jobs")
                         .id("id", &Order::id)
@@ -71,7 +71,7 @@ TEST_P(Fetching, gives_handlers_what_another_statement_reads) {
     EXPECT_EQ(unreadable[0].text, "nothing was fetched for the row");
 }
 
-TEST_P(Fetching, may_give_a_payload_and_batches) {
+TEST_P(Fetching, supports_payloads_and_batches) {
     const auto table = in_form(
         strategy(), rowq::table("jobs").id("id", generated).queue("queue").payload("customer"));
     std::mutex mutex;
@@ -96,7 +96,7 @@ class FetchingOnPostgres : public Fetching {};
 
 ROWQ_CASES(FetchingOnPostgres, cases_of(Server::postgres));
 
-TEST_P(FetchingOnPostgres, may_fail_for_one_row_alone) {
+TEST_P(FetchingOnPostgres, failure_for_one_job_does_not_affect_others) {
     const auto table = in_form(
         strategy(), rowq::table("jobs").id("id", generated).queue("queue").payload("share"));
     std::mutex mutex;

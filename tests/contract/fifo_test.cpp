@@ -81,7 +81,7 @@ TEST_P(FifoBesideRenewals, a_group_waits_for_an_ended_lease_that_is_locked) {
     EXPECT_TRUE(eventually_started({2, 1}));
 }
 
-TEST_P(Fifo, rows_of_a_group_run_one_at_a_time_and_in_order_whoever_claims) {
+TEST_P(Fifo, jobs_of_a_group_run_serially_in_order_across_brokers) {
     constexpr int rows = 60;
     Broker one = this->broker(), other = this->broker();
     for (Broker* broker : {&one, &other})
@@ -100,7 +100,7 @@ TEST_P(Fifo, rows_of_a_group_run_one_at_a_time_and_in_order_whoever_claims) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-TEST_P(Fifo, a_row_that_enters_ahead_of_one_in_work_waits_for_it) {
+TEST_P(Fifo, a_higher_priority_job_waits_for_the_job_in_flight) {
     add({.id = 5});
     Gate gate;
     Broker busy = this->broker(), idle = this->broker();
@@ -158,7 +158,7 @@ TEST_P(Fifo, a_dead_letter_frees_its_group) {
     EXPECT_TRUE(eventually([&] { return count("queue = 'failed'") == 1 && count() == 1; }));
 }
 
-TEST_P(Fifo, groups_run_side_by_side) {
+TEST_P(Fifo, groups_run_concurrently) {
     add({.id = 1});
     add({.id = 2, .queue = "other"});
     Gate gate;
@@ -171,7 +171,7 @@ TEST_P(Fifo, groups_run_side_by_side) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2));
 }
 
-TEST_P(Fifo, a_finished_row_is_no_head) {
+TEST_P(Fifo, a_finished_row_does_not_block_its_group) {
     add({.id = 1});
     add({.id = 2});
     Broker broker = this->broker();
@@ -193,7 +193,7 @@ ROWQ_CASES(FifoOnMysql, cases_where([](const Case& c) {
                       (c.server == Server::mysql || c.server == Server::mariadb);
            }));
 
-TEST_P(FifoOnMysql, a_group_is_one_however_it_is_spelled) {
+TEST_P(FifoOnMysql, group_names_follow_the_column_collation) {
     session().run("ALTER TABLE jobs MODIFY queue varchar(255) COLLATE utf8mb4_general_ci NOT NULL");
     add({.id = 1});
     Gate gate;
@@ -214,7 +214,7 @@ class FifoByLease : public Fifo {};
 
 ROWQ_CASES(FifoByLease, cases_of(ClaimStrategy::lease));
 
-TEST_P(FifoByLease, asks_for_an_index_that_finds_the_row_in_work) {
+TEST_P(FifoByLease, recommends_an_index_to_find_the_job_in_flight) {
     const auto warnings = [&] {
         auto told = std::make_shared<Recorder>();
         Broker broker(database().url(), options().observer(told));
@@ -275,7 +275,7 @@ ROWQ_CASES(FifoAll, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::advisory;
            }));
 
-TEST_P(FifoAll, groups_run_side_by_side_each_in_its_order_whoever_claims) {
+TEST_P(FifoAll, groups_run_concurrently_and_each_in_order_across_brokers) {
     constexpr int groups = 12, rows = 10;
     Broker one = this->broker(), other = this->broker();
     for (Broker* broker : {&one, &other})
@@ -334,7 +334,7 @@ TEST_P(FifoAll, a_group_that_is_stuck_or_full_delays_no_other) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 25));
 }
 
-TEST_P(FifoAll, excludes_subscriptions_of_single_groups) {
+TEST_P(FifoAll, skips_a_group_that_another_subscription_is_running) {
     add({.id = 1});
     Gate gate;
     Broker single = this->broker(), all = this->broker();
@@ -370,7 +370,7 @@ TEST_P(FifoAll, leaves_dead_letters_alone_and_drains_without_them) {
     EXPECT_EQ(count(), 3);
 }
 
-TEST_P(FifoAll, a_head_that_somebody_has_locked_delays_no_other_group) {
+TEST_P(FifoAll, a_locked_head_does_not_delay_other_groups) {
     for (const int id : {1, 2, 3}) add({.id = id, .queue = "g" + std::to_string(id)});
     const auto other = database().connect();
     if (!sqlite()) other->run("BEGIN; SELECT id FROM jobs WHERE id = 1 FOR UPDATE");
@@ -381,7 +381,7 @@ TEST_P(FifoAll, a_head_that_somebody_has_locked_delays_no_other_group) {
     if (!sqlite()) other->run("COMMIT");
 }
 
-TEST_P(FifoAll, rows_without_a_group_are_nobodys) {
+TEST_P(FifoAll, jobs_with_a_null_group_are_ignored) {
     session().run(of(
         "ALTER TABLE jobs ALTER queue DROP NOT NULL; INSERT INTO jobs(queue, payload) VALUES(NULL, 'x')",
         "SELECT 1",
@@ -394,7 +394,7 @@ TEST_P(FifoAll, rows_without_a_group_are_nobodys) {
     EXPECT_EQ(order(), std::vector<std::string>{"q"});
 }
 
-TEST_P(FifoAll, goes_round_more_groups_than_a_look_takes) {
+TEST_P(FifoAll, visits_more_groups_than_one_scan_returns) {
     constexpr int groups = 230;
     for (int id = 1; id <= groups; ++id) {
         const bool due = id > groups - 2;

@@ -67,7 +67,7 @@ TEST_P(FifoWakes, find_each_row_of_each_key) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-TEST_P(FifoWakes, of_groups_that_cannot_be_do_no_harm) {
+TEST_P(FifoWakes, invalid_group_names_are_harmless) {
     Broker broker = this->broker();
     broker
         .subscribe(jobs({.retry_after = false, .fifo = true}), fifo_all, [](const std::string&) {})

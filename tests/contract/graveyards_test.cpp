@@ -7,7 +7,7 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-class Graveyards : public QueueTest {
+class DeadLetterTables : public QueueTest {
 protected:
     void SetUp() override {
         QueueTest::SetUp();
@@ -26,10 +26,10 @@ protected:
     [[nodiscard]] long long buried() { return session().number("SELECT count(*) FROM graveyard"); }
 };
 
-ROWQ_EVERY_CASE(Graveyards);
+ROWQ_EVERY_CASE(DeadLetterTables);
 
 // The job stays in its table until the dead-letter table has the column, too.
-TEST_P(Graveyards, lose_no_column_that_was_added_meanwhile) {
+TEST_P(DeadLetterTables, dead_letter_move_preserves_a_column_added_after_startup) {
     Broker broker = this->broker();
     bury(broker);
     broker.start();
@@ -47,11 +47,11 @@ TEST_P(Graveyards, lose_no_column_that_was_added_meanwhile) {
     EXPECT_EQ(session().one("SELECT tenant FROM graveyard WHERE id = 2"), "acme");
 }
 
-class GraveyardsOfPostgres : public Graveyards {};
+class DeadLetterTablesOfPostgres : public DeadLetterTables {};
 
-ROWQ_CASES(GraveyardsOfPostgres, cases_of(Server::postgres));
+ROWQ_CASES(DeadLetterTablesOfPostgres, cases_of(Server::postgres));
 
-TEST_P(GraveyardsOfPostgres, that_keep_nothing_leave_the_row_where_it_is) {
+TEST_P(DeadLetterTablesOfPostgres, job_stays_if_a_trigger_discards_the_dead_letter_insert) {
     session().run(
         "CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RETURN NULL; END$$;"
         "CREATE TRIGGER refuse BEFORE INSERT ON graveyard FOR EACH ROW EXECUTE FUNCTION refuse()");

@@ -71,7 +71,7 @@ protected:
 
 ROWQ_EVERY_CASE(HeldRows);
 
-TEST_P(HeldRows, that_are_given_back_are_next_again) {
+TEST_P(HeldRows, released_jobs_are_claimed_next) {
     insert_range(session(), 1, 20);
     auto claims = claiming();
     auto first = claims.next(), second = claims.next();
@@ -84,7 +84,7 @@ TEST_P(HeldRows, that_are_given_back_are_next_again) {
     EXPECT_EQ(id_of(claims.next()), "none");
 }
 
-TEST_P(HeldRows, that_are_retried_are_next_again) {
+TEST_P(HeldRows, retried_jobs_are_claimed_next) {
     insert_range(session(), 1, 5);
     auto claims = claiming();
     for (int i = 0; i < 5; ++i) {
@@ -94,7 +94,7 @@ TEST_P(HeldRows, that_are_retried_are_next_again) {
     }
 }
 
-TEST_P(HeldRows, a_row_that_enters_ahead_is_next_once_it_is_announced) {
+TEST_P(HeldRows, higher_priority_job_is_claimed_next_after_a_wake_up) {
     insert_range(session(), 1, 5);
     auto claims = claiming();
     work_off(claims, 1, 2);
@@ -104,7 +104,7 @@ TEST_P(HeldRows, a_row_that_enters_ahead_is_next_once_it_is_announced) {
     work_off(claims, 3, 5);
 }
 
-TEST_P(HeldRows, a_row_that_enters_ahead_unannounced_is_found_before_a_long_backlog_ends) {
+TEST_P(HeldRows, higher_priority_job_is_found_during_a_backlog_without_a_wake_up) {
     const int rows = 20'000;
     insert_range(session(), 1, rows);
     auto claims = claiming();
@@ -119,7 +119,7 @@ TEST_P(HeldRows, a_row_that_enters_ahead_unannounced_is_found_before_a_long_back
     EXPECT_LT(before, rows - 1);
 }
 
-TEST_P(HeldRows, nothing_is_due_only_after_a_look_at_the_head) {
+TEST_P(HeldRows, claim_rescans_from_the_head_before_reporting_no_jobs) {
     insert_range(session(), 1, 3);
     auto claims = claiming();
     work_off(claims, 1, 3);
@@ -127,14 +127,14 @@ TEST_P(HeldRows, nothing_is_due_only_after_a_look_at_the_head) {
     work_off(claims, 10, 10);
 }
 
-TEST_P(HeldRows, a_queue_is_worked_off_in_order_whatever_its_columns) {
+TEST_P(HeldRows, claim_order_holds_for_all_sort_columns) {
     for (const Roles& roles :
          {Roles{}, Roles{.priority = false}, Roles{.retry_after = false},
           Roles{.priority = false, .retry_after = false}, Roles{.processed_at = true}})
         expect_in_order(roles);
 }
 
-TEST_P(HeldRows, a_queue_is_worked_off_in_order_where_priority_or_instant_may_be_missing) {
+TEST_P(HeldRows, claim_order_holds_with_null_priority_or_retry_after) {
     for (const std::string column : {"priority", "retry_after"}) {
         allow_null(column);
         for (const bool priority : {true, false})
@@ -148,7 +148,7 @@ class HeldKeys : public HeldRows {};
 ROWQ_CASES(HeldKeys, cases_of(ClaimStrategy::advisory));
 
 // Uses enough jobs for the claim cursor to move past the skipped ones.
-TEST_P(HeldKeys, that_come_free_let_the_first_of_their_rows_go_next) {
+TEST_P(HeldKeys, first_job_of_a_released_key_is_claimed_next) {
     for (const int id : {1, 2, 40}) add({.id = id, .account = "busy"});
     for (int id = 3; id < 40; ++id) add({.id = id});
     auto claims = claiming();
@@ -173,7 +173,7 @@ ROWQ_CASES(KeptRows, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
 
-TEST_P(KeptRows, by_a_trigger_are_not_claimed_and_do_not_stand_in_the_way) {
+TEST_P(KeptRows, rows_whose_update_a_trigger_ignores_are_skipped) {
     insert_range(session(), 1, 5);
     keep("1, 3");
     auto claims = claiming();
@@ -191,7 +191,7 @@ ROWQ_CASES(KeptKeys, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::advisory;
            }));
 
-TEST_P(KeptKeys, by_a_trigger_leave_the_rows_behind_them_their_turn) {
+TEST_P(KeptKeys, rows_whose_update_a_trigger_ignores_do_not_block_their_key) {
     for (const int id : {1, 2, 3}) add({.id = id, .account = "a"});
     keep("1, 2");
     auto claims = claiming();
@@ -214,7 +214,7 @@ ROWQ_CASES(HeldRowsOnSqlite, cases_of(Server::sqlite));
 
 // Rescanning would cost each claim about 20 steps per in-flight job. The bound allows for
 // occasional scans from the head of the queue.
-TEST_P(HeldRowsOnSqlite, cost_no_claim_a_walk) {
+TEST_P(HeldRowsOnSqlite, are_not_rescanned_by_each_claim) {
     const int rows = scaled(1'000);
     insert_range(session(), 1, rows + 200);
     const SqliteSteps counting;
@@ -225,7 +225,7 @@ TEST_P(HeldRowsOnSqlite, cost_no_claim_a_walk) {
     EXPECT_LT(steps(claims), without + rows * 10);
 }
 
-TEST_P(HeldRowsOnSqlite, cost_no_more_where_they_are_not_due_at_better_priorities) {
+TEST_P(HeldRowsOnSqlite, delayed_jobs_of_higher_priority_are_not_scanned) {
     insert_range(session(), 1, 10'000);
     session().run(
         "UPDATE jobs SET priority = -id % 10 - 1, retry_after = '" + std::string(far_future) + "'");
@@ -243,7 +243,7 @@ ROWQ_CASES(RowsOfOneKey, cases_where([](const Case& c) {
 
 // A claim that has found a job does not scan all other jobs of that key to fill its batch. Doing so
 // would cost about 20 steps per row.
-TEST_P(RowsOfOneKey, are_not_walked_past_with_one_in_hand) {
+TEST_P(RowsOfOneKey, are_not_all_scanned_once_one_is_claimed) {
     constexpr int rows = 10'000;
     insert_range(session(), 1, rows);
     session().run("UPDATE jobs SET account = 'one'");
@@ -289,7 +289,7 @@ protected:
 
 ROWQ_CASES(HeldRowsOnPostgres, cases_of(Server::postgres));
 
-TEST_P(HeldRowsOnPostgres, cost_no_claim_a_walk) {
+TEST_P(HeldRowsOnPostgres, are_not_rescanned_by_each_claim) {
     const int rows = scaled(10'000);
     insert_range(session(), 1, rows + 200);
     const auto other = database().connect();
@@ -302,7 +302,7 @@ TEST_P(HeldRowsOnPostgres, cost_no_claim_a_walk) {
     EXPECT_LT(blocks(), rows / 4);
 }
 
-TEST_P(HeldRowsOnPostgres, cost_no_more_where_they_are_not_due_at_better_priorities) {
+TEST_P(HeldRowsOnPostgres, delayed_jobs_of_higher_priority_are_not_scanned) {
     session().run(
         "INSERT INTO jobs(id, priority, retry_after, payload) SELECT id, -id % 10 - 1, '" +
         std::string(far_future) + "', 'later' FROM generate_series(1, 50000) AS id");
@@ -311,7 +311,7 @@ TEST_P(HeldRowsOnPostgres, cost_no_more_where_they_are_not_due_at_better_priorit
 }
 
 // The statements are planned while the table is empty, and it is never analyzed afterwards.
-TEST_P(HeldRowsOnPostgres, are_not_read_in_a_table_that_has_grown) {
+TEST_P(HeldRowsOnPostgres, claims_stay_cheap_when_the_table_grows_after_planning) {
     const auto entries = [&] {
         return session().number(
             "SELECT sum(idx_tup_read) FROM pg_stat_user_indexes WHERE relname = 'jobs'");

@@ -51,7 +51,7 @@ TEST_F(FileLocks, a_number_is_held_once_until_it_is_released) {
     EXPECT_TRUE(database->file_locks()->try_lock(7));
 }
 
-TEST_F(FileLocks, moving_a_hold_keeps_it_and_overwriting_releases_it) {
+TEST_F(FileLocks, moving_a_lock_keeps_it_and_overwriting_releases_it) {
     FileLock hold = std::move(*database->file_locks()->try_lock(1));
     FileLock moved = std::move(hold);
     EXPECT_FALSE(database->file_locks()->try_lock(1));
@@ -78,7 +78,7 @@ TEST_F(FileLocks, the_largest_number_is_held_against_another_process_too) {
     EXPECT_FALSE(database->file_locks()->try_lock(std::numeric_limits<std::uint64_t>::max()));
 }
 
-TEST_F(FileLocks, another_process_is_kept_out_and_let_in) {
+TEST_F(FileLocks, exclude_another_process_until_released) {
     Child keeper("hold_keeper", {url, "1", "2"});
     ASSERT_EQ(keeper.line(), "held");
     ASSERT_EQ(keeper.line(), "held");
@@ -93,7 +93,7 @@ TEST_F(FileLocks, another_process_is_kept_out_and_let_in) {
     EXPECT_EQ(keeper.line(), "held");
 }
 
-TEST_F(FileLocks, another_process_with_another_spelling_is_kept_out) {
+TEST_F(FileLocks, exclude_a_process_that_uses_a_symlink) {
     static_cast<void>(database->server());
     std::filesystem::create_directory(folder / "sub");
     std::filesystem::create_symlink(path, folder / "sub/link.db");
@@ -148,7 +148,7 @@ TEST_F(FileLocks, a_program_started_by_the_holder_inherits_nothing) {
     }
 }
 
-TEST_F(FileLocks, two_databases_of_a_process_share_their_holds) {
+TEST_F(FileLocks, two_databases_of_a_process_share_their_locks) {
     const DatabasePtr second = open_file(path);
     const std::optional<FileLock> hold = database->file_locks()->try_lock(1);
     EXPECT_FALSE(second->file_locks()->try_lock(1));
@@ -156,7 +156,7 @@ TEST_F(FileLocks, two_databases_of_a_process_share_their_holds) {
 }
 
 // Closing one Database must not release the locks of another Database on the same file.
-TEST_F(FileLocks, closing_one_database_keeps_the_holds_of_the_other) {
+TEST_F(FileLocks, closing_one_database_keeps_the_locks_of_the_other) {
     DatabasePtr second = open_file(path);
     ASSERT_TRUE(second->file_locks()->try_lock(2));
     const std::optional<FileLock> hold = database->file_locks()->try_lock(1);
@@ -166,7 +166,7 @@ TEST_F(FileLocks, closing_one_database_keeps_the_holds_of_the_other) {
     EXPECT_EQ(keeper.line(), "held");
 }
 
-TEST_F(FileLocks, the_folder_is_left_and_a_new_start_uses_it) {
+TEST_F(FileLocks, the_lock_directory_persists_and_is_reused) {
     ASSERT_TRUE(database->file_locks()->try_lock(1));
     database.reset();
     EXPECT_EQ(std::filesystem::file_size(path + "-rowq/1"), 0U);
@@ -214,7 +214,7 @@ TEST_F(FileLocks, a_replaced_folder_is_noticed_and_no_row_is_taken_twice) {
     EXPECT_EQ(keeper.line(), "held");
 }
 
-TEST_F(FileLocks, what_cannot_be_opened_is_named) {
+TEST_F(FileLocks, error_names_the_path_that_cannot_be_opened) {
     static_cast<void>(database->server());
     const auto expect_error = [&](const std::string& named) {
         const std::optional<Error> error =
@@ -259,7 +259,7 @@ TEST_F(FileLocks, a_number_is_never_held_by_two_threads) {
     EXPECT_EQ(entered, threads * 200);
 }
 
-TEST(HoldsInMemory, stay_in_the_process_and_with_their_database) {
+TEST(HoldsInMemory, locks_are_per_database_and_create_no_files) {
     const DatabasePtr one = open_file(":memory:");
     const DatabasePtr two = open_file(":memory:");
     const std::optional<FileLock> hold = one->file_locks()->try_lock(1);

@@ -54,7 +54,7 @@ class IdleBesideLocks : public QueueTest {};
 ROWQ_CASES(IdleBesideLocks, cases_of(Server::postgres));
 
 // A table lock, as taken by a migration, is not an error and must not stop polling.
-TEST_P(IdleBesideLocks, subscriptions_wait_for_their_table_without_a_word) {
+TEST_P(IdleBesideLocks, subscriptions_wait_for_a_table_lock_without_errors) {
     const auto clock = std::make_shared<CountingClock>();
     Broker broker(database().url(), options().clock(clock));
     broker.subscribe(jobs(), "q", [](const std::string&) {});

@@ -29,7 +29,7 @@ TEST_P(IsolationOfTables, is_refused_where_the_database_lacks_the_level) {
 
 // Setting processed_at writes index entries. That causes false serialization conflicts on
 // PostgreSQL and makes claims wait for each other on MySQL.
-TEST_P(IsolationOfTables, lets_settlements_meet_whose_rows_stay) {
+TEST_P(IsolationOfTables, serializable_tolerates_concurrent_acks_with_processed_at) {
     const int rows = scaled(mysql() ? 500 : 2'000);
     insert_range(session(), 1, rows);
     const Roles roles{.processed_at = true, .isolation = Isolation::serializable};
@@ -66,9 +66,7 @@ protected:
 
 ROWQ_CASES(IsolationOfSettlements, cases_of(Server::postgres));
 
-TEST_P(
-    IsolationOfSettlements,
-    is_the_declared_one_or_the_users_where_a_handler_writes_beside_its_row) {
+TEST_P(IsolationOfSettlements, uses_the_declared_level_or_the_database_default_for_row_lock_tx) {
     const auto reads = [](const std::string&) {};
     const auto writes = [](const std::string&, Tx& tx) { tx.run("SELECT 1"); };
     session().run(

@@ -70,7 +70,7 @@ struct Numbered {
     std::string payload;
 };
 
-TEST_P(LargePushes, are_told_the_ids_that_they_came_with) {
+TEST_P(LargePushes, return_caller_supplied_ids) {
     const auto table = rowq::table<Numbered>("jobs")
                            .id("id", &Numbered::id)
                            .queue("queue")
@@ -88,7 +88,7 @@ TEST_P(LargePushes, are_told_the_ids_that_they_came_with) {
 }
 
 // The server may interleave the ids that it generates for concurrent calls.
-TEST_P(LargePushes, side_by_side_are_told_their_own_ids) {
+TEST_P(LargePushes, concurrent_calls_return_their_own_ids) {
     Broker broker = this->broker();
     constexpr int calls = 4;
     constexpr int rows = 11'100;
@@ -134,7 +134,7 @@ ROWQ_CASES(LargePushesToServers, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
 
-TEST_P(LargePushesToServers, go_out_anew_when_their_session_ends_halfway) {
+TEST_P(LargePushesToServers, are_retried_after_a_disconnect) {
     Broker broker = this->broker();
     const auto numbers = numbers_to(many / 5);
     long long ended = 0;
@@ -161,7 +161,7 @@ TEST_P(LargePushesToServers, leave_nothing_when_their_sessions_end_halfway) {
 
 // If the reply to the commit is lost, the jobs may exist, so the push must not be retried. A
 // conflicting row in another session delays the commit until the relay withholds replies.
-TEST_P(LargePushesToServers, say_so_when_nobody_told_whether_they_were_committed) {
+TEST_P(LargePushesToServers, report_an_unknown_outcome_when_the_commit_reply_is_lost) {
     session().run(
         of("ALTER TABLE jobs ADD CONSTRAINT once UNIQUE (payload) DEFERRABLE INITIALLY DEFERRED",
            "", "CREATE UNIQUE INDEX once ON jobs (payload(50))"));

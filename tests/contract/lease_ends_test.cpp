@@ -75,7 +75,7 @@ private:
 
 ROWQ_CASES(LeasesSideBySide, cases_of(ClaimStrategy::lease));
 
-TEST_P(LeasesSideBySide, one_that_is_lost_while_its_handler_goes_on) {
+TEST_P(LeasesSideBySide, lost_lease_does_not_block_other_renewals) {
     session().run("UPDATE jobs SET locked_until = " + instant_from_now(database(), 3'600));
     ASSERT_TRUE(eventually_reported(Event::Kind::lost));
     expect_row_2_is_kept();
@@ -87,7 +87,7 @@ ROWQ_CASES(LeasesBesideLocks, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
-TEST_P(LeasesBesideLocks, one_whose_ack_is_blocked) {
+TEST_P(LeasesBesideLocks, blocked_ack_does_not_block_other_renewals) {
     const auto foreign = database().connect();
     foreign->run("BEGIN; SELECT 1 FROM jobs WHERE id = 1 FOR UPDATE");
     gate_1_.open();
@@ -95,14 +95,14 @@ TEST_P(LeasesBesideLocks, one_whose_ack_is_blocked) {
     unlock_table(*foreign);
 }
 
-TEST_P(LeasesBesideLocks, one_whose_row_somebody_has_locked) {
+TEST_P(LeasesBesideLocks, locked_row_does_not_block_other_renewals) {
     const auto foreign = database().connect();
     foreign->run("BEGIN; SELECT 1 FROM jobs WHERE id = 1 FOR UPDATE");
     expect_row_2_is_kept();
     unlock_table(*foreign);
 }
 
-TEST_P(LeaseEnds, are_told_when_they_come_before_a_renewal_and_the_row_may_still_be_settled) {
+TEST_P(LeaseEnds, expiry_is_reported_and_the_job_can_still_be_settled) {
     add({.id = 1});
     Gate gate;
     std::atomic<bool> stopped{false};
@@ -147,7 +147,7 @@ private:
     std::unique_ptr<Session> session_;
 };
 
-TEST_P(LeaseEnds, before_the_claim_is_answered_give_the_rows_back_with_their_attempt) {
+TEST_P(LeaseEnds, expiry_during_the_claim_releases_jobs_without_spending_an_attempt) {
     add({.id = 1});
     Broker broker(
         database().url(), options().clock(std::make_shared<ClockOfASlowAnswer>(database())));

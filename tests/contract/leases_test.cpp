@@ -43,7 +43,7 @@ TEST_P(Leases, are_written_into_the_row_with_the_attempt_and_no_transaction_stay
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
 }
 
-TEST_P(Leases, take_the_length_of_the_subscription_before_the_brokers) {
+TEST_P(Leases, subscription_length_overrides_the_broker_default) {
     add({.id = 1});
     Gate gate;
     Broker broker(database().url(), options().lease(10s));
@@ -151,7 +151,7 @@ public:
     std::atomic<int> settled{0};
 };
 
-TEST_P(Leases, whose_outcomes_pile_up_make_the_workers_wait) {
+TEST_P(Leases, pending_settlements_apply_backpressure_to_workers) {
     const int rows = 6'000; // Far above the limit on pending settlements.
     insert_range(session(), 1, rows);
     const auto reader = std::make_shared<SlowReader>();
@@ -225,7 +225,7 @@ TEST_P(LateSettlement, to_a_dead_letter_table_moves_nothing) {
     EXPECT_EQ(session().number("SELECT count(*) FROM graveyard"), 0);
 }
 
-TEST_P(Leases, that_are_freed_by_hand_let_another_broker_run_the_row_once) {
+TEST_P(Leases, manually_cleared_lease_lets_another_broker_run_the_job_once) {
     add({.id = 1});
     Gate first_gate;
     Gate second_gate;
@@ -248,7 +248,7 @@ TEST_P(Leases, that_are_freed_by_hand_let_another_broker_run_the_row_once) {
     EXPECT_EQ(count(), 0);
 }
 
-TEST_P(Leases, that_are_freed_by_hand_and_claimed_again_by_the_same_broker_lose_the_first_run) {
+TEST_P(Leases, reclaiming_a_manually_cleared_lease_stops_the_first_run) {
     add({.id = 1});
     Gate gate;
     std::atomic<int> runs{0};

@@ -46,7 +46,7 @@ TEST_P(LockedRows, are_settled_once_they_are_free_and_the_others_at_once) {
 
 // A job that is suspected of causing a crash runs only when no other job is in flight. A blocked
 // ack must not delay a job that has few attempts left.
-TEST_P(LockedRows, keep_no_row_waiting_that_is_to_run_alone) {
+TEST_P(LockedRows, do_not_delay_a_job_with_few_attempts_left) {
     add({.id = 1});
     Gate gate;
     Broker broker = this->broker();
@@ -58,7 +58,8 @@ TEST_P(LockedRows, keep_no_row_waiting_that_is_to_run_alone) {
     ASSERT_TRUE(eventually_reported(Event::Kind::started));
     lock("1");
     gate.open();
-    add({.id = 2, .attempt = 2});
+    add({.id = 2, .queue = "later", .attempt = 2});
+    session().run("UPDATE jobs SET queue = 'q', locked_until = retry_after WHERE id = 2");
     add({.id = 3});
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
     EXPECT_EQ(session().one("SELECT id FROM jobs"), "1");
@@ -67,7 +68,7 @@ TEST_P(LockedRows, keep_no_row_waiting_that_is_to_run_alone) {
 }
 
 // The worker need not wait to release a locked row, because its lease expires anyway.
-TEST_P(LockedRows, keep_no_worker_that_gives_them_back) {
+TEST_P(LockedRows, do_not_block_the_worker_that_releases_them) {
     add({.id = 1});
     Gate gate;
     Broker broker(database().url(), options().statement_timeout(std::chrono::hours(1)));
@@ -95,7 +96,7 @@ ROWQ_CASES(SettledOneByOne, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::advisory && c.server != Server::sqlite;
            }));
 
-TEST_P(SettledOneByOne, rows_that_are_locked_keep_nobody_from_the_others) {
+TEST_P(SettledOneByOne, locked_rows_do_not_block_other_jobs) {
     constexpr int workers = 16;
     constexpr int rows = 100;
     insert_range(session(), 1, rows);

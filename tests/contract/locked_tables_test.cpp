@@ -55,7 +55,7 @@ ROWQ_CASES(LockedTable, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::lease && c.server != Server::sqlite;
            }));
 
-TEST_P(LockedTable, keeps_neither_renewals_nor_settlements_of_others_waiting) {
+TEST_P(LockedTable, does_not_block_renewals_or_settlements_of_other_tables) {
     Broker broker = this->broker();
     subscribe_to_others(broker);
     subscribe_to_jobs(broker);
@@ -87,7 +87,7 @@ ROWQ_CASES(ClaimsWithALockLimit, cases_where([](const Case& c) {
            }));
 
 // A lock_timeout set on the database must be reported, or claims would keep failing unnoticed.
-TEST_P(ClaimsWithALockLimit, tell_when_it_ends_them) {
+TEST_P(ClaimsWithALockLimit, report_lock_timeouts) {
     session().run("DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET lock_timeout = 100', "
                   "current_database()); END $$");
     Broker broker = this->broker();

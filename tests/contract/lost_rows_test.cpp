@@ -45,7 +45,7 @@ ROWQ_CASES(LostRows, cases_where([](const Case& c) {
                return c.server != Server::sqlite || c.strategy == ClaimStrategy::lease;
            }));
 
-TEST_P(LostRows, run_again_here_once_their_handler_has_ended) {
+TEST_P(LostRows, rerun_in_this_process_only_after_their_handler_returns) {
     add({.id = 1, .account = "a"});
     add({.id = 2, .account = "b"});
     Gate gate;
@@ -80,7 +80,7 @@ ROWQ_CASES(LostRowsOfWriters, cases_where([](const Case& c) {
                return c.server != Server::sqlite;
            }));
 
-TEST_P(LostRowsOfWriters, keep_no_others_waiting) {
+TEST_P(LostRowsOfWriters, do_not_block_other_jobs) {
     add({.id = 1, .account = "a"});
     add({.id = 2, .account = "b"});
     Gate gate;
@@ -135,7 +135,7 @@ ROWQ_CASES(LostRowsOfBatches, cases_where([](const Case& c) {
                       (c.strategy == ClaimStrategy::row_lock && c.server == Server::postgres);
            }));
 
-TEST_P(LostRowsOfBatches, keep_no_others_waiting) {
+TEST_P(LostRowsOfBatches, do_not_block_other_jobs) {
     add({.id = 1});
     Gate gate;
     std::atomic<int> calls{0};

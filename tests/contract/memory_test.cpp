@@ -77,12 +77,12 @@ TEST_P(Memory, large_rows_are_held_a_few_at_a_time) {
 class MemoryOfMany : public Memory {};
 ROWQ_CASES(MemoryOfMany, cases_of(ClaimStrategy::lease));
 
-TEST_P(MemoryOfMany, rows_of_a_claim_is_bounded_by_their_size) {
+TEST_P(MemoryOfMany, claims_are_limited_by_payload_size) {
     add_large_rows();
     EXPECT_LT(work_off({"1", "500"}).peak_kib, mib(200));
 }
 
-TEST_P(MemoryOfMany, rows_of_a_push_is_bounded) {
+TEST_P(MemoryOfMany, push_many_uses_bounded_memory) {
     Child publisher("measured_publisher", {database().url(), "300", "1000000"});
     EXPECT_LT(std::stol(publisher.line().value_or("100000000")), mib(80));
     EXPECT_EQ(count("length(payload) = 1000000"), 300);

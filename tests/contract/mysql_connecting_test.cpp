@@ -75,7 +75,7 @@ INSTANTIATE_TEST_SUITE_P(
     Servers, MysqlConnecting, testing::Values(Server::mariadb, Server::mysql),
     [](const auto& each) { return std::string(to_string(each.param)); });
 
-TEST_P(MysqlConnecting, gives_a_session_of_rowqs_own_settings) {
+TEST_P(MysqlConnecting, applies_session_settings) {
     const auto settings = asked(
         own(), fmt::format(
                    "SELECT @@time_zone, @@{}, @@autocommit, @@character_set_client, "
@@ -93,7 +93,7 @@ TEST_P(MysqlConnecting, prefers_the_socket_to_host_and_port) {
 }
 
 // The MySQL test server has a self-signed certificate. The MariaDB test server has none.
-TEST_P(MysqlConnecting, takes_tls_as_the_address_says) {
+TEST_P(MysqlConnecting, follows_ssl_mode_in_the_url) {
     const bool offered = mysql() || asked(own(), "SHOW VARIABLES LIKE 'have_ssl'").at(1) == "YES";
     EXPECT_EQ(cipher(own()).empty(), !offered);
     EXPECT_FALSE(refused(own("ssl_mode=verified")).retryable());
@@ -123,7 +123,7 @@ TEST_P(MysqlConnecting, is_refused_for_a_wrong_password_or_database) {
     EXPECT_FALSE(refused(elsewhere).retryable());
 }
 
-TEST_P(MysqlConnecting, knows_each_way_to_check_a_password) {
+TEST_P(MysqlConnecting, supports_each_authentication_plugin) {
     std::vector<std::string> plugins{"mysql_native_password"};
     if (mysql()) plugins = {"caching_sha2_password", "sha256_password"};
     for (const auto& plugin : plugins) {
@@ -137,14 +137,14 @@ TEST_P(MysqlConnecting, knows_each_way_to_check_a_password) {
     }
 }
 
-TEST_P(MysqlConnecting, has_an_end_where_nobody_answers) {
+TEST_P(MysqlConnecting, times_out_on_an_unresponsive_server) {
     const Relay silent("", "");
     const auto error =
         refused("mysql://u:hunter2@" + silent.host_and_port() + "/d", {.connect_timeout = 1s});
     EXPECT_TRUE(error.retryable());
 }
 
-TEST_P(MysqlConnecting, may_be_tried_again_where_nobody_listens) {
+TEST_P(MysqlConnecting, connection_refused_is_retryable) {
     EXPECT_TRUE(refused("mysql://u:hunter2@127.0.0.1:1/d").retryable());
 }
 

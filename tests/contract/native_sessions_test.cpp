@@ -32,7 +32,7 @@ protected:
 
 ROWQ_EVERY_CASE(NativeSessions);
 
-TEST_P(NativeSessions, the_native_session_is_within_it) {
+TEST_P(NativeSessions, native_statements_join_the_transaction) {
     add({.id = 1});
     const char* const insert = "INSERT INTO ledger VALUES (7)";
     run_one([&](const std::string&, const Delivery& delivery, Tx& tx) {
@@ -53,7 +53,7 @@ TEST_P(NativeSessions, the_native_session_is_within_it) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-TEST_P(NativeSessions, another_databases_session_is_refused) {
+TEST_P(NativeSessions, wrong_handle_type_is_rejected) {
     add({.id = 1});
     run_one([&](const std::string&, Tx& tx) {
         const auto refused = error_of([&] {

@@ -23,7 +23,7 @@ protected:
 
 ROWQ_EVERY_CASE(Neighbours);
 
-TEST_P(Neighbours, of_rows_in_work_can_be_added_changed_and_claimed) {
+TEST_P(Neighbours, jobs_in_flight_do_not_block_other_rows) {
     add({.id = 2'000, .queue = "other"});
     add({.id = 3'000, .priority = -1, .due = far_future}); // not due, so claims skip it
     Claiming claims(database(), jobs());
@@ -39,7 +39,7 @@ TEST_P(Neighbours, of_rows_in_work_can_be_added_changed_and_claimed) {
 
 // A claim that finds fewer jobs than requested scans to the end of the queue. It must not leave a
 // gap lock there.
-TEST_P(Neighbours, may_enter_behind_the_last_row) {
+TEST_P(Neighbours, partial_claim_does_not_block_inserts) {
     session().run("DELETE FROM jobs WHERE id > 3");
     Claiming claims(database(), jobs());
     auto rows = claims.claim(10).rows;
@@ -54,7 +54,7 @@ ROWQ_CASES(NeighboursOnServers, cases_where([](const Case& c) {
                return c.server != Server::sqlite;
            }));
 
-TEST_P(NeighboursOnServers, whose_rows_are_locked_are_passed_over) {
+TEST_P(NeighboursOnServers, locked_rows_are_skipped) {
     const auto other = database().connect();
     other->run("BEGIN; SELECT id FROM jobs WHERE id IN (1, 2, 3, 4, 5, 6, 7, 8, 9) FOR UPDATE");
     Claiming claims(database(), jobs());
@@ -70,7 +70,7 @@ ROWQ_CASES(NeighboursOnMysql, cases_where([](const Case& c) {
 
 // A claimed row takes up to three locks: its index entry, the row itself and possibly a neighbour.
 // MariaDB also counts the rows that each claim skipped.
-TEST_P(NeighboursOnMysql, are_not_locked_with_rows_in_work) {
+TEST_P(NeighboursOnMysql, only_claimed_rows_are_locked) {
     Claiming claims(database(), jobs());
     auto rows = held(claims, 5);
     EXPECT_EQ(

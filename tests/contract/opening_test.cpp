@@ -38,7 +38,7 @@ protected:
 
 ROWQ_EVERY_CASE(Opening);
 
-TEST_P(Opening, a_described_table_is_told_as_opened) {
+TEST_P(Opening, valid_table_reports_an_opened_event) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", ignore);
     broker.start();
@@ -150,7 +150,7 @@ ROWQ_CASES(OpeningOnMysql, cases_where([](const Case& c) {
                return c.server == Server::mysql || c.server == Server::mariadb;
            }));
 
-TEST_P(OpeningOnMysql, what_would_break_a_promise_is_refused_with_the_statement_that_mends_it) {
+TEST_P(OpeningOnMysql, unsafe_schema_is_rejected_with_a_fix) {
     const std::vector<std::string> harm{
         "ALTER TABLE jobs ENGINE = MyISAM",
         "ALTER TABLE jobs MODIFY retry_after timestamp NOT NULL DEFAULT CURRENT_TIMESTAMP ON UPDATE "
@@ -168,7 +168,7 @@ TEST_P(OpeningOnMysql, what_would_break_a_promise_is_refused_with_the_statement_
     }
 }
 
-TEST_P(OpeningOnMysql, dead_letters_need_transactions_too) {
+TEST_P(OpeningOnMysql, dead_letter_table_must_be_transactional) {
     session().run("CREATE TABLE dead LIKE jobs; DROP INDEX jobs_claim ON dead; "
                   "ALTER TABLE dead ENGINE = MyISAM");
     const auto start = [&] {
@@ -186,7 +186,7 @@ TEST_P(OpeningOnMysql, dead_letters_need_transactions_too) {
     EXPECT_FALSE(start());
 }
 
-TEST_P(OpeningOnMysql, an_instant_of_whole_seconds_is_warned_of_with_a_better_type) {
+TEST_P(OpeningOnMysql, whole_second_timestamps_cause_a_warning) {
     session().run(
         "ALTER TABLE jobs MODIFY retry_after datetime NOT NULL DEFAULT (UTC_TIMESTAMP())");
     const auto before = warnings(jobs());
@@ -296,7 +296,7 @@ TEST_P(Opening, a_queue_has_one_subscription_in_a_broker) {
     EXPECT_FALSE(start_error(broker));
 }
 
-TEST_P(Opening, a_group_is_named_exactly_where_the_table_has_groups) {
+TEST_P(Opening, queue_name_must_match_presence_of_queue_column) {
     Broker broker = this->broker();
     const auto without = error_of([&] { broker.subscribe(jobs(), ignore); });
     ASSERT_TRUE(without);
@@ -306,7 +306,7 @@ TEST_P(Opening, a_group_is_named_exactly_where_the_table_has_groups) {
     EXPECT_EQ(with->code(), ErrorCode::invalid_config);
 }
 
-TEST_P(Opening, comes_before_the_start_and_happens_once) {
+TEST_P(Opening, subscribe_and_start_fail_after_start) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", ignore);
     broker.start();

@@ -51,7 +51,7 @@ TEST_P(Outcomes, ack_deletes_the_row) {
     EXPECT_EQ(settled[0].table, "jobs");
 }
 
-TEST_P(Outcomes, ack_marks_the_row_where_it_can) {
+TEST_P(Outcomes, ack_sets_processed_at) {
     add({.id = 1});
     Broker broker = this->broker();
     settle_once(broker, ack(), {.processed_at = true});
@@ -64,7 +64,7 @@ TEST_P(Outcomes, ack_marks_the_row_where_it_can) {
     EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
 }
 
-TEST_P(Outcomes, drop_is_an_ack_by_another_name) {
+TEST_P(Outcomes, drop_deletes_the_row) {
     add({.id = 1});
     Broker broker = this->broker();
     settle_once(broker, drop());
@@ -128,7 +128,7 @@ TEST_P(Outcomes, retry_without_an_attempt_column_comes_back_too) {
     EXPECT_EQ(count(), 0);
 }
 
-TEST_P(Outcomes, retry_after_rests_and_counts_the_attempt) {
+TEST_P(Outcomes, retry_after_delays_the_job_and_counts_the_attempt) {
     add({.id = 1});
     Broker broker = this->broker();
     settle_once(broker, retry_after(1h));
@@ -189,7 +189,7 @@ TEST_P(Outcomes, a_refused_settlement_is_reported_and_its_row_runs_again) {
     EXPECT_TRUE(eventually([&] { return count() == 0; })) << recorder->troubles();
 }
 
-TEST_P(Outcomes, a_row_whose_settlements_are_refused_starves_nobody_and_moves_at_its_cap) {
+TEST_P(Outcomes, rejected_acks_end_in_dead_letter_without_starving_other_jobs) {
     insert_range(session(), 1, 20);
     refuse_deletes();
     Broker broker = this->broker();
@@ -217,7 +217,7 @@ ROWQ_CASES(RefusalsOneByOne, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy != ClaimStrategy::lease;
            }));
 
-TEST_P(RefusalsOneByOne, hold_claims_up_longer_each_time) {
+TEST_P(RefusalsOneByOne, claims_back_off_exponentially) {
     insert_range(session(), 1, 5);
     refuse_deletes("true");
     Broker broker = this->broker();
@@ -264,7 +264,7 @@ ROWQ_CASES(SilentRefusals, cases_where([](const Case& c) {
                return c.server == Server::postgres || c.server == Server::sqlite;
            }));
 
-TEST_P(SilentRefusals, are_told_as_such_backed_off_and_end_in_the_dead_letter) {
+TEST_P(SilentRefusals, are_reported_retried_and_dead_lettered) {
     insert_range(session(), 1, 20);
     keep_row_1();
     Broker broker = this->broker();
@@ -284,7 +284,7 @@ TEST_P(SilentRefusals, are_told_as_such_backed_off_and_end_in_the_dead_letter) {
     expect_told_as_kept();
 }
 
-TEST_P(SilentRefusals, rest_for_the_back_off) {
+TEST_P(SilentRefusals, delay_the_job_by_the_backoff) {
     add({.id = 1});
     keep_row_1();
     Broker broker = this->broker();
@@ -347,7 +347,7 @@ TEST_P(OutcomesOfUnlockedRows, a_row_that_somebody_deleted_is_reported_and_stops
 
 // An idle worker can claim a retried job before the previous worker has reported its outcome. The
 // events must still be in order.
-TEST_P(Outcomes, of_a_row_are_told_before_it_starts_again) {
+TEST_P(Outcomes, are_reported_before_redelivery) {
     insert_range(session(), 1, 50);
     Broker broker = this->broker();
     broker
@@ -371,7 +371,7 @@ TEST_P(Outcomes, of_a_row_are_told_before_it_starts_again) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-TEST_P(Outcomes, are_committed_before_the_next_row_begins_where_that_is_asked_for) {
+TEST_P(Outcomes, sync_settle_commits_before_the_next_job_starts) {
     constexpr int rows = 100;
     insert_range(session(), 1, rows);
     Broker broker = this->broker();

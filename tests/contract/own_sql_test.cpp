@@ -13,7 +13,7 @@ namespace rowq::test { namespace {
 using namespace std::chrono_literals;
 
 // Settled jobs stay in the table, and a `state` column records their outcome.
-class OwnStatements : public QueueTest {
+class CustomStatements : public QueueTest {
 protected:
     void SetUp() override {
         QueueTest::SetUp();
@@ -28,9 +28,9 @@ protected:
     }
 };
 
-ROWQ_EVERY_CASE(OwnStatements);
+ROWQ_EVERY_CASE(CustomStatements);
 
-TEST_P(OwnStatements, settle_in_place_of_rowqs) {
+TEST_P(CustomStatements, replace_the_built_in_settlements) {
     for (int id = 1; id <= 5; ++id) add({.id = id});
     std::atomic<bool> repeated = false;
     auto broker = this->broker();
@@ -70,7 +70,7 @@ TEST_P(OwnStatements, settle_in_place_of_rowqs) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-TEST_P(OwnStatements, may_be_functions) {
+TEST_P(CustomStatements, may_be_functions) {
     if (postgres())
         session().run("CREATE FUNCTION finish(job bigint) RETURNS void LANGUAGE sql AS "
                       "$$UPDATE jobs SET state = 'done' WHERE id = job$$");
@@ -87,7 +87,7 @@ TEST_P(OwnStatements, may_be_functions) {
     EXPECT_EQ(state(1), "done");
 }
 
-TEST_P(OwnStatements, that_change_nothing_are_refused) {
+TEST_P(CustomStatements, that_change_nothing_are_refused) {
     add({.id = 1});
     auto broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {})
@@ -101,7 +101,7 @@ TEST_P(OwnStatements, that_change_nothing_are_refused) {
     EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 0);
 }
 
-TEST_P(OwnStatements, ack_in_the_transaction_of_the_handler) {
+TEST_P(CustomStatements, ack_in_the_transaction_of_the_handler) {
     add({.id = 1});
     add({.id = 2});
     auto broker = this->broker();
@@ -122,7 +122,7 @@ TEST_P(OwnStatements, ack_in_the_transaction_of_the_handler) {
         (Rows{{"done", "written"}, {"dropped", "\"work\""}}));
 }
 
-TEST_P(OwnStatements, are_checked_when_the_subscription_opens) {
+TEST_P(CustomStatements, are_checked_when_the_subscription_opens) {
     const auto told = [&](const CustomSql& own) {
         auto broker = this->broker();
         broker.subscribe(jobs(), "q", [](const std::string&) {}).sql(own);
@@ -138,11 +138,11 @@ TEST_P(OwnStatements, are_checked_when_the_subscription_opens) {
     EXPECT_NE(told({.where = "stat = 'new'"}).find("schema"), std::string::npos);
 }
 
-class OwnStatementsOfLeases : public OwnStatements {};
+class CustomStatementsOfLeases : public CustomStatements {};
 
-ROWQ_CASES(OwnStatementsOfLeases, cases_of(ClaimStrategy::lease));
+ROWQ_CASES(CustomStatementsOfLeases, cases_of(ClaimStrategy::lease));
 
-TEST_P(OwnStatementsOfLeases, do_not_run_once_the_lease_is_lost) {
+TEST_P(CustomStatementsOfLeases, do_not_run_once_the_lease_is_lost) {
     const std::vector outcomes{ack(), drop(), retry(), retry_after(1h), dead_letter()};
     for (int id = 1; id <= 5; ++id) add({.id = id});
     auto broker = this->broker();
@@ -171,7 +171,7 @@ TEST_P(OwnStatementsOfLeases, do_not_run_once_the_lease_is_lost) {
     EXPECT_EQ(count("state = 'new' AND queue = 'q'"), 5);
 }
 
-TEST_P(OwnStatementsOfLeases, renew_and_lose_them) {
+TEST_P(CustomStatementsOfLeases, custom_renew_extends_leases_and_detects_loss) {
     session().run("ALTER TABLE jobs ADD beats integer DEFAULT 0");
     add({.id = 1});
     add({.id = 2});
@@ -210,13 +210,13 @@ TEST_P(OwnStatementsOfLeases, renew_and_lose_them) {
     EXPECT_EQ(recorder->count(Event::Kind::lost), 1);
 }
 
-class OwnRenewalsOnServers : public OwnStatements {};
+class CustomRenewalsOnServers : public CustomStatements {};
 
-ROWQ_CASES(OwnRenewalsOnServers, cases_where([](const Case& c) {
+ROWQ_CASES(CustomRenewalsOnServers, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::lease && c.server != Server::sqlite;
            }));
 
-TEST_P(OwnRenewalsOnServers, go_on_beside_a_locked_row) {
+TEST_P(CustomRenewalsOnServers, locked_row_does_not_block_other_renewals) {
     session().run("ALTER TABLE jobs ADD beats integer DEFAULT 0");
     add({.id = 1});
     add({.id = 2});
@@ -250,13 +250,13 @@ TEST_P(OwnRenewalsOnServers, go_on_beside_a_locked_row) {
     EXPECT_EQ(recorder->count(Event::Kind::lost), 0);
 }
 
-class OwnLocks : public QueueTest {};
+class CustomLocks : public QueueTest {};
 
-ROWQ_CASES(OwnLocks, cases_where([](const Case& c) {
+ROWQ_CASES(CustomLocks, cases_where([](const Case& c) {
                return c.strategy == ClaimStrategy::advisory && c.server != Server::sqlite;
            }));
 
-TEST_P(OwnLocks, hold_keys) {
+TEST_P(CustomLocks, serialize_jobs_with_the_same_key) {
     if (postgres())
         session().run("CREATE FUNCTION take(key bigint) RETURNS boolean LANGUAGE sql AS "
                       "'SELECT pg_try_advisory_lock(4711, CAST(key % 1000000 AS integer))';"
@@ -298,7 +298,7 @@ TEST_P(OwnLocks, hold_keys) {
     }
 }
 
-TEST_P(OwnLocks, come_together) {
+TEST_P(CustomLocks, lock_and_unlock_must_be_set_together) {
     auto broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).sql({.lock = "true"});
     const auto error = start_error(broker);

@@ -72,7 +72,7 @@ private:
 
 ROWQ_CASES(OwnTransactions, cases_of(ClaimStrategy::lease));
 
-TEST_P(OwnTransactions, have_the_row_once_they_are_committed) {
+TEST_P(OwnTransactions, job_is_visible_after_commit) {
     own().run("BEGIN");
     const Id id = push("work", {.priority = 3});
     const auto more = push_many({"a", "b"});
@@ -95,7 +95,7 @@ TEST_P(OwnTransactions, leave_nothing_when_they_are_rolled_back) {
     EXPECT_EQ(own().number("SELECT count(*) FROM jobs"), 0);
 }
 
-TEST_P(OwnTransactions, go_on_after_a_row_that_is_refused) {
+TEST_P(OwnTransactions, stay_usable_after_a_rejected_push) {
     refuse_bad_ones();
     own().run("BEGIN");
     own().run("INSERT INTO jobs (id, payload) VALUES (1000, 'before')");
@@ -109,7 +109,7 @@ TEST_P(OwnTransactions, go_on_after_a_row_that_is_refused) {
         (std::vector<std::string>{"before", "behind", "good"}));
 }
 
-TEST_P(OwnTransactions, are_made_for_each_call_where_none_is_open) {
+TEST_P(OwnTransactions, push_is_atomic_without_an_open_transaction) {
     refuse_bad_ones();
     static_cast<void>(push("work"));
     EXPECT_EQ(count(), 1);
@@ -221,7 +221,7 @@ TEST_P(OwnTransactions, of_another_kind_of_database_are_refused) {
     EXPECT_EQ(count(), 0);
 }
 
-TEST_P(OwnTransactions, amid_something_else_are_refused) {
+TEST_P(OwnTransactions, busy_or_aborted_connection_is_rejected) {
     const auto expect_refused = [&] {
         const auto error = error_of([&] { static_cast<void>(push("work")); });
         ASSERT_TRUE(error);
@@ -255,7 +255,7 @@ ROWQ_CASES(OwnTransactionsOnPostgres, cases_where([](const Case& c) {
            }));
 
 // rowq rejects text with a zero byte before it reaches the server.
-TEST_P(OwnTransactionsOnPostgres, go_on_after_a_text_that_no_server_takes) {
+TEST_P(OwnTransactionsOnPostgres, stay_usable_after_a_zero_byte_is_rejected) {
     session().run("ALTER TABLE jobs ALTER payload TYPE jsonb USING '{}'");
     own().run("BEGIN");
     expect_refused_text(std::string("\"a\0b\"", 5));
@@ -264,7 +264,7 @@ TEST_P(OwnTransactionsOnPostgres, go_on_after_a_text_that_no_server_takes) {
     EXPECT_EQ(count(), 1);
 }
 
-TEST_P(OwnTransactionsOnPostgres, have_no_part_of_a_call_where_a_trigger_keeps_a_row_out) {
+TEST_P(OwnTransactionsOnPostgres, push_many_rolls_back_if_a_trigger_skips_a_row) {
     session().run(
         "CREATE FUNCTION keep_out() RETURNS trigger LANGUAGE plpgsql AS "
         "$$BEGIN IF new.payload = 'twice' THEN RETURN NULL; END IF; RETURN new; END$$;"
@@ -279,7 +279,7 @@ ROWQ_CASES(OwnAnnouncements, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
-TEST_P(OwnAnnouncements, are_sent_by_the_commit_alone) {
+TEST_P(OwnAnnouncements, notify_is_sent_only_on_commit) {
     own().run("LISTEN jobs");
     auto* const session = static_cast<PGconn*>(own().handle());
     const auto heard = [&] {
@@ -308,7 +308,7 @@ ROWQ_CASES(OwnCounts, cases_where([](const Case& c) {
            }));
 
 // Multi-primary setups use an auto-increment step above 1, so ids are not consecutive.
-TEST_P(OwnCounts, in_steps_give_the_ids_that_the_rows_have) {
+TEST_P(OwnCounts, returned_ids_respect_auto_increment_increment) {
     own().run("SET SESSION auto_increment_increment = 7");
     std::vector<std::string> rows(250);
     for (std::size_t i = 0; i < rows.size(); ++i) rows[i] = std::to_string(i);

@@ -83,7 +83,7 @@ TEST_P(PartitionKeys, keep_order_whatever_the_number_of_workers) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-TEST_P(PartitionKeys, one_that_is_stuck_with_many_rows_delays_no_other) {
+TEST_P(PartitionKeys, stuck_key_does_not_delay_other_keys) {
     add_rows("stuck", 1, 40);
     for (int id = 101; id <= 120; ++id) add({.id = id});
     Gate gate;
@@ -115,7 +115,7 @@ TEST_P(PartitionKeys, a_retry_keeps_its_place_and_a_delayed_one_lets_others_pass
     EXPECT_FALSE(overlap);
 }
 
-TEST_P(PartitionKeys, rows_that_wait_for_others_go_back_unspent_when_the_broker_stops) {
+TEST_P(PartitionKeys, stop_releases_waiting_jobs_without_spending_attempts) {
     add_rows("a", 1, 20);
     Gate gate;
     Broker broker = this->broker();
@@ -130,7 +130,7 @@ TEST_P(PartitionKeys, rows_that_wait_for_others_go_back_unspent_when_the_broker_
     EXPECT_EQ(started("a"), Ids{1});
 }
 
-TEST_P(PartitionKeys, rows_that_wait_for_others_spend_no_attempt_that_they_need) {
+TEST_P(PartitionKeys, waiting_jobs_do_not_spend_their_last_attempt) {
     add_rows("a", 1, 4);
     Gate gate;
     Broker broker = this->broker();
@@ -178,7 +178,7 @@ TEST_P(PartitionKeys, a_delivery_that_its_handler_keeps_holds_its_key) {
     EXPECT_EQ(count(), 0);
 }
 
-TEST_P(PartitionKeys, of_one_batch_are_in_no_other_meanwhile) {
+TEST_P(PartitionKeys, concurrent_batches_do_not_share_keys) {
     constexpr int rows = 120;
     Broker broker = this->broker();
     std::mutex mutex;
@@ -273,7 +273,7 @@ ROWQ_CASES(RowsWithoutKey, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::advisory;
            }));
 
-TEST_P(RowsWithoutKey, wait_for_none) {
+TEST_P(RowsWithoutKey, run_concurrently) {
     add_rows("a", 1, 4);
     session().run("UPDATE jobs SET account = NULL");
     Gate gate;
@@ -299,7 +299,7 @@ ROWQ_CASES(OrderedByKey, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::advisory;
            }));
 
-TEST_P(OrderedByKey, keys_run_side_by_side_each_in_its_order_whoever_claims) {
+TEST_P(OrderedByKey, keeps_per_key_order_across_brokers) {
     constexpr int keys = 12, rows = 10;
     order_by_account(database());
     Broker one = this->broker(), other = this->broker();
@@ -328,7 +328,7 @@ TEST_P(OrderedByKey, keys_run_side_by_side_each_in_its_order_whoever_claims) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-TEST_P(OrderedByKey, the_same_key_in_another_group_is_another) {
+TEST_P(OrderedByKey, same_key_in_different_queues_is_independent) {
     order_by_account(database());
     add({.id = 1, .account = "a"});
     add({.id = 2, .queue = "other", .account = "a"});
@@ -342,7 +342,7 @@ TEST_P(OrderedByKey, the_same_key_in_another_group_is_another) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2));
 }
 
-TEST_P(OrderedByKey, dead_letters_go_to_their_group_and_free_their_key) {
+TEST_P(OrderedByKey, dead_lettering_frees_the_key) {
     order_by_account(database());
     add_rows("failed", 1, 3);
     Broker broker = this->broker();
@@ -361,7 +361,7 @@ TEST_P(OrderedByKey, dead_letters_go_to_their_group_and_free_their_key) {
     EXPECT_EQ(count(), 1);
 }
 
-TEST_P(OrderedByKey, warns_of_no_index_once_those_that_it_asks_for_are_there) {
+TEST_P(OrderedByKey, recommended_indexes_resolve_the_warnings) {
     require_account(database());
     std::set<std::string> seen;
     const auto warnings = [&] {

@@ -38,7 +38,7 @@ ROWQ_CASES(AdvisoryBehindPgbouncer, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::advisory;
            }));
 
-TEST_P(BehindPgbouncer, rows_run_once_each_and_others_meet_no_setting_of_ours) {
+TEST_P(BehindPgbouncer, jobs_run_once_and_settings_do_not_leak) {
     insert_range(session(), 1, 200);
     {
         Broker broker(proxied(), options());
@@ -60,7 +60,7 @@ TEST_P(BehindPgbouncer, rows_run_once_each_and_others_meet_no_setting_of_ours) {
     }
 }
 
-TEST_P(BehindPgbouncer, a_broker_says_that_it_polls_for_what_others_write) {
+TEST_P(BehindPgbouncer, broker_warns_and_falls_back_to_polling) {
     Broker broker(proxied(), options());
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     broker.start();

@@ -91,7 +91,7 @@ class PlansOnPostgres : public QueueTest {};
 ROWQ_CASES(PlansOnPostgres, cases_of(Server::postgres));
 
 // Statements are planned while the table is small, and the table is not analyzed after it grows.
-TEST_P(PlansOnPostgres, made_for_an_empty_table_serve_a_full_one) {
+TEST_P(PlansOnPostgres, avoid_sequential_scans_after_the_table_grows) {
     session().run("ALTER TABLE jobs SET (autovacuum_enabled = false)");
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).workers(2).poll_interval(often);
@@ -118,7 +118,7 @@ TEST_P(PlansOnPostgres, made_for_an_empty_table_serve_a_full_one) {
 
 // The statistics say that the partial index on leased jobs is empty, but it fills up with dead
 // entries.
-TEST_P(PlansOnPostgres, read_no_index_of_rows_in_work_where_nobody_asks_for_them) {
+TEST_P(PlansOnPostgres, do_not_scan_the_index_of_leased_jobs) {
     session().run(
         "ALTER TABLE jobs SET (autovacuum_enabled = false);"
         "CREATE INDEX jobs_in_work ON jobs(queue, locked_until) WHERE locked_until IS NOT NULL");

@@ -13,7 +13,7 @@ ROWQ_CASES(Polling, cases_where([](const Case& c) {
            }));
 
 // If every wait lasted the full poll interval, the test would time out before the second job ran.
-TEST_P(Polling, comes_sooner_after_rows_were_found) {
+TEST_P(Polling, speeds_up_after_finding_jobs) {
     add({.id = 1});
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(2 * soon);

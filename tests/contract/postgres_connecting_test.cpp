@@ -36,7 +36,7 @@ protected:
     Relay silent{"", ""};
 };
 
-TEST_F(PostgresConnecting, refused_is_connect_and_may_be_tried_again) {
+TEST_F(PostgresConnecting, connection_refused_is_retryable) {
     const auto error = connecting("postgresql://u:hunter2@127.0.0.1:1/d");
     ASSERT_TRUE(error);
     EXPECT_EQ(error->code(), ErrorCode::connect);
@@ -47,7 +47,7 @@ TEST_F(PostgresConnecting, refused_is_connect_and_may_be_tried_again) {
     EXPECT_EQ(text.find('\n'), std::string::npos) << text;
 }
 
-TEST_F(PostgresConnecting, has_an_end_where_nobody_answers) {
+TEST_F(PostgresConnecting, times_out_on_an_unresponsive_server) {
     const auto error = connecting(
         "postgresql://u:hunter2@" + silent.host_and_port() + "/d?sslmode=disable",
         {.connect_timeout = 200ms});
@@ -58,7 +58,7 @@ TEST_F(PostgresConnecting, has_an_end_where_nobody_answers) {
     EXPECT_EQ(std::string(error->what()).find("hunter2"), std::string::npos) << error->what();
 }
 
-TEST_F(PostgresConnecting, an_unknown_database_or_user_is_told_apart) {
+TEST_F(PostgresConnecting, unknown_database_and_user_have_distinct_sqlstates) {
     const auto& url = created->url();
     const auto question = url.find('?');
     const auto no_database =
@@ -74,7 +74,7 @@ TEST_F(PostgresConnecting, an_unknown_database_or_user_is_told_apart) {
     EXPECT_FALSE(no_user->retryable());
 }
 
-TEST_F(PostgresConnecting, a_full_server_may_be_tried_again) {
+TEST_F(PostgresConnecting, too_many_connections_is_retryable) {
     const std::string role = "rowq_limited_" + std::to_string(getpid());
     beside().run("CREATE ROLE " + role + " LOGIN CONNECTION LIMIT 0");
     const auto error = connecting(created->url() + "&user=" + role);
@@ -85,7 +85,7 @@ TEST_F(PostgresConnecting, a_full_server_may_be_tried_again) {
     EXPECT_TRUE(error->retryable());
 }
 
-TEST_F(PostgresConnecting, a_wrong_password_is_not_repeated) {
+TEST_F(PostgresConnecting, wrong_password_is_not_leaked_or_retried) {
     const char* tcp = std::getenv("ROWQ_TEST_POSTGRES_TCP");
     ROWQ_SKIP_IF(missing_tcp());
     const std::string right = tcp;
@@ -120,7 +120,7 @@ TEST_F(PostgresConnecting, goes_on_to_the_next_host) {
     EXPECT_NE(text.find("port 2 "), std::string::npos) << text;
 }
 
-TEST_F(PostgresConnecting, looks_for_the_kind_of_server_that_is_asked_for) {
+TEST_F(PostgresConnecting, respects_target_session_attrs) {
     const auto attributes = [&](const std::string& wanted) {
         return connecting(with("127.0.0.1", "1") + "&target_session_attrs=" + wanted);
     };
@@ -133,7 +133,7 @@ TEST_F(PostgresConnecting, looks_for_the_kind_of_server_that_is_asked_for) {
     }
 }
 
-TEST_F(PostgresConnecting, keeps_what_the_user_set) {
+TEST_F(PostgresConnecting, keeps_options_from_the_url) {
     database =
         open_database(created->url() + "&application_name=mine&options=-c%20work_mem%3D5MB", {});
     EXPECT_EQ(run("SHOW application_name").at(0, 0), Value{std::string("mine")});

@@ -72,7 +72,7 @@ TEST_F(PostgresDriver, a_run_gives_a_result_for_each_call) {
     EXPECT_TRUE(session().run({}).empty());
 }
 
-TEST_F(PostgresDriver, large_values_and_many_calls_go_both_ways_at_once) {
+TEST_F(PostgresDriver, pipelines_large_values_without_deadlock) {
     // libpq shifts its whole output buffer after each partial send. At full size, that takes
     // minutes under sanitizers.
     const std::string large(static_cast<std::size_t>(scaled(3'000'000)), 'x');
@@ -189,7 +189,7 @@ struct RefusedText {
     std::string sqlstate;
 };
 
-TEST_F(PostgresDriver, refusals_carry_code_and_sqlstate) {
+TEST_F(PostgresDriver, errors_carry_code_and_sqlstate) {
     beside().run("CREATE TABLE t(id int PRIMARY KEY)");
     const std::vector<RefusedText> refusals{
         {"SELECT * FROM nowhere", ErrorCode::schema, "42P01"},
@@ -218,7 +218,7 @@ TEST_F(PostgresDriver, refusals_carry_code_and_sqlstate) {
     }
 }
 
-TEST_F(PostgresDriver, refusals_do_not_quote_what_columns_hold) {
+TEST_F(PostgresDriver, errors_do_not_leak_column_values) {
     beside().run("CREATE TABLE t(id int NOT NULL, n int CHECK (n < 5), j jsonb, u int UNIQUE)");
     beside().run("INSERT INTO t VALUES(1, 1, NULL, 4711)");
     const std::string secret = "4711-payload";

@@ -94,7 +94,7 @@ void under_hostile_plans(Session& session, Body body) {
     }
 }
 
-TEST_F(PostgresPlans, leases_are_taken_as_many_as_asked_for_and_in_order) {
+TEST_F(PostgresPlans, lease_claim_respects_limit_and_order) {
     const auto s = statements(ClaimStrategy::lease, {.processed_at = true});
     fill();
     const auto order = in_order();
@@ -112,7 +112,7 @@ TEST_F(PostgresPlans, leases_are_taken_as_many_as_asked_for_and_in_order) {
     });
 }
 
-TEST_F(PostgresPlans, rows_are_locked_as_many_as_asked_for_and_none_twice) {
+TEST_F(PostgresPlans, row_lock_claims_respect_the_limit_and_do_not_overlap) {
     const auto s = statements(ClaimStrategy::row_lock, {.processed_at = true});
     fill();
     const auto order = in_order();
@@ -127,7 +127,7 @@ TEST_F(PostgresPlans, rows_are_locked_as_many_as_asked_for_and_none_twice) {
     });
 }
 
-TEST_F(PostgresPlans, one_key_is_locked_that_of_the_first_row_whose_key_is_free) {
+TEST_F(PostgresPlans, advisory_claim_locks_only_the_first_free_key) {
     for (const bool counts : {true, false}) {
         SCOPED_TRACE(counts ? "with attempt" : "without attempt");
         const auto s =
@@ -214,12 +214,12 @@ INSTANTIATE_TEST_SUITE_P(Attempts, PostgresRaces, testing::Bool(), [](const auto
     return each.param ? "counted" : "not_counted";
 });
 
-TEST_P(PostgresRaces, a_row_put_off_meanwhile_is_not_taken) {
+TEST_P(PostgresRaces, concurrently_delayed_job_is_not_claimed) {
     EXPECT_EQ(claim_under("UPDATE jobs SET retry_after = '2100-01-01'").at(3), "NULL");
     EXPECT_EQ(session().number("SELECT attempt FROM jobs"), 1);
 }
 
-TEST_P(PostgresRaces, a_row_marked_meanwhile_is_not_taken) {
+TEST_P(PostgresRaces, concurrently_finished_job_is_not_claimed) {
     EXPECT_EQ(claim_under("UPDATE jobs SET processed_at = now()").at(3), "NULL");
     EXPECT_EQ(session().number("SELECT attempt FROM jobs"), 1);
 }

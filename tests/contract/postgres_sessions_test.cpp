@@ -50,7 +50,7 @@ protected:
     }
 };
 
-TEST_F(PostgresSessions, one_ended_while_idle_is_found_before_use_and_replaced) {
+TEST_F(PostgresSessions, terminated_idle_session_is_replaced) {
     const std::string first = pid();
     connection.reset();
     terminate(first);
@@ -71,7 +71,7 @@ TEST_F(PostgresSessions, one_ended_while_idle_is_found_before_use_and_replaced) 
     }
 }
 
-TEST_F(PostgresSessions, all_idle_ones_may_have_ended) {
+TEST_F(PostgresSessions, pool_recovers_after_all_idle_sessions_are_terminated) {
     {
         std::vector<PooledConnection> many;
         for (int i = 0; i < 5; ++i) many.push_back(database->pool()->acquire());
@@ -84,7 +84,7 @@ TEST_F(PostgresSessions, all_idle_ones_may_have_ended) {
     EXPECT_EQ(database->read(std::array{call("SELECT 1")}).at(0).at(0, 0), Value{std::int64_t{1}});
 }
 
-TEST_F(PostgresSessions, one_ended_in_a_transaction_says_so_and_nothing_is_in_doubt) {
+TEST_F(PostgresSessions, termination_in_a_transaction_has_a_known_outcome) {
     beside().run("CREATE TABLE t(id int)");
     run("INSERT INTO t VALUES(1)", {}, {.begin = true});
     terminate(pid());
@@ -110,7 +110,7 @@ TEST_F(PostgresSessions, one_ended_in_a_transaction_says_so_and_nothing_is_in_do
     EXPECT_EQ(run("SELECT count(*) FROM t").at(0, 0), Value{std::int64_t{0}});
 }
 
-TEST_F(PostgresSessions, one_ended_during_a_statement_says_so) {
+TEST_F(PostgresSessions, termination_during_a_statement_is_reported) {
     const std::string working = pid();
     auto running = start({call("SELECT pg_sleep(600)")});
     wait_until_sleeping();
@@ -124,7 +124,7 @@ TEST_F(PostgresSessions, one_ended_during_a_statement_says_so) {
     EXPECT_FALSE(session().usable());
 }
 
-TEST_F(PostgresSessions, one_ended_during_a_commit_leaves_its_outcome_unknown) {
+TEST_F(PostgresSessions, termination_during_commit_has_an_unknown_outcome) {
     make_slow_commits();
     for (const auto& [calls, frame] : std::initializer_list<std::pair<std::vector<Call>, Frame>>{
              {{call("INSERT INTO slow VALUES(1)")}, {}},
@@ -188,7 +188,7 @@ TEST_F(PostgresSessions, a_write_whose_answer_is_lost_is_not_repeated) {
     EXPECT_EQ(beside().number("SELECT count(*) FROM t"), 2);
 }
 
-TEST_F(PostgresSessions, without_a_commit_a_lost_line_leaves_nothing_in_doubt) {
+TEST_F(PostgresSessions, disconnect_before_commit_has_a_known_outcome) {
     beside().run("CREATE TABLE t(id int)");
     const auto between = relay();
     const auto through = open_through(*between);
@@ -228,7 +228,7 @@ TEST_F(PostgresSessions, a_commit_that_takes_too_long_has_an_unknown_outcome) {
     EXPECT_TRUE(error->outcome_unknown());
 }
 
-TEST_F(PostgresSessions, a_server_that_says_nothing_holds_up_nobody) {
+TEST_F(PostgresSessions, unresponsive_server_times_out) {
     const auto between = relay();
     const auto through = open_through(*between, {.statement_timeout = 2s});
     connection = through->pool()->acquire();
@@ -248,7 +248,7 @@ TEST_F(PostgresSessions, a_server_that_says_nothing_holds_up_nobody) {
     connection.reset();
 }
 
-TEST_F(PostgresSessions, one_idle_too_long_in_a_transaction_is_found) {
+TEST_F(PostgresSessions, idle_in_transaction_timeout_is_detected) {
     run("SET idle_in_transaction_session_timeout = '50ms'");
     run("SELECT 1", {}, {.begin = true});
     EXPECT_TRUE(eventually([&] { return !session().usable(); }));
@@ -258,7 +258,7 @@ TEST_F(PostgresSessions, one_idle_too_long_in_a_transaction_is_found) {
     EXPECT_FALSE(error->outcome_unknown());
 }
 
-TEST_F(PostgresSessions, that_listen_hear_what_is_announced_in_its_order) {
+TEST_F(PostgresSessions, notifications_arrive_in_order) {
     static_cast<void>(run("LISTEN \"my Jobs\""));
     beside().run("NOTIFY \"my Jobs\", 'a'; NOTIFY \"my Jobs\"; NOTIFY other, 'b'");
     std::vector<Notification> heard;

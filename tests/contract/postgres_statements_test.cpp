@@ -61,7 +61,7 @@ TEST_F(PostgresStatements, are_planned_once_a_session) {
         Value{std::int64_t{0}});
 }
 
-TEST_F(PostgresStatements, the_server_keeps_the_statements_used_last) {
+TEST_F(PostgresStatements, cache_keeps_the_most_recently_used) {
     const auto most = static_cast<std::int64_t>(PreparedStatements<int>::most);
     const std::string count =
         "SELECT count(*), min(name) FILTER (WHERE statement = 'SELECT 0') FROM pg_prepared_statements";
@@ -76,7 +76,7 @@ TEST_F(PostgresStatements, the_server_keeps_the_statements_used_last) {
     EXPECT_EQ(kept.at(0, 1), name);
 }
 
-TEST_F(PostgresStatements, a_thousand_lists_prepare_one) {
+TEST_F(PostgresStatements, repeated_list_calls_reuse_one_statement) {
     const detail::Table table(detail::sql::init_description({}));
     detail::ops::init(*database, {});
     const auto kept = [&] { return run("SELECT count(*) FROM pg_prepared_statements").at(0, 0); };
@@ -91,7 +91,7 @@ TEST_F(PostgresStatements, a_thousand_lists_prepare_one) {
     EXPECT_EQ(kept(), before);
 }
 
-TEST_F(PostgresStatements, an_altered_table_is_prepared_anew_without_a_word) {
+TEST_F(PostgresStatements, are_prepared_again_after_alter_table) {
     beside().run("CREATE TABLE t(id int); INSERT INTO t VALUES(1)");
     const Query& all = query("SELECT * FROM t");
     const Call one{&all, {}};
@@ -116,7 +116,7 @@ TEST_F(PostgresStatements, an_altered_table_is_prepared_anew_without_a_word) {
     EXPECT_EQ(session().run({&one, 1}).at(0).columns, 2U);
 }
 
-TEST_F(PostgresStatements, a_column_that_changes_its_type_is_looked_at_again) {
+TEST_F(PostgresStatements, are_prepared_again_after_a_column_type_change) {
     beside().run("CREATE TABLE t(v int)");
     const Query& insert = query("INSERT INTO t VALUES($1)");
     const Call wide{&insert, {std::numeric_limits<std::int64_t>::max()}};

@@ -99,7 +99,7 @@ TEST_F(PostgresValues, null_is_null_in_every_type) {
         EXPECT_EQ(run("SELECT $1::" + std::string(type), {Null{}}).at(0, 0), Value{Null{}}) << type;
 }
 
-TEST_F(PostgresValues, not_a_number_stays_one) {
+TEST_F(PostgresValues, nan_survives_a_round_trip) {
     const Value value = run("SELECT $1::double precision", {std::nan("")}).at(0, 0);
     EXPECT_TRUE(std::isnan(std::get<double>(value)));
 }
@@ -169,7 +169,7 @@ TEST_F(PostgresValues, text_with_a_zero_byte_is_refused_not_cut) {
     EXPECT_EQ(run("SELECT 1").at(0, 0), Value{std::int64_t{1}});
 }
 
-TEST_F(PostgresValues, what_the_user_set_in_the_database_does_not_change_readings) {
+TEST_F(PostgresValues, database_defaults_do_not_affect_decoding) {
     beside().run(
         "ALTER DATABASE " + beside().one("SELECT current_database()") +
         " SET TimeZone = 'Asia/Kolkata'");

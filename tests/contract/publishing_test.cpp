@@ -57,7 +57,7 @@ TEST_P(Publishing, ends_with_the_broker) {
     EXPECT_EQ(count(), 1);
 }
 
-TEST_P(Publishing, while_the_broker_goes_is_done_or_refused) {
+TEST_P(Publishing, during_broker_destruction_commits_or_fails) {
     auto publisher = texts();
     std::atomic<int> written{0};
     std::jthread pushing([&] {
@@ -69,7 +69,7 @@ TEST_P(Publishing, while_the_broker_goes_is_done_or_refused) {
     EXPECT_EQ(count(), written);
 }
 
-TEST_P(Publishing, takes_an_instant_in_place_of_a_delay) {
+TEST_P(Publishing, accepts_due_at_instead_of_a_delay) {
     Broker broker = this->broker();
     Publisher<std::string> publisher(broker, jobs(), "q");
     const Timestamp due = std::chrono::sys_days(std::chrono::year(2031) / 2 / 3) + 4h;
@@ -96,7 +96,7 @@ TEST_P(Publishing, takes_delay_priority_and_headers) {
     EXPECT_LE(due, 3'601) << "SQLite's days as numbers are not exact";
 }
 
-TEST_P(Publishing, can_be_left_to_a_sql_layer_of_ones_own) {
+TEST_P(Publishing, insert_text_works_with_an_external_sql_layer) {
     const auto text = texts().insert_text({.priority = 0});
     EXPECT_EQ(text.columns, (std::vector<std::string>{"payload", "queue", "priority"}));
     if (mysql()) {
@@ -122,7 +122,7 @@ TEST_P(Publishing, many_rows_returns_their_ids_in_order) {
     EXPECT_EQ(std::set<Id>(ids.begin(), ids.end()).size(), ids.size());
 }
 
-TEST_P(Publishing, rows_may_be_listed_in_the_call) {
+TEST_P(Publishing, push_many_accepts_an_initializer_list) {
     const auto ids = texts().push_many({"a", "b", "c"}, {.priority = 3});
     EXPECT_EQ(ids.size(), 3U);
     EXPECT_EQ(
@@ -130,7 +130,7 @@ TEST_P(Publishing, rows_may_be_listed_in_the_call) {
         (Rows{{"a", "3"}, {"b", "3"}, {"c", "3"}}));
 }
 
-TEST_P(Publishing, nothing_returns_nothing) {
+TEST_P(Publishing, empty_push_many_returns_no_ids) {
     EXPECT_TRUE(texts().push_many({}).empty());
     EXPECT_EQ(count(), 0);
 }
@@ -246,7 +246,7 @@ TEST_P(Publishing, refuses_what_the_table_has_no_column_for) {
     EXPECT_EQ(session().one("SELECT id FROM jobs"), to_string(id));
 }
 
-TEST_P(Publishing, names_a_group_exactly_where_the_table_has_groups) {
+TEST_P(Publishing, queue_name_must_match_presence_of_queue_column) {
     for (const auto& make : std::vector<std::function<void()>>{
              [&] { Publisher<std::string>(open(), jobs()); },
              [&] { Publisher<std::string>(open(), jobs({.queue = false}), "q"); }}) {
@@ -286,7 +286,7 @@ struct Named {
     std::string id;
 };
 
-TEST_P(Publishing, a_text_id_that_could_name_no_row_is_refused) {
+TEST_P(Publishing, invalid_text_id_is_rejected) {
     session().run("CREATE TABLE named (id varchar(99) PRIMARY KEY)");
     Publisher<Named> publisher(open(), rowq::table<Named>("named").id("id", &Named::id));
     EXPECT_EQ(publisher.push({"Zoë"}), Id{"Zoë"});
@@ -298,7 +298,7 @@ TEST_P(Publishing, a_text_id_that_could_name_no_row_is_refused) {
     EXPECT_EQ(session().number("SELECT count(*) FROM named"), 1);
 }
 
-TEST_P(Publishing, a_row_that_is_there_is_told_in_the_same_word_by_every_database) {
+TEST_P(Publishing, duplicate_id_has_the_same_cause_on_every_database) {
     session().run("CREATE TABLE named (id varchar(99) PRIMARY KEY)");
     Publisher<Named> publisher(open(), rowq::table<Named>("named").id("id", &Named::id));
     static_cast<void>(publisher.push({"once"}));
@@ -344,7 +344,7 @@ struct Keyed {
     std::string id, text;
 };
 
-TEST_P(PublishingToPostgres, tells_a_given_id_as_the_row_has_it) {
+TEST_P(PublishingToPostgres, returns_the_id_as_stored) {
     session().run("CREATE TABLE named (id uuid PRIMARY KEY, text text)");
     Broker broker = this->broker();
     Publisher<Keyed> publisher(
@@ -359,7 +359,7 @@ ROWQ_CASES(PublishingOnMysql, cases_where([](const Case& c) {
                return c.server == Server::mysql && c.strategy == ClaimStrategy::lease;
            }));
 
-TEST_P(PublishingOnMysql, writes_no_row_whose_id_it_cannot_tell) {
+TEST_P(PublishingOnMysql, fails_if_the_generated_id_cannot_be_returned) {
     session().run("CREATE TABLE named (id varchar(36) DEFAULT (UUID()) PRIMARY KEY, payload text)");
     Broker broker = this->broker();
     Publisher<std::string> publisher(

@@ -34,7 +34,7 @@ ROWQ_CASES(RefusedClaims, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::row_lock;
            }));
 
-TEST_P(RefusedClaims, keep_no_others_from_being_claimed_and_are_told_once) {
+TEST_P(RefusedClaims, are_reported_once_and_do_not_block_other_jobs) {
     insert_range(session(), 1, 50);
     refuse_updates_of("old.id IN (1, 2, 20)");
     Broker broker = this->broker();
@@ -50,7 +50,7 @@ TEST_P(RefusedClaims, keep_no_others_from_being_claimed_and_are_told_once) {
 }
 
 // A constraint that is added to a populated table can reject many rows at once.
-TEST_P(RefusedClaims, keep_no_others_from_being_claimed_however_many_they_are) {
+TEST_P(RefusedClaims, do_not_block_other_jobs_even_in_large_numbers) {
     insert_range(session(), 1, 310);
     refuse_updates_of("old.id <= 300");
     Broker broker = this->broker();
@@ -108,7 +108,7 @@ class RefusedFifoClaims : public RefusedClaims {};
 ROWQ_CASES(RefusedFifoClaims, cases_of(ClaimStrategy::lease));
 
 // A rejected job blocks the rest of its FIFO group, but no other group.
-TEST_P(RefusedFifoClaims, keep_no_other_groups_from_being_claimed) {
+TEST_P(RefusedFifoClaims, do_not_block_other_fifo_groups) {
     insert_range(session(), 1, 60);
     session().run(
         "UPDATE jobs SET queue = " +
@@ -135,7 +135,7 @@ ROWQ_CASES(SilentlyKeptRows, cases_where([](const Case& c) {
            }));
 
 // A trigger leaves some rows unchanged without raising an error.
-TEST_P(SilentlyKeptRows, keep_no_others_from_being_claimed) {
+TEST_P(SilentlyKeptRows, do_not_block_other_jobs) {
     for (const auto* result : {"NULL", "old"}) {
         session().run(
             std::string("CREATE OR REPLACE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS "

@@ -36,7 +36,7 @@ protected:
     }
 };
 
-class RightsOnPostgres : public Rights {
+class PrivilegesOnPostgres : public Rights {
 protected:
     void SetUp() override {
         Rights::SetUp();
@@ -71,18 +71,16 @@ protected:
     std::string url_;
 };
 
-ROWQ_CASES(RightsOnPostgres, cases_of(Server::postgres));
+ROWQ_CASES(PrivilegesOnPostgres, cases_of(Server::postgres));
 
-TEST_P(RightsOnPostgres, that_are_missing_are_named_as_grants_that_suffice) {
-    expect_grants_suffice({}, "dead");
-}
+TEST_P(PrivilegesOnPostgres, suggested_grants_are_sufficient) { expect_grants_suffice({}, "dead"); }
 
-TEST_P(RightsOnPostgres, on_a_dead_letter_table_and_a_marked_row_are_named_too) {
+TEST_P(PrivilegesOnPostgres, grants_cover_dead_letter_table_and_processed_at) {
     create_table(database(), "dead");
     expect_grants_suffice({.queue = false, .processed_at = true}, "dead");
 }
 
-TEST_P(RightsOnPostgres, are_named_alone_and_by_their_columns) {
+TEST_P(PrivilegesOnPostgres, error_lists_only_missing_privileges_and_columns) {
     add({.id = 1});
     session().run(
         "GRANT SELECT ON jobs TO " + role_ +
@@ -93,7 +91,7 @@ TEST_P(RightsOnPostgres, are_named_alone_and_by_their_columns) {
         << error;
 }
 
-TEST_P(RightsOnPostgres, to_use_a_schema_are_named) {
+TEST_P(PrivilegesOnPostgres, missing_schema_usage_is_reported) {
     session().run("CREATE SCHEMA closed");
     Broker broker(url_, options());
     broker.subscribe(describe(strategy(), {}, "closed.jobs"), "q", [](const std::string&) {});
@@ -103,13 +101,13 @@ TEST_P(RightsOnPostgres, to_use_a_schema_are_named) {
         << error->what();
 }
 
-class RightsOnMysql : public Rights {};
+class PrivilegesOnMysql : public Rights {};
 
-ROWQ_CASES(RightsOnMysql, cases_where([](const Case& c) {
+ROWQ_CASES(PrivilegesOnMysql, cases_where([](const Case& c) {
                return c.server == Server::mysql || c.server == Server::mariadb;
            }));
 
-TEST_P(RightsOnMysql, that_are_missing_are_all_named) {
+TEST_P(PrivilegesOnMysql, error_lists_all_missing_privileges) {
     add({.id = 1});
     const std::string name = session().one("SELECT DATABASE()");
     const std::string user = name.substr(name.size() - std::min<std::size_t>(name.size(), 30));
@@ -132,11 +130,11 @@ TEST_P(RightsOnMysql, that_are_missing_are_all_named) {
     session().run("DROP USER " + user + "@'%'");
 }
 
-class RightsOnSqlite : public Rights {};
+class PrivilegesOnSqlite : public Rights {};
 
-ROWQ_CASES(RightsOnSqlite, cases_of(Server::sqlite));
+ROWQ_CASES(PrivilegesOnSqlite, cases_of(Server::sqlite));
 
-TEST_P(RightsOnSqlite, to_write_are_needed_by_the_address) {
+TEST_P(PrivilegesOnSqlite, read_only_url_is_rejected) {
     add({.id = 1});
     const std::string error = refused(database().url() + "?mode=ro", {}, "dead");
     EXPECT_NE(error.find("mode=ro"), std::string::npos) << error;
@@ -144,7 +142,7 @@ TEST_P(RightsOnSqlite, to_write_are_needed_by_the_address) {
 
 // Root bypasses file permissions, so the broker starts as the user `nobody`. SQLite's own files
 // already exist, so only creating the lock file fails.
-TEST_P(RightsOnSqlite, to_write_are_needed_in_the_folder) {
+TEST_P(PrivilegesOnSqlite, read_only_directory_is_rejected) {
     if (lease()) return; // the lease strategy needs no lock file
     add({.id = 1});
     namespace fs = std::filesystem;

@@ -83,7 +83,7 @@ TEST_P(RowLockOnServers, workers_do_not_wait_for_each_other) {
     RecordProperty("waits_a_row", std::to_string(each));
 }
 
-TEST_P(RowLockOnServers, that_is_lost_stops_the_handler_refuses_its_ack_and_runs_the_row_again) {
+TEST_P(RowLockOnServers, lost_lock_stops_the_handler_and_redelivers_the_job) {
     add({.id = 1});
     Gate gate;
     std::atomic<int> runs{0};
@@ -121,7 +121,7 @@ TEST_P(RowLockOnServers, that_is_lost_stops_the_handler_refuses_its_ack_and_runs
     EXPECT_EQ(started[1].attempt, 1) << "a lost lock spends no attempt";
 }
 
-TEST_P(RowLockOnPostgres, under_a_time_limit_on_idle_transactions_warns_and_tells_the_handler) {
+TEST_P(RowLockOnPostgres, idle_in_transaction_timeout_warns_and_stops_the_handler) {
     const std::string name = session().one("SELECT current_database()");
     session().run("ALTER DATABASE " + name + " SET idle_in_transaction_session_timeout = '300ms'");
     add({.id = 1});
@@ -146,7 +146,7 @@ TEST_P(RowLockOnPostgres, under_a_time_limit_on_idle_transactions_warns_and_tell
     EXPECT_EQ(count(), 1);
 }
 
-TEST_P(RowLockOnPostgres, holds_one_connection_for_each_delivery_in_work) {
+TEST_P(RowLockOnPostgres, holds_one_connection_per_job_in_flight) {
     insert_range(session(), 1, 5);
     Gate gate;
     Broker broker = this->broker();

@@ -35,7 +35,7 @@ TEST_P(ServerClocks, are_never_ahead_and_hardly_behind) {
     }
 }
 
-TEST_P(ServerClocks, go_on_without_their_database) {
+TEST_P(ServerClocks, keep_running_after_the_database_is_closed) {
     auto opened = this->opened();
     const auto clock = detail::query::server_clock(opened);
     const auto before = clock->now();
@@ -44,7 +44,7 @@ TEST_P(ServerClocks, go_on_without_their_database) {
     EXPECT_GE(clock->now(), before);
 }
 
-TEST_P(ServerClocks, say_so_where_the_server_cannot_be_asked) {
+TEST_P(ServerClocks, throw_if_the_server_cannot_be_queried) {
     const auto opened = this->opened();
     const auto clock = detail::query::server_clock(opened);
     opened->close();
@@ -62,7 +62,7 @@ ROWQ_CASES(ServerClocksThatAreSet, cases_where([](const Case& c) {
            }));
 
 // Simulates a clock step by shadowing clock_timestamp() through search_path.
-TEST_P(ServerClocksThatAreSet, are_followed) {
+TEST_P(ServerClocksThatAreSet, estimate_follows_a_clock_step) {
     session().run(
         "CREATE SCHEMA wrong; CREATE TABLE wrong.by(span interval); INSERT INTO wrong.by VALUES('0');"
         "CREATE FUNCTION wrong.clock_timestamp() RETURNS timestamptz LANGUAGE sql VOLATILE AS "

@@ -8,7 +8,7 @@ class ServerVersions : public QueueTest {};
 
 ROWQ_CASES(ServerVersions, cases_where([](const Case& c) { return c.server != Server::sqlite; }));
 
-TEST_P(ServerVersions, that_are_too_old_are_refused_with_the_one_needed) {
+TEST_P(ServerVersions, old_server_error_names_the_required_version) {
     auto version = session().one(of("SHOW server_version", "", "SELECT VERSION()"));
     version.resize(std::min(version.size(), version.find_first_not_of("0123456789.")));
     std::string old(version.find('.'), '0');

@@ -13,7 +13,7 @@ ROWQ_CASES(Spellings, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::advisory;
            }));
 
-TEST_P(Spellings, of_any_kind_are_found_among_all_groups) {
+TEST_P(Spellings, fifo_all_finds_queues_with_unusual_names) {
     const std::vector<std::string> names{"",     " ",      "!", "#general", "$x",   "(none)",
                                          "*",    "+49170", "-", "-5",       "-Inf", "0",
                                          "NULL", "a",      "~", "\xC3\xBC"};
@@ -33,7 +33,7 @@ ROWQ_CASES(SpellingsOnSqlite, cases_where([](const Case& c) {
            }));
 
 // A NOCASE column ignores case, as MySQL columns do by default.
-TEST_P(SpellingsOnSqlite, that_the_column_holds_equal_are_one_group) {
+TEST_P(SpellingsOnSqlite, names_equal_under_the_collation_share_a_fifo_group) {
     auto table = session().one("SELECT sql FROM sqlite_master WHERE name = 'jobs'");
     const std::string plain = "queue TEXT";
     table.replace(table.find(plain), plain.size(), plain + " COLLATE NOCASE");

@@ -40,7 +40,7 @@ TEST_P(SqliteChanges, by_another_process_start_their_rows_without_a_poll) {
 }
 
 // Idle worker threads exit after a while. An external write must still wake every subscription.
-TEST_P(SqliteChanges, start_the_rows_of_every_subscription) {
+TEST_P(SqliteChanges, wake_every_subscription) {
     Broker broker = this->broker();
     for (const char* queue : {"a", "b", "c"})
         broker.subscribe(jobs(), queue, [](const std::string&) {}).poll_interval(1h);
@@ -74,7 +74,7 @@ ROWQ_CASES(SqliteChangesAlone, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
 
-TEST_P(SqliteChangesAlone, are_those_of_others) {
+TEST_P(SqliteChangesAlone, only_external_writes_are_reported) {
     for (int i = 0; i < 3; ++i) {
         write_here();
         EXPECT_FALSE(any());
@@ -85,7 +85,7 @@ TEST_P(SqliteChangesAlone, are_those_of_others) {
 }
 
 // The tiny page cache makes SQLite write to the WAL long before the transaction ends.
-TEST_P(SqliteChangesAlone, are_none_until_they_are_committed) {
+TEST_P(SqliteChangesAlone, uncommitted_writes_are_not_reported) {
     for (const bool commits : {false, true}) {
         session().run(
             "PRAGMA cache_size = 1; BEGIN; INSERT INTO jobs(payload) VALUES(zeroblob(1000000))");
@@ -96,7 +96,7 @@ TEST_P(SqliteChangesAlone, are_none_until_they_are_committed) {
     }
 }
 
-TEST_P(SqliteChangesAlone, cannot_be_heard_where_the_log_cannot_be_watched) {
+TEST_P(SqliteChangesAlone, watching_fails_without_a_wal_file) {
     const auto database = open_file(path());
     static_cast<void>(database->server());
     std::filesystem::remove(path() + "-wal");

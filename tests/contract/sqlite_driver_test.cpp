@@ -77,7 +77,7 @@ TEST_P(SqliteDriver, booleans_and_times_have_no_storage_class_of_their_own) {
     EXPECT_EQ(result.at(0, 2), Value{std::string{"2026-11-30 15:04:05.123456"}});
 }
 
-TEST_P(SqliteDriver, a_number_that_is_none_is_refused) {
+TEST_P(SqliteDriver, nan_is_rejected) {
     const auto error = error_of([&] { read(*database, "SELECT ?", {std::nan("")}); });
     ASSERT_TRUE(error);
     EXPECT_EQ(error->code(), ErrorCode::database);
@@ -175,7 +175,7 @@ TEST_P(SqliteDriver, a_prepared_statement_follows_the_schema) {
     EXPECT_EQ(error_of([&] { database->write(std::span(&update, 1)); })->code(), ErrorCode::schema);
 }
 
-TEST_P(SqliteDriver, more_statements_than_are_kept_can_be_run) {
+TEST_P(SqliteDriver, runs_more_statements_than_the_cache_holds) {
     std::vector<Query> queries;
     for (int i = 0; i < 700; ++i) queries.emplace_back("SELECT " + std::to_string(i));
     for (int round = 0; round < 2; ++round) {
@@ -188,7 +188,7 @@ TEST_P(SqliteDriver, more_statements_than_are_kept_can_be_run) {
     }
 }
 
-TEST_P(SqliteDriver, a_thousand_lists_prepare_one_statement) {
+TEST_P(SqliteDriver, repeated_list_calls_reuse_one_statement) {
     const detail::Table table(detail::sql::init_description({}));
     detail::ops::init(*database, {});
     const auto list_once = [&] {
@@ -201,7 +201,7 @@ TEST_P(SqliteDriver, a_thousand_lists_prepare_one_statement) {
     EXPECT_LT(sqlite3_memory_used() - before, 100'000);
 }
 
-TEST_P(SqliteDriver, says_what_it_is) {
+TEST_P(SqliteDriver, reports_kind_name_and_version) {
     EXPECT_EQ(database->kind(), Kind::sqlite);
     EXPECT_EQ(database->name(), "sqlite:" + path);
     EXPECT_EQ(database->pool(), nullptr);
@@ -281,7 +281,7 @@ TEST_F(SqliteReads, of_several_calls_see_one_snapshot) {
     }
 }
 
-TEST_F(SqliteReads, wait_for_a_free_session_and_say_so_when_there_is_none) {
+TEST_F(SqliteReads, time_out_when_no_connection_is_free) {
     Options options;
     options.pool_size = 1;
     options.acquire_timeout = 50ms;

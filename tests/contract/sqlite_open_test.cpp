@@ -99,27 +99,27 @@ TEST_F(SqliteOpen, a_file_that_is_no_database) {
     expect_connect_error(path + "?mode=ro", path, "not an SQLite database");
 }
 
-TEST_F(SqliteOpen, a_file_that_is_not_there_and_must_be) {
+TEST_F(SqliteOpen, missing_file_fails_in_rw_and_ro_mode) {
     expect_connect_error(path + "?mode=rw", path, "there is no such file");
     expect_connect_error(path + "?mode=ro", path, "there is no such file");
     EXPECT_FALSE(fs::exists(path));
 }
 
-TEST_F(SqliteOpen, a_file_nobody_may_read) {
+TEST_F(SqliteOpen, unreadable_file_fails) {
     static_cast<void>(open_file(path)->server());
     fs::permissions(folder.path(), fs::perms::all);
     ::chmod(path.c_str(), 0);
     as_nobody([&] { expect_connect_error(path, path, "Permission denied"); });
 }
 
-TEST_F(SqliteOpen, a_file_nobody_may_write) {
+TEST_F(SqliteOpen, read_only_file_fails) {
     static_cast<void>(open_file(path)->server());
     fs::permissions(folder.path(), fs::perms::all);
     ::chmod(path.c_str(), 0444);
     as_nobody([&] { expect_connect_error(path, path, "may read but not write it"); });
 }
 
-TEST_F(SqliteOpen, a_folder_nobody_may_write) {
+TEST_F(SqliteOpen, read_only_directory_fails) {
     static_cast<void>(open_file(path)->server());
     ::chmod(path.c_str(), 0666);
     ::chmod(folder.path().c_str(), 0555);
@@ -187,7 +187,7 @@ TEST_F(SqliteOpen, every_spelling_of_a_path_is_one_database) {
 }
 
 // Two processes that open a file through different hard links would use separate WAL files.
-TEST_F(SqliteOpen, a_file_with_two_names_is_refused_where_nobody_has_it_open) {
+TEST_F(SqliteOpen, hard_linked_file_is_rejected_unless_already_open) {
     static_cast<void>(open_file(path)->server());
     fs::create_hard_link(path, folder / "hard.db");
     expect_connect_error(path, path, "more than one name");
@@ -277,7 +277,7 @@ TEST_F(SqliteOpen, durability_is_that_of_the_strictest_user) {
     EXPECT_EQ(level(), Value{std::int64_t{2}});
 }
 
-TEST_F(SqliteOpen, a_change_of_the_working_folder_moves_nothing) {
+TEST_F(SqliteOpen, relative_path_survives_chdir) {
     const fs::path before = fs::current_path();
     fs::current_path(folder.path());
     const DatabasePtr database = open_file("app.db");

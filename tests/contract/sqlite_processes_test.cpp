@@ -48,7 +48,7 @@ TEST_F(SqliteProcesses, two_with_sixteen_threads_never_see_a_locked_database) {
     EXPECT_EQ(rows("right_rows"), 2 * 16 * 320);
 }
 
-TEST_F(SqliteProcesses, that_keep_the_database_locked_are_named) {
+TEST_F(SqliteProcesses, lock_timeout_names_the_holding_process) {
     create_tables();
     const DatabasePtr hurried = open_file(path + "?busy_timeout=20");
     Child busy("sqlite_rows", {url, "busy", "4", "0"});
@@ -72,7 +72,7 @@ TEST_F(SqliteProcesses, that_keep_the_database_locked_are_named) {
     write(*database, "INSERT INTO left_rows VALUES(NULL)");
 }
 
-TEST_F(SqliteProcesses, one_with_no_end_of_work_lets_others_in) {
+TEST_F(SqliteProcesses, busy_process_does_not_starve_others) {
     create_tables();
     Child busy("sqlite_rows", {url + "?synchronous=off", "busy", "8", "0"});
     ASSERT_TRUE(busy.line());
@@ -86,7 +86,7 @@ TEST_F(SqliteProcesses, one_with_no_end_of_work_lets_others_in) {
     busy.signal(SIGKILL);
 }
 
-TEST_F(SqliteProcesses, killed_in_the_middle_of_writes_leave_all_that_was_answered) {
+TEST_F(SqliteProcesses, acknowledged_writes_survive_sigkill) {
     create_tables();
     for (int round = 0; round < 5; ++round) {
         Child child("sqlite_rows", {url, "round" + std::to_string(round), "4", "0"});

@@ -80,7 +80,7 @@ TEST_F(SqliteWrites, of_many_threads_need_one_commit) {
     EXPECT_EQ(writer().commits() - before, 1);
 }
 
-TEST_F(SqliteWrites, are_gathered_up_to_a_bound) {
+TEST_F(SqliteWrites, group_commit_size_is_limited) {
     constexpr std::size_t jobs = SqliteWriter::most_jobs + 10;
     write(*database, "CREATE TABLE t(a)");
     const std::int64_t before = writer().commits();
@@ -108,7 +108,7 @@ TEST_F(SqliteWrites, each_caller_gets_their_own_results) {
     for (auto& answer : answers) EXPECT_FALSE(answer.get());
 }
 
-TEST_F(SqliteWrites, that_fail_harm_nobody_else) {
+TEST_F(SqliteWrites, failure_does_not_affect_other_writes) {
     write(*database, "CREATE TABLE t(a UNIQUE)");
     write(*database, "INSERT INTO t VALUES(-1)");
     const Query insert{"INSERT INTO t VALUES(?)"};
@@ -129,7 +129,7 @@ TEST_F(SqliteWrites, that_fail_harm_nobody_else) {
 }
 
 // A trigger can roll back the whole group commit. The other writes must still apply exactly once.
-TEST_F(SqliteWrites, that_roll_back_the_whole_transaction_harm_nobody_else) {
+TEST_F(SqliteWrites, full_rollback_does_not_affect_other_writes) {
     write(*database, "CREATE TABLE t(a)");
     write(
         *database, "CREATE TRIGGER guard BEFORE INSERT ON t WHEN new.a % 5 = 0 "
@@ -148,7 +148,7 @@ TEST_F(SqliteWrites, that_roll_back_the_whole_transaction_harm_nobody_else) {
     EXPECT_EQ(read_number(*database, "SELECT count(DISTINCT a) FROM t"), 32);
 }
 
-TEST_F(SqliteWrites, that_a_check_at_the_end_refuses_harm_nobody_else) {
+TEST_F(SqliteWrites, deferred_constraint_failure_does_not_affect_other_writes) {
     write(*database, "CREATE TABLE parent(id INTEGER PRIMARY KEY)");
     write(*database, "CREATE TABLE t(a REFERENCES parent(id) DEFERRABLE INITIALLY DEFERRED)");
     write(*database, "INSERT INTO parent VALUES(1)");
@@ -216,7 +216,7 @@ TEST_F(SqliteWrites, wait_for_another_process_and_then_go_on) {
     EXPECT_EQ(rows("t"), 1);
 }
 
-TEST_F(SqliteWrites, give_up_on_a_lock_when_their_time_has_passed) {
+TEST_F(SqliteWrites, fail_after_busy_timeout) {
     const DatabasePtr hurried = open_file(path + "?busy_timeout=150");
     write(*database, "CREATE TABLE t(a)");
     static_cast<void>(hurried->server());
@@ -272,7 +272,7 @@ TEST_F(SqliteWrites, stop_when_the_file_is_removed) {
     }
 }
 
-TEST_F(SqliteWrites, in_memory_are_gathered_and_read_by_all_threads) {
+TEST_F(SqliteWrites, in_memory_are_visible_to_later_reads) {
     const DatabasePtr memory = open_file(":memory:");
     write(*memory, "CREATE TABLE t(a UNIQUE)");
     std::vector<std::jthread> workers;
@@ -294,7 +294,7 @@ TEST_F(SqliteWrites, in_memory_are_gathered_and_read_by_all_threads) {
 }
 
 // The failure happens at COMMIT, because SQLite does not write to disk earlier.
-TEST(SqliteOnFullDisk, a_commit_that_fails_is_told_to_all_and_leaves_nothing) {
+TEST(SqliteOnFullDisk, failed_commit_is_reported_to_all_callers_and_rolled_back) {
     SmallDisk disk("400k");
     ROWQ_SKIP_IF(disk.missing());
     DatabasePtr database = open_file(disk / "app.db");

@@ -63,7 +63,7 @@ INSTANTIATE_TEST_SUITE_P(
     Servers, StatementsTest, testing::ValuesIn(all_servers()),
     [](const auto& each) { return std::string(to_string(each.param)); });
 
-TEST_P(StatementsTest, of_every_described_table_are_what_the_server_takes) {
+TEST_P(StatementsTest, all_statements_can_be_prepared) {
     for (const auto& described : tables()) {
         SCOPED_TRACE(described.name);
         create(described);
@@ -80,7 +80,7 @@ TEST_P(StatementsTest, of_every_described_table_are_what_the_server_takes) {
     }
 }
 
-TEST_P(StatementsTest, in_the_golden_files_are_those_that_the_servers_own_catalog_gives) {
+TEST_P(StatementsTest, golden_catalog_matches_the_server) {
     for (const auto& described : tables()) {
         SCOPED_TRACE(described.name);
         create(described);
@@ -105,7 +105,7 @@ TEST_P(StatementsTest, in_the_golden_files_are_those_that_the_servers_own_catalo
 }
 
 // User table and column names may collide with the aliases in generated SQL.
-TEST_P(StatementsTest, stand_whatever_the_table_and_its_columns_are_called) {
+TEST_P(StatementsTest, aliases_do_not_collide_with_user_names) {
     for (const char* name : {"due", "taken", "tried", "held", "gone", "asked", "one", "select"}) {
         SCOPED_TRACE(name);
         const std::string table = dialect().quote(name);
@@ -139,7 +139,7 @@ TEST_P(StatementsTest, stand_whatever_the_table_and_its_columns_are_called) {
     }
 }
 
-TEST_P(StatementsTest, of_a_claim_count_attempts_and_report_them_as_they_stood) {
+TEST_P(StatementsTest, claims_count_attempts_and_return_the_previous_value) {
     create_table(database());
     session().run("ALTER TABLE jobs RENAME COLUMN attempt TO old");
     session().run("ALTER TABLE jobs ADD COLUMN attempt integer");
@@ -208,7 +208,7 @@ INSTANTIATE_TEST_SUITE_P(
     [](const auto& each) { return std::string(to_string(each.param)); });
 
 // With a plain locking read in claim order, MariaDB would keep locks on the rows it skipped.
-TEST_P(StatementsOnMysql, that_find_rows_lock_no_others) {
+TEST_P(StatementsOnMysql, candidate_query_locks_only_returned_rows) {
     create_table(database());
     insert_range(session(), 1, 1'000);
     session().run("UPDATE jobs SET locked_until = '2100-01-01' WHERE id <= 100");
@@ -228,7 +228,7 @@ INSTANTIATE_TEST_SUITE_P(
     Servers, StatementsOnSqlite, testing::Values(Server::sqlite),
     [](const auto&) { return "sqlite"; });
 
-TEST_P(StatementsOnSqlite, look_again_at_rows_as_they_are_by_now) {
+TEST_P(StatementsOnSqlite, still_due_reads_the_current_row) {
     create_table(database());
     session().run("INSERT INTO jobs(id, account, retry_after, payload) VALUES "
                   "(1, 'b', '2020-01-01 00:00:00.000000', 'x')");
@@ -251,7 +251,7 @@ INSTANTIATE_TEST_SUITE_P(
     Servers, StatementsThatTell, testing::Values(Server::postgres, Server::sqlite),
     [](const auto& each) { return std::string(to_string(each.param)); });
 
-TEST_P(StatementsThatTell, for_renewal_renew_those_that_are_still_held) {
+TEST_P(StatementsThatTell, renew_extends_only_leases_still_held) {
     session().run(
         "CREATE TABLE jobs (id varchar(99) PRIMARY KEY, lease " +
         database().of("timestamptz", "TEXT", "datetime(6)") + ", payload text)");
@@ -280,7 +280,7 @@ TEST_P(StatementsThatTell, for_renewal_renew_those_that_are_still_held) {
     EXPECT_EQ(session().number("SELECT count(*) FROM jobs WHERE lease = '" + later + "'"), 1);
 }
 
-TEST_P(StatementsTest, for_dead_letters_move_a_row_as_it_is_but_for_lease_and_attempt) {
+TEST_P(StatementsTest, dead_letter_preserves_all_columns_except_lease_and_attempt) {
     for (const auto& described : tables()) {
         if (described.table.has(detail::Role::queue)) continue;
         SCOPED_TRACE(described.name);
@@ -316,7 +316,7 @@ TEST_P(StatementsTest, for_dead_letters_move_a_row_as_it_is_but_for_lease_and_at
     }
 }
 
-TEST_P(StatementsTest, for_stats_and_lists_put_each_row_into_one_state) {
+TEST_P(StatementsTest, stats_and_list_give_each_job_one_state) {
     create_table(database());
     const auto add = [&](int id, const std::string& columns, const std::string& values) {
         session().run(

@@ -39,7 +39,7 @@ TEST_P(Stopping, waits_for_running_handlers_and_settles_them) {
     EXPECT_EQ(stopped[0].count, 0U);
 }
 
-TEST_P(Stopping, has_an_end_though_the_database_gives_no_answer) {
+TEST_P(Stopping, finishes_while_the_database_is_blocked) {
     // A held row lock would block lock_table(), so that case runs without a job.
     const bool settles = sqlite() || !row_lock();
     if (settles) add({.id = 1});
@@ -72,7 +72,7 @@ ROWQ_CASES(StoppingClaims, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::lease && c.server != Server::sqlite;
            }));
 
-TEST_P(StoppingClaims, that_wait_for_a_locked_table_takes_no_grace_period) {
+TEST_P(StoppingClaims, blocked_claim_does_not_delay_stop) {
     Broker broker(database().url(), options().grace(1h));
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     broker.start();
@@ -132,7 +132,7 @@ TEST_P(Stopping, releases_what_still_runs_after_the_grace_and_refuses_its_late_a
 }
 
 // stop() is called during a claim, so the jobs arrive when handlers may no longer start.
-TEST_P(Stopping, gives_rows_back_that_no_handler_has_seen_with_their_attempt) {
+TEST_P(Stopping, releases_unstarted_jobs_without_spending_attempts) {
     Broker broker(database().url(), options().grace(soon));
     broker.subscribe(jobs(), "q", [](const std::string&) {}).workers(10).poll_interval(often);
     broker.start();
@@ -162,7 +162,7 @@ TEST_P(Stopping, gives_rows_back_that_no_handler_has_seen_with_their_attempt) {
         EXPECT_EQ(told.attempt, 1);
 }
 
-TEST_P(Stopping, twice_is_stopping_once) {
+TEST_P(Stopping, is_idempotent) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {});
     broker.start();
@@ -171,7 +171,7 @@ TEST_P(Stopping, twice_is_stopping_once) {
     EXPECT_EQ(recorder->count(Event::Kind::stopped), 1U);
 }
 
-TEST_P(Stopping, before_the_start_is_nothing_to_wait_for) {
+TEST_P(Stopping, before_start_returns_immediately) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {});
     broker.stop();
@@ -207,7 +207,7 @@ TEST_P(Stopping, by_a_handler_is_refused_at_once) {
 }
 
 // The dead-letter subscription finds its queue empty before each new job arrives.
-TEST_P(Stopping, when_drained_leaves_no_dead_letter_that_is_read_here) {
+TEST_P(Stopping, drain_includes_subscribed_dead_letter_queues) {
     for (int id = 1; id <= 3; ++id) add({.id = id});
     Broker broker = this->broker();
     broker
@@ -240,7 +240,7 @@ TEST_P(Stopping, when_drained_leaves_an_empty_queue) {
     EXPECT_EQ(count(), 1);
 }
 
-TEST_P(Stopping, leaves_the_database_to_others) {
+TEST_P(Stopping, closes_all_connections) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
     broker.start();
@@ -254,7 +254,7 @@ TEST_P(Stopping, leaves_the_database_to_others) {
     }
 }
 
-TEST_P(Stopping, asked_for_twice_waits_twice) {
+TEST_P(Stopping, concurrent_calls_both_wait) {
     add({.id = 1});
     Gate gate;
     Broker broker(database().url(), options().grace(soon));
@@ -299,7 +299,7 @@ class StoppingLeases : public Stopping {};
 
 ROWQ_CASES(StoppingLeases, cases_of(ClaimStrategy::lease));
 
-TEST_P(StoppingLeases, has_an_end_though_no_row_can_be_given_back) {
+TEST_P(StoppingLeases, finishes_even_if_release_is_blocked) {
     add({.id = 1});
     Broker broker(database().url(), options().grace(200ms));
     Gate gate;
@@ -314,7 +314,7 @@ TEST_P(StoppingLeases, has_an_end_though_no_row_can_be_given_back) {
     unlock_table(session());
 }
 
-TEST_P(StoppingLeases, gives_back_what_was_claimed_ahead_whatever_the_grace_period) {
+TEST_P(StoppingLeases, releases_prefetched_jobs_without_a_grace_period) {
     constexpr int quick = 3'000;
     insert_range(session(), 1, quick + 2'000);
     Broker broker(database().url(), options().grace(0ms));
@@ -333,7 +333,7 @@ TEST_P(StoppingLeases, gives_back_what_was_claimed_ahead_whatever_the_grace_peri
 
 // The first subscription has a prefetched job whose release blocks on a lock. The second must still
 // receive its stop request.
-TEST_P(StoppingLeases, tells_every_subscription_before_it_waits_for_one) {
+TEST_P(StoppingLeases, signals_all_subscriptions_before_waiting) {
     add({.id = 1});
     add({.id = 2});
     insert(session(), {.id = 3, .queue = "second"});

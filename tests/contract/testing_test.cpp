@@ -63,7 +63,7 @@ TEST_P(TestTools, wait_for_all_that_handlers_push) {
     EXPECT_TRUE(place->run("SELECT id FROM " + of("\"Mails\"", "\"Mails\"", "`Mails`")).empty());
 }
 
-TEST_P(TestTools, set_the_time_forward) {
+TEST_P(TestTools, advance_makes_delayed_jobs_due) {
     broker->subscribe(mails, "first", [](const std::string& text, const Delivery& delivery) {
         if (delivery.attempt() == 1) throw std::runtime_error("not yet, " + text);
     });
@@ -86,7 +86,7 @@ TEST_P(TestTools, set_the_time_forward) {
     EXPECT_EQ(broker->calls()[1].outcome, ack());
 }
 
-TEST_P(TestTools, set_the_time_forward_for_what_comes_after) {
+TEST_P(TestTools, advance_applies_to_later_pushes) {
     broker->subscribe(mails, "first", [](const std::string&) {});
     broker->advance(2h);
     Publisher<std::string>(*broker, mails, "first").push("ada", {.delay = 1h});
@@ -97,7 +97,7 @@ TEST_P(TestTools, set_the_time_forward_for_what_comes_after) {
     EXPECT_EQ(broker->calls().size(), 1);
 }
 
-TEST_P(TestTools, name_what_does_not_come_to_rest) {
+TEST_P(TestTools, timeout_names_the_running_job) {
     Gate gate;
     broker->subscribe(mails, "first", [&](const std::string&) { gate.wait(); });
     const auto id = Publisher<std::string>(*broker, mails, "first").push("ada");

@@ -48,7 +48,7 @@ private:
 
 ROWQ_EVERY_CASE(Times);
 
-TEST_P(Times, keep_their_instants_to_the_microsecond) {
+TEST_P(Times, timestamps_keep_microsecond_precision) {
     using std::chrono::seconds;
     const Timestamp begun =
         std::chrono::floor<seconds>(std::chrono::system_clock::now()) + 123'457us;

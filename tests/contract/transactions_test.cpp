@@ -60,7 +60,7 @@ TEST_P(Transactions, an_ack_commits_what_the_handler_wrote) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-TEST_P(Transactions, every_other_outcome_undoes_it) {
+TEST_P(Transactions, other_outcomes_roll_back) {
     for (int id = 1; id <= 4; ++id) add({.id = id});
     auto broker = this->broker();
     broker
@@ -86,7 +86,7 @@ TEST_P(Transactions, every_other_outcome_undoes_it) {
     EXPECT_EQ(count("attempt = 2"), 2);
 }
 
-TEST_P(Transactions, an_exception_undoes_it_though_the_policy_acks) {
+TEST_P(Transactions, exception_rolls_back_even_if_the_policy_acks) {
     add({.id = 1});
     auto broker = this->broker();
     broker
@@ -182,7 +182,7 @@ TEST_P(Transactions, values_go_in_and_come_out_by_type) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
-TEST_P(Transactions, a_statement_that_fails_spoils_all_of_it) {
+TEST_P(Transactions, failed_statement_aborts_the_transaction) {
     add({.id = 1});
     auto broker = this->broker();
     broker
@@ -312,7 +312,7 @@ TEST_P(TransactionsOnServers, a_statement_that_takes_too_long_costs_an_attempt) 
 class TransactionsOfLeases : public Transactions {};
 ROWQ_CASES(TransactionsOfLeases, cases_of(ClaimStrategy::lease));
 
-TEST_P(TransactionsOfLeases, a_lost_lease_undoes_them) {
+TEST_P(TransactionsOfLeases, lost_lease_rolls_back) {
     add({.id = 1});
     auto broker = this->broker();
     broker
@@ -334,7 +334,7 @@ TEST_P(TransactionsOfLeases, a_lost_lease_undoes_them) {
     EXPECT_EQ(count("locked_until > '2099-01-01 00:00:00.000000'"), 1);
 }
 
-TEST_P(TransactionsOfLeases, they_need_read_committed) {
+TEST_P(TransactionsOfLeases, require_read_committed) {
     if (sqlite()) return; // SQLite does not renew leases during a transaction
     const auto table = jobs().isolation(Isolation::repeatable_read);
     auto reads = broker();
@@ -353,7 +353,7 @@ ROWQ_CASES(TransactionsAtLevels, cases_where([](const Case& c) {
            }));
 
 // The handlers read and write the same row, which causes serialization failures and reruns.
-TEST_P(TransactionsAtLevels, conflicts_run_again_unspent) {
+TEST_P(TransactionsAtLevels, conflicts_rerun_without_spending_attempts) {
     const int rows = 40;
     for (int id = 1; id <= rows; ++id) add({.id = id});
     session().run("INSERT INTO ledger VALUES (0, '')");
@@ -403,7 +403,7 @@ TEST_P(TransactionsAtLevels, a_handler_may_change_its_own_row) {
 class TransactionsOnSqlite : public Transactions {};
 ROWQ_CASES(TransactionsOnSqlite, cases_of(Server::sqlite));
 
-TEST_P(TransactionsOnSqlite, a_stop_ends_those_that_wait_for_each_other) {
+TEST_P(TransactionsOnSqlite, stop_cancels_handlers_waiting_for_each_other) {
     for (int id = 1; id <= 8; ++id) add({.id = id});
     Gate gate;
     std::atomic<int> begun = 0;
@@ -428,7 +428,7 @@ TEST_P(TransactionsOnSqlite, a_stop_ends_those_that_wait_for_each_other) {
     gate.open();
 }
 
-TEST_P(TransactionsOnSqlite, a_stop_ends_those_that_wait_for_another_broker) {
+TEST_P(TransactionsOnSqlite, stop_cancels_handlers_waiting_for_another_broker) {
     add({.id = 1, .queue = "first"});
     add({.id = 2});
     Gate gate;
@@ -459,7 +459,7 @@ TEST_P(TransactionsOnSqlite, a_stop_ends_those_that_wait_for_another_broker) {
     EXPECT_EQ(count(), 1);
 }
 
-TEST_P(TransactionsOnSqlite, a_push_beside_it_is_refused_and_does_not_hang) {
+TEST_P(TransactionsOnSqlite, push_outside_the_transaction_fails_instead_of_hanging) {
     add({.id = 1});
     auto broker = this->broker();
     Publisher<std::string> next(broker, jobs(), "next");
@@ -478,7 +478,7 @@ TEST_P(TransactionsOnSqlite, a_push_beside_it_is_refused_and_does_not_hang) {
     EXPECT_EQ(noted(), 0);
 }
 
-TEST_P(TransactionsOnSqlite, others_wait_for_it_as_long_as_for_a_statement) {
+TEST_P(TransactionsOnSqlite, other_writers_wait_up_to_the_statement_timeout) {
     add({.id = 1});
     Gate gate;
     std::atomic<bool> wrote = false;
@@ -510,7 +510,7 @@ class TransactionsOnPostgres : public Transactions {};
 ROWQ_CASES(TransactionsOnPostgres, cases_of(Server::postgres));
 
 // rowq changes planner settings to force its index. Handlers must see the default settings.
-TEST_P(TransactionsOnPostgres, are_planned_like_those_of_others) {
+TEST_P(TransactionsOnPostgres, use_default_planner_settings) {
     add({.id = 1});
     add({.id = 2});
     auto broker = this->broker();

@@ -47,7 +47,7 @@ TEST_P(WakeUps, a_push_starts_as_many_workers_as_it_has_rows_for) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 6)) << recorder->troubles();
 }
 
-TEST_P(WakeUps, of_an_empty_queue_cost_many_workers_no_more_claims_than_one) {
+TEST_P(WakeUps, claims_on_an_empty_queue_do_not_grow_with_workers) {
     const auto looks = [&](std::size_t workers) {
         const auto clock = std::make_shared<CountingClock>();
         const auto told = std::make_shared<Recorder>();
@@ -69,7 +69,7 @@ TEST_P(WakeUps, of_an_empty_queue_cost_many_workers_no_more_claims_than_one) {
     EXPECT_LE(looks(8), looks(1) + 10) << "were each to look, there would be 70 more";
 }
 
-TEST_P(WakeUps, a_wake_by_hand_finds_rows_of_plain_sql) {
+TEST_P(WakeUps, manual_wake_finds_jobs_inserted_by_sql) {
     Broker broker = this->broker();
     start_idle(broker, jobs());
     add({.id = 1});
@@ -94,7 +94,7 @@ TEST_P(WakeUps, a_push_while_every_worker_is_busy_is_not_forgotten) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
 }
 
-TEST_P(WakeUps, a_retry_needs_none) {
+TEST_P(WakeUps, retry_needs_no_wake_up) {
     Broker broker = this->broker();
     std::atomic<int> runs{0};
     broker.subscribe(jobs(), "q", [&](const std::string&) { return ++runs < 5 ? retry() : ack(); })
@@ -107,7 +107,7 @@ TEST_P(WakeUps, a_retry_needs_none) {
     EXPECT_EQ(runs, 5);
 }
 
-TEST_P(WakeUps, the_poll_interval_finds_rows_that_nobody_announced) {
+TEST_P(WakeUps, polling_finds_jobs_without_a_notification) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(50ms);
     broker.start();
@@ -142,7 +142,7 @@ ROWQ_CASES(FewConnections, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy != ClaimStrategy::lease;
            }));
 
-TEST_P(FewConnections, that_come_free_go_to_whichever_subscription_waits) {
+TEST_P(FewConnections, freed_connection_wakes_a_waiting_subscription) {
     const int rows = scaled(1'000);
     insert_range(session(), 1, 2 * rows);
     session().run("UPDATE jobs SET queue = 'other' WHERE id > " + std::to_string(rows));
@@ -159,7 +159,7 @@ class WakeUpsAtTheStart : public QueueTest {};
 ROWQ_CASES(WakeUpsAtTheStart, cases_of(Server::sqlite));
 
 // The last subscription is woken while the others start.
-TEST_P(WakeUpsAtTheStart, start_no_worker_too_many) {
+TEST_P(WakeUpsAtTheStart, respect_the_worker_limit) {
     constexpr int rows = 100;
     insert_range(session(), 1, rows);
     Broker broker = this->broker();
@@ -192,7 +192,7 @@ class WakeUpsByLease : public WakeUps {};
 ROWQ_CASES(WakeUpsByLease, cases_of(ClaimStrategy::lease));
 
 // Jobs are prefetched while handlers are fast, then released when job 20 blocks the only worker.
-TEST_P(WakeUpsByLease, are_not_needed_by_rows_that_went_back_while_all_workers_were_busy) {
+TEST_P(WakeUpsByLease, released_prefetched_jobs_need_no_wake_up) {
     for (int id = 1; id <= 40; ++id) add({.id = id});
     Gate gate;
     Broker broker = this->broker();

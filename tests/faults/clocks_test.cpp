@@ -41,7 +41,7 @@ TEST_P(WrongClocks, start_no_row_early_and_none_late) {
     EXPECT_EQ(history().count("error"), 0U);
 }
 
-TEST_P(WrongClocks, are_refused_where_the_hosts_clock_counts) {
+TEST_P(WrongClocks, are_rejected_when_using_the_host_clock) {
     for (const char* skew : {"600", "-600"})
         EXPECT_FALSE(launch({{"skew_s", skew}})->ends_well()) << skew;
 }

@@ -11,7 +11,7 @@ class Crashes : public FaultTest {};
 
 ROWQ_EVERY_CASE(Crashes);
 
-TEST_P(Crashes, return_every_row_in_work_to_the_other_workers) {
+TEST_P(Crashes, redeliver_running_jobs_to_other_workers) {
     insert_range(session(), 1, 20);
     const auto victim = start({{"workers", "20"}, {"until", gate_file()}, {"lease_ms", "5000"}});
     ASSERT_TRUE(eventually_running(*victim, 20));
@@ -28,7 +28,7 @@ TEST_P(Crashes, return_every_row_in_work_to_the_other_workers) {
     }
 }
 
-TEST_P(Crashes, return_every_row_in_work_to_the_same_worker_started_again) {
+TEST_P(Crashes, redeliver_running_jobs_after_a_restart) {
     insert_range(session(), 1, 20);
     const WorkerArguments arguments{{"workers", "5"}, {"until", gate_file()}, {"lease_ms", "1000"}};
     for (int round = 0; round < 3; ++round) {
@@ -86,8 +86,7 @@ ROWQ_CASES(CrashesThatSpendAnAttempt, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::row_lock;
            }));
 
-TEST_P(
-    CrashesThatSpendAnAttempt, by_a_row_itself_end_in_the_dead_letter_and_let_its_neighbours_flow) {
+TEST_P(CrashesThatSpendAnAttempt, poison_job_is_dead_lettered_and_others_finish) {
     insert_range(session(), 1, 30);
     const WorkerArguments arguments{
         {"workers", "1"},
@@ -113,7 +112,7 @@ TEST_P(
 
 // All jobs in flight during a crash are redelivered together. With advisory locks, claims still
 // running on the server can take the freed jobs and spend extra attempts.
-TEST_P(CrashesThatSpendAnAttempt, by_some_rows_cost_those_of_other_workers_not_their_last) {
+TEST_P(CrashesThatSpendAnAttempt, poison_jobs_do_not_dead_letter_concurrent_jobs) {
     insert_range(session(), 1, 100);
     const int cap = advisory() ? 5 : 2;
     const WorkerArguments arguments{
@@ -131,7 +130,7 @@ TEST_P(CrashesThatSpendAnAttempt, by_some_rows_cost_those_of_other_workers_not_t
 }
 
 // Every job of a batch spends an attempt when the process dies.
-TEST_P(CrashesThatSpendAnAttempt, by_one_row_of_a_batch_cost_no_other_row_its_last) {
+TEST_P(CrashesThatSpendAnAttempt, poison_job_does_not_dead_letter_its_batch) {
     insert_range(session(), 1, 30);
     const WorkerArguments arguments{
         {"batch", "10"},
@@ -159,7 +158,7 @@ class CrashesWithLeases : public Crashes {};
 ROWQ_CASES(CrashesWithLeases, cases_of(ClaimStrategy::lease));
 
 // A process that is suspended until its leases expire does not know that it has lost its jobs.
-TEST_P(CrashesWithLeases, that_are_only_a_long_sleep_end_with_one_owner) {
+TEST_P(CrashesWithLeases, suspended_worker_cannot_ack_after_takeover) {
     insert_range(session(), 1, 5);
     const auto sleeper = start({{"workers", "5"}, {"until", gate_file()}, {"lease_ms", "3000"}});
     ASSERT_TRUE(eventually_running(*sleeper, 5));
@@ -184,7 +183,7 @@ TEST_P(CrashesWithLeases, that_are_only_a_long_sleep_end_with_one_owner) {
 }
 
 // No worker took over the suspended job, but its FIFO group continued with a higher-priority one.
-TEST_P(CrashesWithLeases, that_are_only_a_long_sleep_lose_the_group_to_another_row) {
+TEST_P(CrashesWithLeases, suspended_worker_loses_its_fifo_group) {
     push({.id = 1});
     const WorkerArguments arguments{{"fifo", "one"}, {"until", gate_file()}, {"lease_ms", "3000"}};
     const auto sleeper = start(arguments);
@@ -216,7 +215,7 @@ ROWQ_CASES(CrashesWithoutLeases, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::lease;
            }));
 
-TEST_P(CrashesWithoutLeases, that_are_only_a_sleep_keep_rows_and_keys_that_need_no_renewal) {
+TEST_P(CrashesWithoutLeases, suspended_worker_keeps_its_locks) {
     insert_range(session(), 1, 3);
     const auto sleeper = start({{"workers", "3"}, {"until", gate_file()}});
     ASSERT_TRUE(eventually_running(*sleeper, 3));
@@ -235,7 +234,7 @@ TEST_P(CrashesWithoutLeases, that_are_only_a_sleep_keep_rows_and_keys_that_need_
     EXPECT_EQ(history().count("start"), 6U);
 }
 
-TEST_P(Crashes, of_a_handler_by_exception_strand_no_other_row) {
+TEST_P(Crashes, handler_exception_does_not_affect_other_jobs) {
     insert_range(session(), 1, 10);
     const auto worker = start({{"workers", "10"}, {"fail_on", "4"}});
     ASSERT_TRUE(eventually_empty("id <> 4"));

@@ -47,7 +47,7 @@ protected:
 
 ROWQ_EVERY_CASE(IsolationLevels);
 
-TEST_P(IsolationLevels, run_each_row_once_and_tell_nobody_of_conflicts) {
+TEST_P(IsolationLevels, finish_each_job_once_despite_conflicts) {
     const long long rows = scaled(1'000);
     long long first = 1;
     for (const auto& level : levels()) {
@@ -79,7 +79,7 @@ class IsolationOfTheUser : public IsolationLevels {};
 
 ROWQ_CASES(IsolationOfTheUser, cases_of(Server::postgres));
 
-TEST_P(IsolationOfTheUser, is_met_at_every_level) {
+TEST_P(IsolationOfTheUser, any_default_isolation_level_works) {
     const long long rows = scaled(10'000);
     long long first = 1;
     for (const char* level :

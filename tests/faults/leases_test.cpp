@@ -66,7 +66,7 @@ private:
 
 ROWQ_CASES(LeasesOfAProcess, cases_of(ClaimStrategy::lease));
 
-TEST_P(LeasesOfAProcess, are_renewed_beside_one_that_is_lost_while_its_handler_goes_on) {
+TEST_P(LeasesOfAProcess, are_renewed_after_another_lease_is_lost) {
     start_keeper();
     session().run("UPDATE jobs SET locked_until = " + instant_from_now(database(), 3'600));
     ASSERT_TRUE(eventually([&] { return history().all("lost", "1").size() == 1; }));
@@ -84,7 +84,7 @@ ROWQ_CASES(LeasesBesideAnAck, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
-TEST_P(LeasesBesideAnAck, are_renewed_while_it_waits_for_a_lock) {
+TEST_P(LeasesBesideAnAck, are_renewed_while_an_ack_is_blocked) {
     start_keeper();
     const auto foreign = database().connect();
     foreign->run("BEGIN; SELECT 1 FROM jobs WHERE id = 1 FOR UPDATE");

@@ -11,13 +11,13 @@ class Outages : public FaultTest {};
 
 ROWQ_CASES(Outages, cases_where([](const Case& c) { return c.server != Server::sqlite; }));
 
-class OutagesInLeaseForm : public Outages {};
+class OutagesWithLeases : public Outages {};
 
-ROWQ_CASES(OutagesInLeaseForm, cases_where([](const Case& c) {
+ROWQ_CASES(OutagesWithLeases, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
-TEST_P(OutagesInLeaseForm, do_not_cost_a_lease_its_ack) {
+TEST_P(OutagesWithLeases, acks_are_applied_after_reconnecting) {
     insert_range(session(), 1, 50);
     const auto worker = start({{"workers", "50"}, {"until", gate_file()}, {"lease_ms", "60000"}});
     ASSERT_TRUE(eventually_running(*worker, 50));
@@ -41,7 +41,7 @@ TEST_P(OutagesInLeaseForm, do_not_cost_a_lease_its_ack) {
     EXPECT_EQ(history().count("start"), 60U) << "a row ran twice";
 }
 
-TEST_P(Outages, again_and_again_end_with_every_row_finished) {
+TEST_P(Outages, all_jobs_finish_despite_repeated_disconnects) {
     const int rows = scaled(3'000);
     insert_range(session(), 1, rows);
     const auto worker = start({{"workers", "4"}, {"sleep_us", "300"}, {"lease_ms", "2000"}});

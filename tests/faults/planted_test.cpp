@@ -16,7 +16,7 @@ protected:
 
 ROWQ_CASES(PlantedFaults, cases_of(ClaimStrategy::lease));
 
-TEST_P(PlantedFaults, a_worker_that_minds_no_group_is_found_out) {
+TEST_P(PlantedFaults, ignoring_fifo_order_is_detected) {
     push({.id = 1});
     push({.id = 2});
     const auto keeper = start({{"fifo", "one"}, {"until", gate_file()}});
@@ -37,7 +37,7 @@ ROWQ_CASES(PlantedRenewals, cases_where([](const Case& c) {
                       (c.server == Server::postgres || c.server == Server::sqlite);
            }));
 
-TEST_P(PlantedRenewals, a_renewal_that_minds_no_token_is_found_out) {
+TEST_P(PlantedRenewals, ignoring_the_lease_token_is_detected) {
     push({.id = 1});
     const auto sleeper = start({{"until", gate_file()}, {"lease_ms", "6000"}, {"careless", "1"}});
     ASSERT_TRUE(eventually_running(*sleeper, 1));

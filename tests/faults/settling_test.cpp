@@ -85,11 +85,11 @@ TEST_P(CrashesWhileSettling, before_the_commit_run_the_rows_again) {
     EXPECT_EQ(history().count("start"), 2U * rows);
 }
 
-class CrashesBehindALine : public CrashesWhileSettling {};
+class CrashesBehindARelay : public CrashesWhileSettling {};
 
-ROWQ_CASES(CrashesBehindALine, cases_of(Server::postgres));
+ROWQ_CASES(CrashesBehindARelay, cases_of(Server::postgres));
 
-TEST_P(CrashesBehindALine, behind_the_commit_run_none_of_its_rows_again) {
+TEST_P(CrashesBehindARelay, after_the_commit_do_not_rerun_acked_jobs) {
     Relay between(option_of(database().url(), "host"), option_of(database().url(), "port"));
     const auto name = session().one("SELECT current_database()");
     const auto victim = start_all("postgresql://rowq@" + between.host_and_port() + "/" + name);

@@ -9,7 +9,7 @@ class Stops : public FaultTest {};
 
 ROWQ_EVERY_CASE(Stops);
 
-TEST_P(Stops, leave_rows_that_never_started_to_others_as_they_were) {
+TEST_P(Stops, leave_unstarted_jobs_unchanged) {
     insert_range(session(), 1, 10);
     const auto first = start({{"workers", "3"}, {"until", gate_file()}});
     ASSERT_TRUE(eventually_running(*first, 3));
@@ -27,7 +27,7 @@ TEST_P(Stops, leave_rows_that_never_started_to_others_as_they_were) {
     EXPECT_EQ(history().problems(10), "");
 }
 
-TEST_P(Stops, let_handlers_that_heed_them_finish) {
+TEST_P(Stops, let_cooperative_handlers_finish) {
     insert_range(session(), 1, 10);
     const auto worker = start({{"workers", "10"}, {"until", gate_file()}, {"heed_stop", "1"}});
     ASSERT_TRUE(eventually_running(*worker, 10));

@@ -66,7 +66,7 @@ TEST_P(Golden, statements) {
     expect_golden(name_of_file(GetParam()) + ".sql", text);
 }
 
-TEST_P(Golden, leave_no_placeholder_without_a_meaning) {
+TEST_P(Golden, placeholders_match_parameters) {
     const auto& dialect = detail::sql::dialect_for(server());
     for (const auto& described : tables()) {
         auto all = named_statements(dialect.statements(

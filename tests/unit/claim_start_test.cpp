@@ -24,7 +24,7 @@ ClaimCursor after_finding(std::int64_t id, std::chrono::milliseconds took = 0ms)
     return starts;
 }
 
-TEST(ClaimCursor, TheFirstFewAreAtTheHeadAndLaterOnesBehindTheRowThatTheLastFound) {
+TEST(ClaimCursor, StartsAtTheHeadThenResumesAfterTheLastRow) {
     ClaimCursor starts;
     for (int i = 0; i <= ClaimCursor::few; ++i) {
         const auto start = starts.begin(begun);
@@ -37,7 +37,7 @@ TEST(ClaimCursor, TheFirstFewAreAtTheHeadAndLaterOnesBehindTheRowThatTheLastFoun
     EXPECT_EQ(behind(starts.begin(begun)), 8);
 }
 
-TEST(ClaimCursor, OneLooksAtTheHeadOnceInEachInterval) {
+TEST(ClaimCursor, RescansTheHeadOncePerInterval) {
     auto starts = after_finding(7);
     EXPECT_EQ(behind(starts.begin(begun + ClaimCursor::interval - 1us)), 7);
     const auto look = starts.begin(begun + ClaimCursor::interval);
@@ -47,7 +47,7 @@ TEST(ClaimCursor, OneLooksAtTheHeadOnceInEachInterval) {
     EXPECT_EQ(behind(starts.begin(begun + 10s)), 3);
 }
 
-TEST(ClaimCursor, ARowThatCameFreeSendsTheNextToTheHead) {
+TEST(ClaimCursor, AFreedRowTriggersAHeadScan) {
     auto starts = after_finding(7);
     starts.freed();
     const auto look = starts.begin(begun);
@@ -58,7 +58,7 @@ TEST(ClaimCursor, ARowThatCameFreeSendsTheNextToTheHead) {
     EXPECT_EQ(behind(starts.begin(begun)), 0) << "it came free when that look had passed";
 }
 
-TEST(ClaimCursor, AfterNothingWasFreeAllStartAtTheHead) {
+TEST(ClaimCursor, AnEmptyClaimResetsTheCursor) {
     auto starts = after_finding(7);
     starts.ended(starts.begin(begun), begun);
     const auto first = starts.begin(begun);
@@ -68,7 +68,7 @@ TEST(ClaimCursor, AfterNothingWasFreeAllStartAtTheHead) {
     EXPECT_EQ(behind(starts.begin(begun)), 0);
 }
 
-TEST(ClaimCursor, AClaimThatBeganBeforeALookDoesNotLeadPastWhatThatFound) {
+TEST(ClaimCursor, StaleClaimsDoNotOverrideAHeadScan) {
     auto starts = after_finding(7);
     const auto slow = starts.begin(begun), empty = starts.begin(begun);
     starts.freed();
@@ -83,7 +83,7 @@ TEST(ClaimCursor, AClaimThatBeganBeforeALookDoesNotLeadPastWhatThatFound) {
     EXPECT_EQ(behind(starts.begin(begun)), 3);
 }
 
-TEST(ClaimCursor, ALongLookIsNotRepeatedForAFewTimesAsLong) {
+TEST(ClaimCursor, ASlowHeadScanDelaysTheNextOne) {
     auto starts = after_finding(7, 50ms);
     EXPECT_EQ(behind(starts.begin(begun + 249ms)), 7);
     EXPECT_EQ(behind(starts.begin(begun + 250ms)), 0);

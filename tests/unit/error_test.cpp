@@ -17,7 +17,7 @@ Error::Details everything() {
     return details;
 }
 
-TEST(ErrorText, says_what_where_and_what_the_server_says) {
+TEST(ErrorText, includes_message_context_and_server_text) {
     const Error error(ErrorCode::database, "ack failed", everything());
     EXPECT_STREQ(
         error.what(), "ack failed (table \"jobs\", subscription \"mail\", row 17; the server says: "
@@ -43,7 +43,7 @@ TEST(ErrorText, leaves_out_what_is_not_known) {
     EXPECT_STREQ(Error(ErrorCode::database, "x", details).what(), "x (the server says: no)");
 }
 
-TEST(ErrorText, names_a_table_that_is_its_own_subscription_once) {
+TEST(ErrorText, omits_a_subscription_named_like_its_table) {
     Error::Details details;
     details.table = details.subscription = "jobs";
     EXPECT_STREQ(Error(ErrorCode::database, "x", details).what(), "x (table \"jobs\")");
@@ -60,7 +60,7 @@ TEST(ErrorText, is_one_line_whatever_the_server_and_the_names_hold) {
     EXPECT_EQ(error.server_text(), details.server_text) << "asked for, it is what the server said";
 }
 
-TEST(ErrorText, cuts_the_servers_words_between_characters) {
+TEST(ErrorText, truncates_server_text_at_a_utf8_boundary) {
     const auto shown = [](const std::string& server_text) {
         Error::Details details;
         details.server_text = server_text;
@@ -94,7 +94,7 @@ TEST(ErrorText, cuts_the_servers_words_between_characters) {
     EXPECT_EQ(shown(std::string(600, '\x80')), "...") << "not UTF-8: nothing to keep whole";
 }
 
-TEST(ErrorAt, adds_places_and_keeps_those_that_are_known) {
+TEST(ErrorAt, adds_context_without_overwriting) {
     const Error bare(ErrorCode::lease_lost, "refused");
     const Error placed = bare.at("jobs", "mail", Id{std::int64_t{3}});
     EXPECT_STREQ(placed.what(), "refused (table \"jobs\", subscription \"mail\", row 3)");
@@ -107,7 +107,7 @@ TEST(ErrorAt, adds_places_and_keeps_those_that_are_known) {
     EXPECT_STREQ(bare.what(), "refused") << "the first stays as it is";
 }
 
-TEST(ErrorAt, keeps_what_the_server_said_and_what_can_be_asked) {
+TEST(ErrorAt, preserves_server_details_and_flags) {
     Error::Details details = everything();
     details.table.clear();
     details.retryable = true;
@@ -145,7 +145,7 @@ TEST(ErrorCodes, have_the_names_of_their_enumerators) {
     EXPECT_EQ(names.size(), static_cast<std::size_t>(ErrorCode::closed) + 1);
 }
 
-TEST(Ids, are_written_as_people_write_them) {
+TEST(Ids, are_formatted_as_plain_text) {
     EXPECT_EQ(to_string(Id{std::int64_t{9007199254740993}}), "9007199254740993");
     EXPECT_EQ(to_string(Id{std::int64_t{-1}}), "-1");
     EXPECT_EQ(to_string(Id{std::string("0c2f\"x")}), "0c2f\"x");

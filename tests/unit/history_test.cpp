@@ -26,7 +26,7 @@ bool says(const std::string& problems, const std::string& part) {
     return problems.find(part) != std::string::npos;
 }
 
-TEST(HistoryOfAGroup, is_right_when_rows_follow_each_other) {
+TEST(HistoryOfAGroup, accepts_sequential_runs) {
     const auto history = told(
         run(7, 10, 20, "1") + "ack\n" + run(8, 30, 40, "2") + "ack\n" + run(7, 50, 60, "3") +
         "dead_letter\n");
@@ -34,14 +34,14 @@ TEST(HistoryOfAGroup, is_right_when_rows_follow_each_other) {
     EXPECT_EQ(history.group_problems(true), "");
 }
 
-TEST(HistoryOfAGroup, shows_runs_side_by_side) {
+TEST(HistoryOfAGroup, detects_overlapping_runs) {
     const auto history = told(run(7, 10, 20, "1") + "ack\n" + run(8, 19, 40, "2") + "ack\n");
     EXPECT_EQ(
         history.group_problems(false),
         "group g:\nrow 2 (process 8) started while row 1 (process 7) ran, at 19\n");
 }
 
-TEST(HistoryOfAGroup, shows_a_row_that_was_passed_over) {
+TEST(HistoryOfAGroup, detects_an_overtaken_job) {
     const auto history = told(
         run(7, 10, 20, "1") + "ack\n" + run(7, 30, 40, "3") + "ack\n" + run(7, 50, 60, "2") +
         "ack\n");
@@ -51,7 +51,7 @@ TEST(HistoryOfAGroup, shows_a_row_that_was_passed_over) {
     EXPECT_EQ(history.group_problems(false), "");
 }
 
-TEST(HistoryOfAGroup, lets_a_row_enter_ahead_and_shows_where_it_was_passed_over) {
+TEST(HistoryOfAGroup, checks_priority_only_for_jobs_pushed_before_the_claim) {
     const std::string first = run(7, 10, 20, "1") + "ack\n", second = run(7, 30, 40, "2") + "ack\n",
                       urgent = run(7, 50, 60, "4") + "ack\n";
     EXPECT_EQ(told(first + second + urgent + "pushed 9 25 4 1 g -1\n").group_problems(true), "")
@@ -61,7 +61,7 @@ TEST(HistoryOfAGroup, lets_a_row_enter_ahead_and_shows_where_it_was_passed_over)
         "row 2 (process 7) passed over row 4"));
 }
 
-TEST(HistoryOfAGroup, has_a_retried_row_run_again_before_all_others) {
+TEST(HistoryOfAGroup, requires_a_retried_job_to_run_first) {
     const std::string retried = run(7, 10, 20, "1") + "retry\n";
     EXPECT_EQ(
         told(retried + run(8, 30, 40, "1", 2) + "ack\n" + run(7, 50, 60, "2") + "ack\n")
@@ -73,7 +73,7 @@ TEST(HistoryOfAGroup, has_a_retried_row_run_again_before_all_others) {
         "row 2 (process 7) passed over row 1"));
 }
 
-TEST(HistoryOfAGroup, has_a_row_that_was_put_off_run_after_the_others) {
+TEST(HistoryOfAGroup, requires_a_delayed_job_to_run_last) {
     const std::string put_off = run(7, 10, 20, "1") + "retry_after\n";
     EXPECT_EQ(
         told(put_off + run(7, 30, 40, "2") + "ack\n" + run(8, 50, 60, "1", 2) + "ack\n")
@@ -95,7 +95,7 @@ TEST(HistoryOfAGroup, ends_a_run_with_its_process) {
     EXPECT_TRUE(says(history.group_problems(true), "started while")) << "it died too late";
 }
 
-TEST(HistoryOfAGroup, forgives_a_stopped_process_only_what_it_could_not_settle) {
+TEST(HistoryOfAGroup, excuses_only_unsettled_runs_of_a_suspended_process) {
     const std::string over = run(8, 30, 40, "1", 2) + "ack\n";
     const std::string late = "start 7 10 1 1\nend 7 50 1 1\n";
     auto refused = told(late + over);
@@ -110,7 +110,7 @@ TEST(HistoryOfAGroup, forgives_a_stopped_process_only_what_it_could_not_settle) 
 }
 
 // The process may have resumed with a claimed job, delayed it, and died before logging the outcome.
-TEST(HistoryOfAGroup, knows_no_place_of_a_row_that_a_late_run_may_have_put_off) {
+TEST(HistoryOfAGroup, ignores_the_order_of_a_possibly_delayed_job) {
     auto history = told(
         "start 7 10 1 1\nend 7 20 1 1\n" + run(8, 30, 40, "2") + "ack\n" + run(8, 50, 60, "1", 2) +
         "ack\n");
@@ -120,7 +120,7 @@ TEST(HistoryOfAGroup, knows_no_place_of_a_row_that_a_late_run_may_have_put_off) 
     EXPECT_EQ(history.group_problems(true), "");
 }
 
-TEST(HistoryOfRows, believes_a_process_that_died_between_its_work_and_its_word) {
+TEST(HistoryOfRows, allows_a_crash_before_the_outcome_is_logged) {
     auto history = told("start 7 10 1 1\nend 7 20 1 1\n");
     EXPECT_EQ(history.problems(1).find("row 1 was finished 0 times"), 0U);
     history.killed(7, 30);
@@ -129,7 +129,7 @@ TEST(HistoryOfRows, believes_a_process_that_died_between_its_work_and_its_word) 
     EXPECT_EQ(history.problems(1).find("row 1 "), std::string::npos);
 }
 
-TEST(HistoryFile, leaves_out_what_a_killed_process_wrote_by_half) {
+TEST(HistoryFile, skips_partial_lines) {
     const TemporaryFolder folder;
     const std::string path = folder / "history";
     HistoryWriter writer(path);

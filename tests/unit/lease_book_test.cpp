@@ -43,7 +43,7 @@ TEST_F(Book, ReportsNoExpiryWhenTheClockStepsBack) {
 }
 
 // After two renewals with unknown outcomes, the row may hold any of three tokens.
-TEST_F(Book, AsksForEachTokenThatARenewalOfUnknownOutcomeMayHaveLeft) {
+TEST_F(Book, KeepsAllPossibleTokensAfterUnknownOutcomes) {
     const auto number = add(1);
     for (const auto end : {70s, 80s}) {
         EXPECT_FALSE(book.begin_round(start + 30s).empty());
@@ -63,7 +63,7 @@ TEST_F(Book, RenewsHalfALeaseBeforeTheEnd) {
     EXPECT_EQ(book.next_round(), start + 20s);
 }
 
-TEST_F(Book, ARoundTakesAllThatArePastAQuarter) {
+TEST_F(Book, ARoundRenewsLeasesPastAQuarterOfTheirLength) {
     add(1);
     add(2, start + 49s); // due at 29 s, but old enough to join the round at 20 s
     add(3, start + 51s); // due at 31 s: too recent to join
@@ -110,7 +110,7 @@ TEST_F(Book, AnUnknownOutcomeLeavesTwoPossibleTokens) {
     EXPECT_EQ(tokens(book, number), std::vector{start + 61s});
 }
 
-TEST_F(Book, ALostLeaseIsToldOnceAndItsSettlementFindsOut) {
+TEST_F(Book, ALostLeaseIsReportedOnceAndKeepsItsToken) {
     const auto number = add(1);
     static_cast<void>(book.begin_round(start + 20s));
     EXPECT_TRUE(book.lost(number));
@@ -136,12 +136,12 @@ TEST_F(Book, ARowClaimedAgainLosesItsOlderLease) {
     EXPECT_EQ(book.size(), 0U);
 }
 
-TEST_F(Book, ARowOnItsWayBackIsNotLostWhenItIsClaimedAgain) {
+TEST_F(Book, ASettlingLeaseIsNotSuperseded) {
     EXPECT_TRUE(book.begin_settling(add(1)));
     EXPECT_FALSE(book.supersede(Id{std::int64_t{1}}));
 }
 
-TEST_F(Book, EachEndIsToldOnceWhetherARoundIsUnderWayOrNot) {
+TEST_F(Book, EachExpiryIsReportedOnceEvenDuringARound) {
     add(1);
     add(2, start + 45s);
     add(3, start + 80s);
@@ -265,7 +265,7 @@ private:
     bool good_ = true;
 };
 
-TEST(BookAndAccount, AgreeOnWhatIsNextAfterAllOrdersOfSteps) {
+TEST(BookAndAccount, LeaseTableMatchesTheModelForAllSequences) {
     EXPECT_TRUE(Account().all_orders(8));
 }
 

@@ -57,13 +57,13 @@ TEST(Members, of_character_types_are_numbers) {
     EXPECT_THROW(read<char>(std::int64_t{1'000}), detail::Undecodable);
 }
 
-TEST(Members, of_less_precision_are_never_infinite) {
+TEST(Members, reject_float_overflow) {
     EXPECT_EQ(read<float>(0.5), 0.5F);
     EXPECT_EQ(read<float>(std::numeric_limits<double>::infinity()), INFINITY);
     EXPECT_THROW(read<float>(1e300), detail::Undecodable);
 }
 
-TEST(Members, may_have_codecs_that_show_their_text) {
+TEST(Members, support_codecs_that_return_views) {
     const Color color{"a red that is too long to stand within a string"};
     const Value stored = detail::write_column(color);
     EXPECT_EQ(stored, Value{color.name});
@@ -81,7 +81,7 @@ TEST(Parameters, may_be_ids) {
     EXPECT_EQ(detail::parameter(Id{std::string("seven")}), Value{std::string("seven")});
 }
 
-TEST(Payloads, are_whole_numbers_that_the_handler_can_hold) {
+TEST(Payloads, must_fit_the_handlers_integer_type) {
     EXPECT_EQ(DefaultCodec<int>{}.decode("-7"), -7);
     EXPECT_EQ(DefaultCodec<int>{}.decode("5.0"), 5);
     EXPECT_EQ(DefaultCodec<std::uint64_t>{}.decode("18446744073709551615"), UINT64_MAX);
@@ -91,7 +91,7 @@ TEST(Payloads, are_whole_numbers_that_the_handler_can_hold) {
     EXPECT_TRUE(DefaultCodec<bool>{}.decode("true"));
 }
 
-TEST(Handlers, need_not_be_copied) {
+TEST(Handlers, may_be_move_only) {
     constexpr auto jobs = table("jobs").id("id").payload("payload");
     auto one = [kept = std::make_unique<int>(1)](const std::string&) {};
     auto many = [kept = std::make_unique<int>(1)](std::span<const std::string>) {};

@@ -18,7 +18,7 @@ std::shared_ptr<KeyedRow> keyed_row(std::optional<std::string> key) {
     return std::make_shared<KeyedRow>(KeyedRow{std::move(key)});
 }
 
-TEST(PartitionQueuesTest, HaveOneRowOfEachKeyStart) {
+TEST(PartitionQueuesTest, StartOneJobPerKey) {
     PartitionQueues<KeyedRow> lines;
     const auto first = keyed_row("a"), second = keyed_row("a"), third = keyed_row("a");
     EXPECT_TRUE(lines.enter(first));
@@ -39,7 +39,7 @@ TEST(PartitionQueuesTest, RowsWithoutKeyPass) {
     EXPECT_TRUE(lines.empty());
 }
 
-TEST(PartitionQueuesTest, AKeyIsInHandUntilAllItsRowsAreGone) {
+TEST(PartitionQueuesTest, AKeyIsHeldUntilAllItsJobsAreDone) {
     PartitionQueues<KeyedRow> lines;
     const auto first = keyed_row("a"), second = keyed_row("a");
     static_cast<void>(lines.enter(first));
@@ -52,7 +52,7 @@ TEST(PartitionQueuesTest, AKeyIsInHandUntilAllItsRowsAreGone) {
     EXPECT_TRUE(lines.empty());
 }
 
-TEST(PartitionQueuesTest, ThoseBehindARowThatReturnsFollowItOnceItIsBack) {
+TEST(PartitionQueuesTest, WaitingJobsAreReleasedAfterTheirPredecessorIsRequeued) {
     PartitionQueues<KeyedRow> lines;
     const auto first = keyed_row("a"), second = keyed_row("a"), third = keyed_row("a");
     for (const auto& row : {first, second, third}) static_cast<void>(lines.enter(row));

@@ -67,7 +67,7 @@ TEST_F(PayloadMoves, bytes_into_the_handler) {
     handle(std::move(bytes), [&](const Bytes& taken) { EXPECT_EQ(taken.data(), place); });
 }
 
-TEST_F(PayloadMoves, a_view_shows_it_in_its_place) {
+TEST_F(PayloadMoves, a_view_points_to_the_original_buffer) {
     std::string text = long_text;
     const char* const place = text.data();
     handle(std::move(text), [&](std::string_view seen) {

@@ -26,7 +26,7 @@ TEST(PollPacer, StartsWithOneClaimAndDoublesThemWithEachFullOneUpToTheLimit) {
     }
 }
 
-TEST(PollPacer, AWakeUpSendsOneAhead) {
+TEST(PollPacer, AWakeUpAllowsOneClaim) {
     PollPacer pacer(1h, 8);
     for (int i = 0; i < 5; ++i) pacer.claim_was_full();
     pacer.claim_was_short(start, pacer.epoch(), 0);
@@ -61,7 +61,7 @@ Waits waits(PollPacer& pacer, std::chrono::milliseconds interval) {
     return result;
 }
 
-TEST(PollPacer, ALookWhereRowsWereToldOfDoesNotPutOffTheNextPoll) {
+TEST(PollPacer, ATargetedClaimDoesNotPostponeTheNextPoll) {
     PollPacer pacer(1s, 1);
     pacer.claim_was_short(start, pacer.epoch(), 0);
     pacer.wake();
@@ -70,7 +70,7 @@ TEST(PollPacer, ALookWhereRowsWereToldOfDoesNotPutOffTheNextPoll) {
     EXPECT_TRUE(may_claim(pacer, start + 1s, 0));
 }
 
-TEST(PollPacer, LooksAgainSoonAfterAWakeUpThatFoundNothing) {
+TEST(PollPacer, PollsAgainSoonAfterAnEmptyWakeUp) {
     PollPacer pacer(1s, 1);
     pacer.wake();
     pacer.expect_clock_skew();
@@ -81,7 +81,7 @@ TEST(PollPacer, LooksAgainSoonAfterAWakeUpThatFoundNothing) {
     EXPECT_EQ(waits(pacer, 1s), Waits{1s});
 }
 
-TEST(PollPacer, LooksSoonerAfterRowsWhereNobodyTellsOfThem) {
+TEST(PollPacer, AdaptivePollingSpeedsUpAfterFindingJobs) {
     PollPacer pacer(1'600ms, 1);
     pacer.enable_adaptive_polling();
     EXPECT_EQ(waits(pacer, 1'600ms), Waits{1'600ms}) << "nothing was found yet";
@@ -94,7 +94,7 @@ TEST(PollPacer, LooksSoonerAfterRowsWhereNobodyTellsOfThem) {
     EXPECT_EQ(waits(pacer, 1'600ms).front(), 100ms) << "the claim at once after a full one";
 }
 
-TEST(PollPacer, NeverLooksSoonerThanAfter25MillisecondsUnlessAskedTo) {
+TEST(PollPacer, AdaptivePollingWaits25MillisecondsUnlessTheIntervalIsShorter) {
     PollPacer often(80ms, 1), all_the_time(5ms, 1);
     for (auto* pacer : {&often, &all_the_time}) {
         pacer->enable_adaptive_polling();
@@ -104,20 +104,20 @@ TEST(PollPacer, NeverLooksSoonerThanAfter25MillisecondsUnlessAskedTo) {
     EXPECT_EQ(waits(all_the_time, 5ms), Waits{5ms});
 }
 
-TEST(PollPacer, KeepsToThePollIntervalWhereOthersTell) {
+TEST(PollPacer, UsesThePollIntervalWhenNotificationsWork) {
     PollPacer pacer(1'600ms, 1);
     pacer.found_jobs();
     EXPECT_EQ(waits(pacer, 1'600ms), Waits{1'600ms});
 }
 
-TEST(PollPacer, OneProbeAtATimeWhenCold) {
+TEST(PollPacer, AllowsOneClaimAtATimeWhenIdle) {
     PollPacer pacer(1s, 3);
     pacer.claim_was_short(start, pacer.epoch(), 0);
     EXPECT_TRUE(may_claim(pacer, start + 2s, 0));
     EXPECT_FALSE(may_claim(pacer, start + 2s, 1));
 }
 
-TEST(PollPacer, AFullClaimTurnsHot) {
+TEST(PollPacer, AFullClaimAllowsConcurrentClaims) {
     PollPacer pacer(1h, 2);
     pacer.claim_was_short(start, pacer.epoch(), 0);
     pacer.claim_was_full();
@@ -143,7 +143,7 @@ TEST(PollPacer, RefusedSettlementsPauseLongerUntilOneIsAccepted) {
     EXPECT_TRUE(may_claim(pacer, start + 300s + 100ms, 0));
 }
 
-TEST(PollPacer, ConflictsPauseBrieflyWhileOthersGetOn) {
+TEST(PollPacer, ConflictBackoffStaysShortWhileSettlementsSucceed) {
     PollPacer pacer(1h, 2);
     for (auto time = start; time < start + 1s; time += 100ms) {
         pacer.pause(time, 0, PollPacer::conflict_backoff);

@@ -89,7 +89,7 @@ TEST(Pool, makes_connections_when_needed_and_keeps_them) {
     EXPECT_EQ(log.made, 3);
 }
 
-TEST(Pool, closes_what_it_holds_when_it_goes) {
+TEST(Pool, closes_connections_on_destruction) {
     Log log;
     {
         Pool pool(make_in(log), 3, 1min);
@@ -131,7 +131,7 @@ TEST(Pool, replaces_what_broke_in_use_or_while_idle_or_was_discarded) {
     EXPECT_EQ(log.made, 4);
 }
 
-TEST(Pool, a_loan_moves_and_is_given_back_once) {
+TEST(Pool, a_moved_connection_is_released_once) {
     Log log;
     Pool pool(make_in(log), 2, 1min);
     auto a = pool.acquire();
@@ -146,7 +146,7 @@ TEST(Pool, a_loan_moves_and_is_given_back_once) {
     EXPECT_EQ(log.made, 2);
 }
 
-TEST(Pool, tells_its_size_when_waiting_was_in_vain) {
+TEST(Pool, timeout_error_includes_the_pool_size) {
     Log log;
     Pool pool(make_in(log), 2, 20ms);
     const auto a = pool.acquire();
@@ -159,7 +159,7 @@ TEST(Pool, tells_its_size_when_waiting_was_in_vain) {
     EXPECT_NE(std::string(error->what()).find("all 2"), std::string::npos) << error->what();
 }
 
-TEST(Pool, a_place_is_free_again_after_a_wait_in_vain) {
+TEST(Pool, a_timeout_does_not_leak_a_slot) {
     Log log;
     Pool pool(make_in(log), 1, 20ms);
     auto a = pool.acquire();
@@ -169,7 +169,7 @@ TEST(Pool, a_place_is_free_again_after_a_wait_in_vain) {
 }
 
 // Starts waiters one after the other and lets them in one at a time.
-TEST(Pool, serves_who_waits_longest_first) {
+TEST(Pool, serves_waiters_in_fifo_order) {
     Log log;
     Pool pool(make_in(log), 2, 1min);
     auto kept = pool.acquire(); // leaves one connection for the waiters to share
@@ -213,7 +213,7 @@ TEST(Pool, constant_demand_starves_nobody) {
     EXPECT_LE(log.made, 2);
 }
 
-TEST(Pool, the_last_connection_is_no_spare) {
+TEST(Pool, acquire_spare_leaves_one_connection_free) {
     Log log;
     Pool pool(make_in(log), 3, 1min);
     std::mutex line;
@@ -250,7 +250,7 @@ TEST(Pool, constant_demand_keeps_no_claim_waiting) {
     done = true;
 }
 
-TEST(Pool, who_shares_a_line_waits_for_those_of_others) {
+TEST(Pool, acquire_spare_is_fair_between_subscriptions) {
     Log log;
     Pool pool(make_in(log), 2, 1min);
     std::mutex own, many, single;
@@ -287,7 +287,7 @@ TEST(Pool, grows_and_never_shrinks) {
     EXPECT_EQ(pool.size(), 3U);
 }
 
-TEST(Pool, closing_ends_waits_and_refuses_but_leaves_loans_alone) {
+TEST(Pool, close_fails_requests_but_keeps_acquired_connections) {
     Log log;
     Pool pool(make_in(log), 1, 1min);
     auto busy = pool.acquire();
@@ -352,7 +352,7 @@ TEST(Pool, after_a_failure_to_connect_it_fails_at_once_for_a_while) {
     EXPECT_EQ(log.made, 1);
 }
 
-TEST(Pool, a_failure_to_connect_frees_the_place) {
+TEST(Pool, a_failed_connect_frees_its_slot) {
     Log log;
     std::atomic<bool> up{false};
     Pool pool(

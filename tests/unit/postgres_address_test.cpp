@@ -16,7 +16,7 @@ std::string option(const PostgresUrl& address, const std::string& key, std::size
     return found == options.end() ? "-" : found->second;
 }
 
-TEST(PostgresUrl, adds_what_finds_dead_hosts_where_the_user_did_not) {
+TEST(PostgresUrl, adds_keepalive_defaults) {
     const PostgresUrl plain("postgresql://u:p@h/d", 30s);
     EXPECT_EQ(option(plain, "keepalives_idle"), "15");
     EXPECT_EQ(option(plain, "keepalives_interval"), "5");
@@ -36,7 +36,7 @@ TEST(PostgresUrl, adds_what_finds_dead_hosts_where_the_user_did_not) {
     EXPECT_EQ(own.connect_timeout(), 3s);
 }
 
-TEST(PostgresUrl, makes_an_attempt_a_host) {
+TEST(PostgresUrl, makes_one_attempt_per_host) {
     const PostgresUrl address("postgresql://h1:1,h2:2/d?hostaddr=127.0.0.1,127.0.0.2", 30s);
     ASSERT_EQ(address.attempts().size(), 2U);
     EXPECT_EQ(option(address, "host", 1), "h2");

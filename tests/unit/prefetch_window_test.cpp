@@ -11,13 +11,13 @@ void claim(PrefetchWindow& ahead, int times) {
     for (int i = 0; i < times; ++i) ahead.record_claim(10, 1'000);
 }
 
-TEST(PrefetchWindowTest, IsNothingUntilAHandlerHasEnded) {
+TEST(PrefetchWindowTest, IsZeroUntilAHandlerHasFinished) {
     PrefetchWindow ahead(4);
     claim(ahead, 20);
     EXPECT_EQ(ahead.size(), 0U);
 }
 
-TEST(PrefetchWindowTest, IsWhatTheWorkersBeginWithinATenthOfASecond) {
+TEST(PrefetchWindowTest, Covers100MillisecondsOfWork) {
     PrefetchWindow ahead(4);
     claim(ahead, 20);
     for (int i = 0; i < 200; ++i) ahead.record_run(10ms);
@@ -27,7 +27,7 @@ TEST(PrefetchWindowTest, IsWhatTheWorkersBeginWithinATenthOfASecond) {
     EXPECT_EQ(ahead.size(), 0U);
 }
 
-TEST(PrefetchWindowTest, KnowsFromTheFirstRowOnHowLongHandlersTake) {
+TEST(PrefetchWindowTest, EstimatesHandlerTimeFromTheFirstJob) {
     PrefetchWindow ahead(4);
     claim(ahead, 20);
     ahead.record_run(1ms);
@@ -48,7 +48,7 @@ TEST(PrefetchWindowTest, GrowsFourfoldWithEachClaimUpToItsBound) {
     EXPECT_EQ(ahead.size(), 0U);
 }
 
-TEST(PrefetchWindowTest, HoldsNoMoreThanSomeBytes) {
+TEST(PrefetchWindowTest, LimitsPrefetchedBytes) {
     PrefetchWindow ahead(4);
     for (int i = 0; i < 200; ++i) ahead.record_run(1ns);
     for (int i = 0; i < 20; ++i) ahead.record_claim(8, 8U << 20U);
@@ -57,7 +57,7 @@ TEST(PrefetchWindowTest, HoldsNoMoreThanSomeBytes) {
     EXPECT_EQ(ahead.size(), PrefetchWindow::max_jobs) << "large rows are forgotten in time";
 }
 
-TEST(PrefetchWindowTest, KeepsEachClaimWithinSomeBytes) {
+TEST(PrefetchWindowTest, LimitsBytesPerClaim) {
     PrefetchWindow ahead(500);
     EXPECT_EQ(ahead.max_claim(), 16U) << "of unknown size";
     ahead.record_claim(8, 8U << 20U);

@@ -25,7 +25,7 @@ protected:
     std::vector<std::string> gone;
 };
 
-TEST_F(KeptStatements, are_known_by_their_text) {
+TEST_F(KeptStatements, are_keyed_by_sql_text) {
     EXPECT_TRUE(use("a"));
     EXPECT_FALSE(use("a"));
     EXPECT_TRUE(use("b"));
@@ -34,7 +34,7 @@ TEST_F(KeptStatements, are_known_by_their_text) {
     EXPECT_TRUE(use("a"));
 }
 
-TEST_F(KeptStatements, go_when_they_were_not_used_for_longest) {
+TEST_F(KeptStatements, evict_the_least_recently_used) {
     const auto most = PreparedStatements<std::string>::most;
     for (std::size_t i = 0; i < most; ++i) EXPECT_TRUE(use(std::to_string(i)));
     EXPECT_FALSE(use("0"));
@@ -45,7 +45,7 @@ TEST_F(KeptStatements, go_when_they_were_not_used_for_longest) {
     EXPECT_FALSE(use("0"));
 }
 
-TEST_F(KeptStatements, of_one_run_stay_together) {
+TEST_F(KeptStatements, of_the_current_run_are_not_evicted) {
     const auto most = PreparedStatements<std::string>::most;
     use("before");
     statements.begin_run();

@@ -31,7 +31,7 @@ TEST(Backoff, NeverFallsIsCappedAndFiniteForAnyAttempt) {
     EXPECT_EQ(backoff(100'000, 0ms, 300s), 0ms);
 }
 
-TEST(AfterFailure, DelaysWithUpToHalfTakenAwayWhereTheTableCanHoldADelay) {
+TEST(AfterFailure, BacksOffWithJitterIfTheTableHasRetryAfter) {
     const SubscriptionOptions options;
     EXPECT_EQ(after_failure(with_delay, options, 3, 0), retry_after(4s));
     EXPECT_EQ(after_failure(with_delay, options, 3, 0.5), retry_after(3s));
@@ -48,7 +48,7 @@ TEST(AfterUndecodable, DeadLetterElseDelayElseSkipByDefault) {
     EXPECT_EQ(decode_error_outcome(with_delay, options, 1, 0), ack());
 }
 
-TEST(Capped, MovesRetriesFromTheLastAttemptOn) {
+TEST(Capped, DeadLettersRetriesAtMaxAttempts) {
     SubscriptionOptions options;
     EXPECT_EQ(capped(retry(), options, 1'000), retry());
     options.max_attempts = 2;
@@ -61,13 +61,13 @@ TEST(Capped, MovesRetriesFromTheLastAttemptOn) {
     EXPECT_EQ(capped(retry(), options, 1), dead_letter());
 }
 
-TEST(RetryAfter, ClampsWhatNobodyCanMean) {
+TEST(RetryAfter, ClampsNegativeAndHugeDelays) {
     EXPECT_EQ(retry_after(-5s).delay(), 0us);
     EXPECT_EQ(retry_after(std::chrono::hours::max()).delay(), std::chrono::hours(24 * 36'525));
     EXPECT_EQ(retry_after(1.5s).delay(), 1'500ms);
 }
 
-TEST(HoldNumber, IsTheSameForeverAndTellsRowsKeysAndTextsApart) {
+TEST(HoldNumber, IsDeterministicAndDistinguishesInputs) {
     std::set<std::uint64_t> seen;
     for (int i = 0; i < 200'000; ++i)
         seen.insert(claim::lock_number({"row:", "t", "\n", std::to_string(i)}));

@@ -44,11 +44,11 @@ TEST(Routes, lead_from_names_and_prefixes_to_queues) {
         "it belongs to");
 }
 
-TEST(Routes, may_lead_every_name_somewhere) {
+TEST(Routes, empty_prefix_matches_every_name) {
     EXPECT_EQ(found(Routes().add_prefix("", grouped), "anything"), "grouped/anything");
 }
 
-TEST(Routes, are_given_once) {
+TEST(Routes, reject_duplicates) {
     Routes routes;
     routes.add("mail", grouped).add_prefix("mail", grouped);
     EXPECT_THROW(routes.add("mail", other), Error);

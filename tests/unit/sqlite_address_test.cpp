@@ -60,7 +60,7 @@ struct Refused {
 
 class SqliteAddressRefuses : public testing::TestWithParam<Refused> {};
 
-TEST_P(SqliteAddressRefuses, what_cannot_be_one) {
+TEST_P(SqliteAddressRefuses, invalid_urls) {
     const auto error = error_of([&] { (void)parse_sqlite_url(GetParam().url); });
     ASSERT_TRUE(error) << GetParam().url;
     EXPECT_EQ(error->code(), ErrorCode::connect);

@@ -9,7 +9,7 @@
 
 namespace rowq::detail { namespace {
 
-TEST(StatementValues, of_new_rows_are_refused_where_there_is_none) {
+TEST(StatementValues, insert_parameters_require_a_row) {
     using sql::Parameter;
     for (const auto parameter :
          {Parameter::priority, Parameter::attempt, Parameter::headers, Parameter::payload,

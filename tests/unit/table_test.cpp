@@ -68,7 +68,7 @@ TEST(ColumnNames, are_refused_where_no_database_takes_them) {
     EXPECT_EQ(named("a.b"), "nothing") << "columns have no parts";
 }
 
-TEST(Columns, play_one_role_each_and_each_role_once) {
+TEST(Columns, reject_duplicate_names_and_roles) {
     EXPECT_EQ(
         refusal([] { static_cast<void>(jobs().queue("id")); }),
         "column \"id\": the column is named twice (table \"jobs\")");
@@ -93,7 +93,7 @@ TEST(Columns, play_one_role_each_and_each_role_once) {
         "column \"cents\": the column is named twice (table \"jobs\")");
 }
 
-TEST(Columns, may_be_as_many_as_a_description_holds) {
+TEST(Columns, are_limited_to_48) {
     EXPECT_EQ(
         refusal([] {
             detail::Description description;
@@ -162,7 +162,7 @@ TEST(Descriptions, are_the_same_as_constants_and_at_run_time) {
     EXPECT_EQ(a.relation(), "jobs");
 }
 
-TEST(Descriptions, tell_each_role_its_column) {
+TEST(Descriptions, map_roles_to_columns) {
     using detail::Role;
     const detail::Table table(jobs()
                                   .queue("queue", generated)
@@ -192,7 +192,7 @@ TEST(Descriptions, tell_each_role_its_column) {
         "no column has the role locked_until (table \"jobs\")");
 }
 
-TEST(Descriptions, select_the_form_by_what_they_hold) {
+TEST(Descriptions, determine_the_claim_strategy) {
     using detail::ClaimStrategy;
     EXPECT_EQ(detail::Table(jobs().description()).strategy(), ClaimStrategy::row_lock);
     EXPECT_EQ(

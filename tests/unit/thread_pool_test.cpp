@@ -27,7 +27,7 @@ TEST(ThreadsTest, AreUsedAgain) {
     EXPECT_LT(used.size(), tasks);
 }
 
-TEST(ThreadsTest, TasksSideBySideHaveOneEach) {
+TEST(ThreadsTest, ConcurrentTasksGetSeparateThreads) {
     constexpr int tasks = 20;
     std::latch all(tasks);
     ThreadPool threads;
@@ -35,7 +35,7 @@ TEST(ThreadsTest, TasksSideBySideHaveOneEach) {
     all.wait();
 }
 
-TEST(ThreadsTest, EndOnceTheLastTaskHas) {
+TEST(ThreadsTest, DestructorWaitsForAllTasks) {
     constexpr int tasks = 100;
     std::atomic<int> ended = 0;
     {

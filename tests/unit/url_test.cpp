@@ -58,7 +58,7 @@ TEST(Url, is_shown_without_its_passwords) {
     for (const auto& [url, shown] : cases) EXPECT_EQ(redact(url), shown) << url;
 }
 
-TEST(Url, can_lead_to_another_place) {
+TEST(Url, path_and_options_can_be_changed) {
     EXPECT_EQ(with_path("mysql://u:p@h:1/a?socket=/x/y", "b"), "mysql://u:p@h:1/b?socket=/x/y");
     EXPECT_EQ(with_path("mysql://h", "b"), "mysql://h/b");
     EXPECT_EQ(with_option("postgresql://h/d", "options", "-cx"), "postgresql://h/d?options=-cx");
@@ -84,13 +84,13 @@ TEST(Url, with_reserved_characters_in_the_password_is_refused_and_hidden) {
         EXPECT_EQ(ambiguity_in(url), "") << url;
 }
 
-TEST(Url, passwords_are_hidden_in_foreign_text_in_either_spelling) {
+TEST(Url, encoded_and_decoded_passwords_are_scrubbed_from_text) {
     const auto found = passwords_in("postgresql://u:a%2Fb@h/d?password=abc");
     EXPECT_EQ(scrub("x a%2Fb y a/b z abc", found), "x *** y *** z ***");
     EXPECT_TRUE(passwords_in("postgresql://u@h/d?a=b").empty());
 }
 
-TEST(OpenDatabase, refuses_what_is_no_address_without_repeating_it) {
+TEST(OpenDatabase, rejects_invalid_urls_without_echoing_them) {
     for (const std::string url :
          {"", "hunter2", "host=h password=hunter2", "postgres:/u:hunter2@h/d",
           "http://u:hunter2@h"}) {
@@ -104,7 +104,7 @@ TEST(OpenDatabase, refuses_what_is_no_address_without_repeating_it) {
     }
 }
 
-TEST(OpenDatabase, says_what_it_has_no_driver_for) {
+TEST(OpenDatabase, reports_a_missing_driver) {
 #if !ROWQ_WITH_MYSQL
     for (const std::string url : {"mysql://u:hunter2@h/d", "mariadb://u:hunter2@h/d"}) {
         const auto error = error_of_opening(url);
@@ -125,7 +125,7 @@ TEST(OpenDatabase, says_what_it_has_no_driver_for) {
 
 #if ROWQ_WITH_POSTGRES
 
-TEST(OpenDatabase, connects_to_nothing_and_shows_no_password) {
+TEST(OpenDatabase, connects_lazily_and_redacts_the_password) {
     const auto database = open_database("postgresql://u:hunter2@nowhere.invalid/d", {});
     EXPECT_EQ(database->kind(), Kind::postgres);
     EXPECT_EQ(database->name(), "postgresql://u:***@nowhere.invalid/d");

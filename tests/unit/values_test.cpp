@@ -42,7 +42,7 @@ TEST(Timestamps, are_written_with_26_characters) {
     EXPECT_EQ(format_timestamp(at(0, 1, 1)), "0000-01-01 00:00:00.000000");
 }
 
-TEST(Timestamps, outside_four_digits_of_a_year_are_written_as_the_nearest_inside) {
+TEST(Timestamps, are_clamped_to_four_digit_years) {
     EXPECT_EQ(format_timestamp(at(10'000, 1, 1)), "9999-12-31 23:59:59.999999");
     EXPECT_EQ(format_timestamp(Timestamp::max()), "9999-12-31 23:59:59.999999");
     EXPECT_EQ(format_timestamp(at(0, 1, 1) - 1us), "0000-01-01 00:00:00.000000");
@@ -63,7 +63,7 @@ TEST(Timestamps, are_read_in_their_shorter_forms) {
     EXPECT_EQ(parse_timestamp("0000-01-01 00:00:00"), at(0, 1, 1));
 }
 
-TEST(Timestamps, nothing_else_is_read) {
+TEST(Timestamps, reject_malformed_text) {
     for (const char* wrong :
          {"",
           "2026-11-30",

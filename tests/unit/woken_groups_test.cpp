@@ -12,7 +12,7 @@ void poll_all_groups(WokenGroups& groups, bool finds = false) {
     if (!finds) round.found_none();
 }
 
-TEST(WokenGroups, AllAreLookedAtUntilALookAtAllHasFoundNone) {
+TEST(WokenGroups, PollsAllGroupsUntilAFullScanIsEmpty) {
     WokenGroups groups;
     groups.woken("a");
     EXPECT_EQ(groups.next(), std::nullopt);
@@ -27,7 +27,7 @@ TEST(WokenGroups, AllAreLookedAtUntilALookAtAllHasFoundNone) {
     EXPECT_FALSE(groups.more());
 }
 
-TEST(WokenGroups, WhatComesDuringALookAtAllIsLookedAtAfterIt) {
+TEST(WokenGroups, AWakeUpDuringAFullScanIsKept) {
     WokenGroups groups;
     {
         WokenGroups::Round round(groups);
@@ -46,7 +46,7 @@ TEST(WokenGroups, AWakeUpWithoutANameIsForAll) {
     EXPECT_EQ(groups.next(), std::nullopt);
 }
 
-TEST(WokenGroups, EachHasItsTurn) {
+TEST(WokenGroups, AreServedInWakeUpOrder) {
     WokenGroups groups;
     poll_all_groups(groups);
     for (const auto* name : {"b", "a", "b"}) groups.woken(name);

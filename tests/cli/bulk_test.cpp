@@ -146,7 +146,8 @@ TEST_P(Bulk, redrive_moves_nothing_where_an_id_is_taken) {
     session().run("INSERT INTO graveyard (payload) VALUES ('a'), ('b')");
     const auto ended = run(rowq + "redrive --from graveyard");
     EXPECT_EQ(ended.status, 1);
-    EXPECT_NE(ended.err.find("a row of graveyard has a key"), std::string::npos) << ended.err;
+    EXPECT_NE(ended.err.find("a job in graveyard has the same unique key"), std::string::npos)
+        << ended.err;
     EXPECT_EQ(count(), 1);
     EXPECT_EQ(session().number("SELECT count(*) FROM graveyard"), 2);
 }

@@ -133,7 +133,7 @@ TEST_P(Commands, that_fail_to_start_spend_no_attempt) {
         ASSERT_TRUE(eventually_says(log, 3)); // the worker keeps retrying
         worker->signal(SIGTERM);
         EXPECT_EQ(worker->wait().status, 0);
-        EXPECT_NE(lines(log)[0].find("goes back unspent"), std::string::npos) << lines(log)[0];
+        EXPECT_NE(lines(log)[0].find("keeps its attempt"), std::string::npos) << lines(log)[0];
     }
     EXPECT_EQ(run(work("--drain --exec 'echo $ROWQ_ATTEMPT >>seen'")).status, 0);
     EXPECT_EQ(lines("seen"), std::vector<std::string>{"1"});

@@ -103,7 +103,9 @@ TEST_P(ProgramTest, exit_codes_are_outcomes) {
     const auto dead = run("rowq ls --state dead --dead-letter failed --json --payload");
     EXPECT_EQ(std::count(dead.out.begin(), dead.out.end(), '\n'), 3) << dead.out << dead.err;
     EXPECT_EQ(dead.out.find("alive"), std::string::npos) << dead.out;
-    EXPECT_NE(dead.out.find(R"("payload":"kill","state":"dead")"), std::string::npos) << dead.out;
+    EXPECT_NE(
+        dead.out.find(R"("payload":"kill","queue":"failed","state":"dead")"), std::string::npos)
+        << dead.out;
 }
 
 TEST_P(ProgramTest, ls_reads_a_separate_dead_letter_table) {

@@ -504,8 +504,10 @@ PostgresConnection::Trip PostgresConnection::send_run(
     if (by_sync) trip.before_calls = limit_locks(frame.limits.lock);
     trip.lock_wait = frame.lock_wait;
     // In a transaction that stays open, a handler may have set timeouts of its own.
-    if (has_server_timeouts_.value_or(true) || !run.frame.commit)
-        trip.before_calls += suspend_server_timeouts(frame);
+    if (has_server_timeouts_.value_or(true) || !run.frame.commit) {
+        trip.suspends_timeouts = suspend_server_timeouts(frame) > 0;
+        if (trip.suspends_timeouts) ++trip.before_calls;
+    }
     std::size_t sent_parameters = 0;
     for (const Call& call : run.calls) {
         send(*statements_.find(*call.query), call, parameters_.from(sent_parameters));
@@ -529,6 +531,8 @@ Results PostgresConnection::receive(const Trip& trip) {
     bool committed = false;
     const auto read = [&](std::size_t step, const PgAnswer& answer) {
         if (session_state_.active()) session_state_.note_command_tag(PQcmdStatus(answer.get()));
+        if (trip.suspends_timeouts && step + 1 == trip.before_calls && !has_server_timeouts_)
+            has_server_timeouts_ = *PQgetvalue(answer.get(), 0, 0) == 't';
         if (step == trip.before_commit)
             committed = std::string_view(PQcmdStatus(answer.get())) == "COMMIT";
         else if (step >= trip.before_calls)

@@ -94,6 +94,7 @@ private:
         std::size_t before_calls = 0; // number of messages before the first call
         // Number of messages before the commit. If one of them fails, nothing has been committed.
         std::size_t before_commit = 0;
+        bool suspends_timeouts = false; // in the last step before the calls
         bool ends_by_commit = false;
         bool commits = false; // explicitly with COMMIT, or implicitly at the Sync
         bool syncs = true;    // false if the run shares the next run's Sync

@@ -34,8 +34,8 @@ DELETE `jobs` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) AND (`id`,
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 
--- give_back: ?1 id, ?2 token
-UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
+-- give_back: ?1 released lease, ?2 id, ?3 token
+UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` = ?2 AND `locked_until` = ?3;
 
 -- dead_letter: ?1 id, ?2 token
 INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `locked_until`,
@@ -77,11 +77,11 @@ SELECT '', count(CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) THEN
     count(CASE WHEN `locked_until` > ?1 THEN 1 END), 0, NULL FROM `jobs`;
 
 -- list: ?1 now, ?2 limit
-SELECT `id`, NULL, CASE WHEN `locked_until` > ?1 THEN 'working' ELSE 'due' END, NULL, NULL,
+SELECT `id`, NULL, CASE WHEN `locked_until` > ?1 THEN 'running' ELSE 'due' END, NULL, NULL,
     `payload` FROM `jobs` ORDER BY `id` LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT `id`, NULL, CASE WHEN `locked_until` > ?1 THEN 'working' ELSE 'due' END, NULL, NULL,
+SELECT `id`, NULL, CASE WHEN `locked_until` > ?1 THEN 'running' ELSE 'due' END, NULL, NULL,
     `payload` FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) ORDER BY `id` LIMIT
     ?2;
 
@@ -93,28 +93,30 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 
 ---- lease_usual
 
--- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after
-SELECT `id`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE
-    INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR
-    `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `jobs`
-    ON `id` = rowq_2 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR
-    `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true) ORDER BY rowq_1, rowq_2 LIMIT ?5
-    FOR UPDATE SKIP LOCKED;
+-- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after, crashed attempt
+SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM (SELECT
+    `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
+    `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT
+    IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?1 AND
+    `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT
+    IN (?4...), true) ORDER BY rowq_1, rowq_2 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, retry_after
-SELECT `id`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE
-    INDEX (`claim`) WHERE (`retry_after` > ?1 OR `retry_after` = ?1 AND `id` > ?2) AND `queue` = ?3
-    AND `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id`
-    NOT IN (?6...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?3 AND
-    `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT
-    IN (?6...), true) ORDER BY rowq_1, rowq_2 LIMIT ?7 FOR UPDATE SKIP LOCKED;
+-- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, retry_after, crashed attempt
+SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM (SELECT
+    `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE (`retry_after` >
+    ?1 OR `retry_after` = ?1 AND `id` > ?2) AND `queue` = ?3 AND `retry_after` <= ?4 AND
+    (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true)) AS
+    rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?3 AND `retry_after` <= ?4 AND
+    (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true) ORDER
+    BY rowq_1, rowq_2 LIMIT ?7 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, attempt, payload
 SELECT `id`, `attempt` - 1, `payload` FROM `jobs` WHERE `id` IN (?1...) AND `locked_until` = ?2;
 
--- take: ?1 expiry, ?2 ids
-UPDATE `jobs` SET `locked_until` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` IN (?2...);
+-- take: ?1 suspect threshold, ?2 expiry, ?3 ids
+UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND `attempt` + 0 >= ?1 THEN
+    `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE(`attempt`, 1)
+    + 1 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
 -- ack: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -132,9 +134,9 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- give_back: ?1 id, ?2 token
-UPDATE `jobs` SET `locked_until` = NULL, `attempt` = `attempt` - 1 WHERE `id` = ?1 AND
-    `locked_until` = ?2;
+-- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
+    `locked_until` = ?4;
 
 -- give_back_later: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1, `locked_until` = NULL WHERE `id` =
@@ -174,12 +176,12 @@ SELECT `queue`, count(CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1)
     ORDER BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT `id`, `queue`, CASE WHEN `locked_until` > ?1 THEN 'working' WHEN (`locked_until` IS NULL OR
+SELECT `id`, `queue`, CASE WHEN `locked_until` > ?1 THEN 'running' WHEN (`locked_until` IS NULL OR
     `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
     `retry_after`, `payload` FROM `jobs` ORDER BY `retry_after`, `id` LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT `id`, `queue`, CASE WHEN `locked_until` > ?1 THEN 'working' WHEN (`locked_until` IS NULL OR
+SELECT `id`, `queue`, CASE WHEN `locked_until` > ?1 THEN 'running' WHEN (`locked_until` IS NULL OR
     `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
     `retry_after`, `payload` FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND
     (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `retry_after`, `id` LIMIT ?2;
@@ -223,8 +225,8 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- give_back: ?1 id, ?2 token
-UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
+-- give_back: ?1 released lease, ?2 id, ?3 token
+UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` = ?2 AND `locked_until` = ?3;
 
 -- dead_letter: ?1 destination, ?2 id, ?3 token
 UPDATE `jobs` SET `queue` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
@@ -261,12 +263,12 @@ SELECT `queue`, count(CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1)
     ORDER BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT `id`, `queue`, CASE WHEN `locked_until` > ?1 THEN 'working' WHEN (`locked_until` IS NULL OR
+SELECT `id`, `queue`, CASE WHEN `locked_until` > ?1 THEN 'running' WHEN (`locked_until` IS NULL OR
     `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, NULL, `retry_after`,
     `payload` FROM `jobs` ORDER BY `retry_after`, `id` LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT `id`, `queue`, CASE WHEN `locked_until` > ?1 THEN 'working' WHEN (`locked_until` IS NULL OR
+SELECT `id`, `queue`, CASE WHEN `locked_until` > ?1 THEN 'running' WHEN (`locked_until` IS NULL OR
     `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, NULL, `retry_after`,
     `payload` FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after`
     IS NULL OR `retry_after` <= ?1) ORDER BY `retry_after`, `id` LIMIT ?2;
@@ -304,8 +306,8 @@ SELECT `id`, `attempt` - 1, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1..
     `locked_until` = ?2;
 
 -- take: ?1 expiry, ?2 ids
-UPDATE `jobs` SET `locked_until` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` IN (?2...);
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE(`attempt`, 1) + 1 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
@@ -324,9 +326,9 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- give_back: ?1 id, ?2 token
-UPDATE `jobs` SET `locked_until` = NULL, `attempt` = `attempt` - 1 WHERE `id` = ?1 AND
-    `locked_until` = ?2;
+-- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
+    `locked_until` = ?4;
 
 -- give_back_later: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1, `locked_until` = NULL WHERE `id` =
@@ -371,13 +373,13 @@ SELECT `queue`, count(CASE WHEN `processed_at` IS NULL AND (`locked_until` IS NU
 
 -- list: ?1 now, ?2 limit
 SELECT `id`, `queue`, CASE WHEN `processed_at` IS NOT NULL THEN 'done' WHEN `processed_at` IS NULL
-    AND `locked_until` > ?1 THEN 'working' WHEN `processed_at` IS NULL AND (`locked_until` IS NULL
+    AND `locked_until` > ?1 THEN 'running' WHEN `processed_at` IS NULL AND (`locked_until` IS NULL
     OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
     `retry_after`, `payload` FROM `jobs` ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
 SELECT `id`, `queue`, CASE WHEN `processed_at` IS NOT NULL THEN 'done' WHEN `processed_at` IS NULL
-    AND `locked_until` > ?1 THEN 'working' WHEN `processed_at` IS NULL AND (`locked_until` IS NULL
+    AND `locked_until` > ?1 THEN 'running' WHEN `processed_at` IS NULL AND (`locked_until` IS NULL
     OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
     `retry_after`, `payload` FROM `jobs` WHERE `processed_at` IS NULL AND (`locked_until` IS NULL OR
     `locked_until` <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `priority`,
@@ -412,8 +414,8 @@ SELECT `id`, `attempt` - 1, `headers`, `queue`, `payload` FROM `jobs` WHERE `id`
     `locked_until` = ?2;
 
 -- take: ?1 expiry, ?2 ids
-UPDATE `jobs` SET `locked_until` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` IN (?2...);
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE(`attempt`, 1) + 1 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
 -- free groups: ?1 group, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> group
 SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
@@ -459,9 +461,9 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- give_back: ?1 id, ?2 token
-UPDATE `jobs` SET `locked_until` = NULL, `attempt` = `attempt` - 1 WHERE `id` = ?1 AND
-    `locked_until` = ?2;
+-- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
+    `locked_until` = ?4;
 
 -- give_back_later: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1, `locked_until` = NULL WHERE `id` =
@@ -506,13 +508,13 @@ SELECT `queue`, count(CASE WHEN `processed_at` IS NULL AND (`locked_until` IS NU
 
 -- list: ?1 now, ?2 limit
 SELECT `id`, `queue`, CASE WHEN `processed_at` IS NOT NULL THEN 'done' WHEN `processed_at` IS NULL
-    AND `locked_until` > ?1 THEN 'working' WHEN `processed_at` IS NULL AND (`locked_until` IS NULL
+    AND `locked_until` > ?1 THEN 'running' WHEN `processed_at` IS NULL AND (`locked_until` IS NULL
     OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
     `retry_after`, `payload` FROM `jobs` ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
 SELECT `id`, `queue`, CASE WHEN `processed_at` IS NOT NULL THEN 'done' WHEN `processed_at` IS NULL
-    AND `locked_until` > ?1 THEN 'working' WHEN `processed_at` IS NULL AND (`locked_until` IS NULL
+    AND `locked_until` > ?1 THEN 'running' WHEN `processed_at` IS NULL AND (`locked_until` IS NULL
     OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
     `retry_after`, `payload` FROM `jobs` WHERE `processed_at` IS NULL AND (`locked_until` IS NULL OR
     `locked_until` <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `priority`,
@@ -528,32 +530,33 @@ CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `prior
 
 ---- lease_full
 
--- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
-SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
-    `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
+-- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after, crashed attempt
+SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM
+    (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
+    (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND
+    (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)) AS
+    rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
     `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id`
-    NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND
-    `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
-    ?3) AND COALESCE(`id` NOT IN (?4...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE
-    SKIP LOCKED;
+    NOT IN (?4...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 limit -> id, priority, retry_after
-SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
-    `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
-    (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` = ?4 AND `retry_after` <=
-    ?5 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?6) AND
-    COALESCE(`id` NOT IN (?7...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
-    `queue` = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR
-    `locked_until` <= ?6) AND COALESCE(`id` NOT IN (?7...), true) ORDER BY rowq_1, rowq_2, rowq_3
-    LIMIT ?8 FOR UPDATE SKIP LOCKED;
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 limit -> id, priority, retry_after, crashed attempt
+SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM
+    (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
+    (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` =
+    ?2 AND `id` > ?3)) AND `queue` = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND
+    (`locked_until` IS NULL OR `locked_until` <= ?6) AND COALESCE(`id` NOT IN (?7...), true)) AS
+    rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?4 AND `retry_after` <= ?5 AND
+    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?6) AND COALESCE(`id`
+    NOT IN (?7...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?8 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, attempt, headers, payload
 SELECT `id`, `attempt` - 1, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
     `locked_until` = ?2;
 
--- take: ?1 expiry, ?2 ids
-UPDATE `jobs` SET `locked_until` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` IN (?2...);
+-- take: ?1 suspect threshold, ?2 expiry, ?3 ids
+UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND `attempt` + 0 >= ?1 THEN
+    `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE(`attempt`, 1)
+    + 1 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
@@ -572,9 +575,9 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- give_back: ?1 id, ?2 token
-UPDATE `jobs` SET `locked_until` = NULL, `attempt` = `attempt` - 1 WHERE `id` = ?1 AND
-    `locked_until` = ?2;
+-- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
+    `locked_until` = ?4;
 
 -- give_back_later: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1, `locked_until` = NULL WHERE `id` =
@@ -619,13 +622,13 @@ SELECT `queue`, count(CASE WHEN `processed_at` IS NULL AND (`locked_until` IS NU
 
 -- list: ?1 now, ?2 limit
 SELECT `id`, `queue`, CASE WHEN `processed_at` IS NOT NULL THEN 'done' WHEN `processed_at` IS NULL
-    AND `locked_until` > ?1 THEN 'working' WHEN `processed_at` IS NULL AND (`locked_until` IS NULL
+    AND `locked_until` > ?1 THEN 'running' WHEN `processed_at` IS NULL AND (`locked_until` IS NULL
     OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
     `retry_after`, `payload` FROM `jobs` ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
 SELECT `id`, `queue`, CASE WHEN `processed_at` IS NOT NULL THEN 'done' WHEN `processed_at` IS NULL
-    AND `locked_until` > ?1 THEN 'working' WHEN `processed_at` IS NULL AND (`locked_until` IS NULL
+    AND `locked_until` > ?1 THEN 'running' WHEN `processed_at` IS NULL AND (`locked_until` IS NULL
     OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
     `retry_after`, `payload` FROM `jobs` WHERE `processed_at` IS NULL AND (`locked_until` IS NULL OR
     `locked_until` <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `priority`,
@@ -674,33 +677,35 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- lease_keyed
 
--- candidates: ?1 group, ?2 partition keys, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, priority, retry_after
-SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
-    `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND COALESCE(CAST(`account`
-    AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND (`locked_until` IS NULL OR
-    `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true)) AS rowq_due STRAIGHT_JOIN `jobs`
-    ON `id` = rowq_3 WHERE `queue` = ?1 AND COALESCE(CAST(`account` AS char) NOT IN (?2...), true)
-    AND `retry_after` <= ?3 AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id`
-    NOT IN (?5...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?6 FOR UPDATE SKIP LOCKED;
+-- candidates: ?1 group, ?2 partition keys, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, priority, retry_after, crashed attempt
+SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM
+    (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
+    (`claim`) WHERE `queue` = ?1 AND COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND
+    `retry_after` <= ?3 AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT
+    IN (?5...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND
+    COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND
+    (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) ORDER
+    BY rowq_1, rowq_2, rowq_3 LIMIT ?6 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 partition keys, ?6 now, ?7 lease cutoff, ?8 excluded ids, ?9 limit -> id, priority, retry_after
-SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
-    `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
-    (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` = ?4 AND
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 partition keys, ?6 now, ?7 lease cutoff, ?8 excluded ids, ?9 limit -> id, priority, retry_after, crashed attempt
+SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM
+    (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
+    (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` =
+    ?2 AND `id` > ?3)) AND `queue` = ?4 AND COALESCE(CAST(`account` AS char) NOT IN (?5...), true)
+    AND `retry_after` <= ?6 AND (`locked_until` IS NULL OR `locked_until` <= ?7) AND COALESCE(`id`
+    NOT IN (?8...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?4 AND
     COALESCE(CAST(`account` AS char) NOT IN (?5...), true) AND `retry_after` <= ?6 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?7) AND COALESCE(`id` NOT IN (?8...), true)) AS
-    rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?4 AND COALESCE(CAST(`account` AS
-    char) NOT IN (?5...), true) AND `retry_after` <= ?6 AND (`locked_until` IS NULL OR
-    `locked_until` <= ?7) AND COALESCE(`id` NOT IN (?8...), true) ORDER BY rowq_1, rowq_2, rowq_3
-    LIMIT ?9 FOR UPDATE SKIP LOCKED;
+    (`locked_until` IS NULL OR `locked_until` <= ?7) AND COALESCE(`id` NOT IN (?8...), true) ORDER
+    BY rowq_1, rowq_2, rowq_3 LIMIT ?9 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, attempt, partition key, payload
 SELECT `id`, `attempt` - 1, CAST(`account` AS char), `payload` FROM `jobs` WHERE `id` IN (?1...) AND
     `locked_until` = ?2;
 
--- take: ?1 expiry, ?2 ids
-UPDATE `jobs` SET `locked_until` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` IN (?2...);
+-- take: ?1 suspect threshold, ?2 expiry, ?3 ids
+UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND `attempt` + 0 >= ?1 THEN
+    `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE(`attempt`, 1)
+    + 1 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
 -- ack: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -718,9 +723,9 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- give_back: ?1 id, ?2 token
-UPDATE `jobs` SET `locked_until` = NULL, `attempt` = `attempt` - 1 WHERE `id` = ?1 AND
-    `locked_until` = ?2;
+-- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
+    `locked_until` = ?4;
 
 -- give_back_later: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1, `locked_until` = NULL WHERE `id` =
@@ -761,12 +766,12 @@ SELECT `queue`, count(CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1)
     ORDER BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT `id`, `queue`, CASE WHEN `locked_until` > ?1 THEN 'working' WHEN (`locked_until` IS NULL OR
+SELECT `id`, `queue`, CASE WHEN `locked_until` > ?1 THEN 'running' WHEN (`locked_until` IS NULL OR
     `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
     `retry_after`, `payload` FROM `jobs` ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT `id`, `queue`, CASE WHEN `locked_until` > ?1 THEN 'working' WHEN (`locked_until` IS NULL OR
+SELECT `id`, `queue`, CASE WHEN `locked_until` > ?1 THEN 'running' WHEN (`locked_until` IS NULL OR
     `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
     `retry_after`, `payload` FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND
     (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
@@ -800,8 +805,8 @@ SELECT `id`, `attempt` - 1, `account`, `payload` FROM `jobs` WHERE `id` IN (?1..
     `locked_until` = ?2;
 
 -- take: ?1 expiry, ?2 ids
-UPDATE `jobs` SET `locked_until` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` IN (?2...);
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE(`attempt`, 1) + 1 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
 -- free groups: ?1 group, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> group
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
@@ -850,9 +855,9 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- give_back: ?1 id, ?2 token
-UPDATE `jobs` SET `locked_until` = NULL, `attempt` = `attempt` - 1 WHERE `id` = ?1 AND
-    `locked_until` = ?2;
+-- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
+    `locked_until` = ?4;
 
 -- give_back_later: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1, `locked_until` = NULL WHERE `id` =
@@ -885,30 +890,31 @@ CREATE INDEX `jobs_by_key_all_pending` ON `jobs` (`queue`, `processed_at`, `acco
 
 ---- lease_one_queue
 
--- candidates: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, priority, retry_after
-SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
-    `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1 AND (`locked_until`
-    IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due
-    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR
-    `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1, rowq_2, rowq_3
-    LIMIT ?4 FOR UPDATE SKIP LOCKED;
+-- candidates: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, priority, retry_after, crashed attempt
+SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM
+    (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
+    (`claim`) WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND
+    COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
+    `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT
+    IN (?3...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, priority, retry_after
-SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
-    `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
-    (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `retry_after` <= ?4 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true)) AS
-    rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?4 AND (`locked_until` IS
-    NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true) ORDER BY rowq_1, rowq_2,
-    rowq_3 LIMIT ?7 FOR UPDATE SKIP LOCKED;
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, priority, retry_after, crashed attempt
+SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM
+    (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
+    (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` =
+    ?2 AND `id` > ?3)) AND `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?5)
+    AND COALESCE(`id` NOT IN (?6...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
+    `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT
+    IN (?6...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?7 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, attempt, headers, payload
 SELECT `id`, `attempt` - 1, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
     `locked_until` = ?2;
 
--- take: ?1 expiry, ?2 ids
-UPDATE `jobs` SET `locked_until` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` IN (?2...);
+-- take: ?1 suspect threshold, ?2 expiry, ?3 ids
+UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND `attempt` + 0 >= ?1 THEN
+    `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE(`attempt`, 1)
+    + 1 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
 -- ack: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -926,9 +932,9 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- give_back: ?1 id, ?2 token
-UPDATE `jobs` SET `locked_until` = NULL, `attempt` = `attempt` - 1 WHERE `id` = ?1 AND
-    `locked_until` = ?2;
+-- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
+    `locked_until` = ?4;
 
 -- give_back_later: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1, `locked_until` = NULL WHERE `id` =
@@ -976,12 +982,12 @@ SELECT '', count(CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND 
     (`retry_after` IS NULL OR `retry_after` <= ?1) THEN `retry_after` END) FROM `jobs`;
 
 -- list: ?1 now, ?2 limit
-SELECT `id`, NULL, CASE WHEN `locked_until` > ?1 THEN 'working' WHEN (`locked_until` IS NULL OR
+SELECT `id`, NULL, CASE WHEN `locked_until` > ?1 THEN 'running' WHEN (`locked_until` IS NULL OR
     `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
     `retry_after`, `payload` FROM `jobs` ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT `id`, NULL, CASE WHEN `locked_until` > ?1 THEN 'working' WHEN (`locked_until` IS NULL OR
+SELECT `id`, NULL, CASE WHEN `locked_until` > ?1 THEN 'running' WHEN (`locked_until` IS NULL OR
     `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
     `retry_after`, `payload` FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND
     (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
@@ -1019,26 +1025,28 @@ CREATE INDEX `jobs_claim` ON `jobs` (`priority`, `retry_after`, `id`);
 
 ---- lease_rows
 
--- candidates: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id
-SELECT `id` FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE (`locked_until` IS
-    NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due STRAIGHT_JOIN
-    `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <=
-    ?1) AND COALESCE(`id` NOT IN (?2...), true) ORDER BY rowq_1 LIMIT ?3 FOR UPDATE SKIP LOCKED;
+-- candidates: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, crashed attempt
+SELECT `id`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM (SELECT `id` AS rowq_1
+    FROM `jobs` FORCE INDEX (`claim`) WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND
+    COALESCE(`id` NOT IN (?2...), true)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON
+    `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN
+    (?2...), true) ORDER BY rowq_1 LIMIT ?3 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id
-SELECT `id` FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE `id` > ?1 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS
-    rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS
-    NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1 LIMIT ?4
-    FOR UPDATE SKIP LOCKED;
+-- candidates behind a row: ?1 behind id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, crashed attempt
+SELECT `id`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM (SELECT `id` AS rowq_1
+    FROM `jobs` FORCE INDEX (`claim`) WHERE `id` > ?1 AND (`locked_until` IS NULL OR `locked_until`
+    <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX
+    (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?2) AND
+    COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- taken: ?1 ids, ?2 expiry -> id, attempt, data, data, data
 SELECT `id`, `attempt` - 1, `id`, `account`, `cents` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN
     (?1...) AND `locked_until` = ?2;
 
--- take: ?1 expiry, ?2 ids
-UPDATE `jobs` FORCE INDEX (`claim`) SET `locked_until` = ?1, `attempt` = CASE WHEN `attempt` + 0 >=
-    2147483647 THEN 2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` IN (?2...);
+-- take: ?1 suspect threshold, ?2 expiry, ?3 ids
+UPDATE `jobs` FORCE INDEX (`claim`) SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND
+    `attempt` + 0 >= ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
+    ELSE COALESCE(`attempt`, 1) + 1 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
 -- ack: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -1054,9 +1062,9 @@ DELETE `jobs` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) AND (`id`,
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 
--- give_back: ?1 id, ?2 token
-UPDATE `jobs` SET `locked_until` = NULL, `attempt` = `attempt` - 1 WHERE `id` = ?1 AND
-    `locked_until` = ?2;
+-- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
+    `locked_until` = ?4;
 
 -- dead_letter: ?1 id, ?2 token
 INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `locked_until`,
@@ -1098,11 +1106,11 @@ SELECT '', count(CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) THEN
     count(CASE WHEN `locked_until` > ?1 THEN 1 END), 0, NULL FROM `jobs`;
 
 -- list: ?1 now, ?2 limit
-SELECT `id`, NULL, CASE WHEN `locked_until` > ?1 THEN 'working' ELSE 'due' END, `attempt`, NULL,
+SELECT `id`, NULL, CASE WHEN `locked_until` > ?1 THEN 'running' ELSE 'due' END, `attempt`, NULL,
     NULL FROM `jobs` ORDER BY `id` LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT `id`, NULL, CASE WHEN `locked_until` > ?1 THEN 'working' ELSE 'due' END, `attempt`, NULL,
+SELECT `id`, NULL, CASE WHEN `locked_until` > ?1 THEN 'running' ELSE 'due' END, `attempt`, NULL,
     NULL FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) ORDER BY `id` LIMIT ?2;
 
 -- list what is dead: ?1 limit
@@ -1148,8 +1156,8 @@ DELETE `main`.`Two "Words"` FROM `main`.`Two "Words"` WHERE `The "Id"` IN (?1...
 -- retry: ?1 id, ?2 token
 UPDATE `main`.`Two "Words"` SET `lease end` = NULL WHERE `The "Id"` = ?1 AND `lease end` = ?2;
 
--- give_back: ?1 id, ?2 token
-UPDATE `main`.`Two "Words"` SET `lease end` = NULL WHERE `The "Id"` = ?1 AND `lease end` = ?2;
+-- give_back: ?1 released lease, ?2 id, ?3 token
+UPDATE `main`.`Two "Words"` SET `lease end` = ?1 WHERE `The "Id"` = ?2 AND `lease end` = ?3;
 
 -- dead_letter: ?1 destination, ?2 id, ?3 token
 UPDATE `main`.`Two "Words"` SET `select` = ?1, `lease end` = NULL WHERE `The "Id"` = ?2 AND `lease
@@ -1185,11 +1193,11 @@ SELECT `select`, count(CASE WHEN (`lease end` IS NULL OR `lease end` <= ?1) THEN
     BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT `The "Id"`, `select`, CASE WHEN `lease end` > ?1 THEN 'working' ELSE 'due' END, NULL, NULL,
+SELECT `The "Id"`, `select`, CASE WHEN `lease end` > ?1 THEN 'running' ELSE 'due' END, NULL, NULL,
     `payload` FROM `main`.`Two "Words"` ORDER BY `The "Id"` LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT `The "Id"`, `select`, CASE WHEN `lease end` > ?1 THEN 'working' ELSE 'due' END, NULL, NULL,
+SELECT `The "Id"`, `select`, CASE WHEN `lease end` > ?1 THEN 'running' ELSE 'due' END, NULL, NULL,
     `payload` FROM `main`.`Two "Words"` WHERE (`lease end` IS NULL OR `lease end` <= ?1) ORDER BY
     `The "Id"` LIMIT ?2;
 

@@ -51,7 +51,7 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped
     ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its
     columns during the move') AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN
-    CAST(concat('rowq: ', '"graveyard"', ' keeps no row that it is given: see to its triggers and
+    CAST(concat('rowq: ', '"graveyard"', ' did not store the moved row; check its triggers and
     rules') AS integer) END FROM rowq_gone;
 
 -- look: $1 id -> id
@@ -156,8 +156,8 @@ DELETE FROM "jobs" WHERE "id" = $1;
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2;
 
--- give_back: $1 id
-UPDATE "jobs" SET "attempt" = "attempt" - 1 WHERE "id" = $1;
+-- give_back: $1 attempt refund, $2 id
+UPDATE "jobs" SET "attempt" = "attempt" - COALESCE($1, 1) WHERE "id" = $2;
 
 -- give_back_later: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1 WHERE "id" = $2;
@@ -400,8 +400,8 @@ UPDATE "jobs" SET "processed_at" = $1 WHERE "id" = $2;
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2;
 
--- give_back: $1 id
-UPDATE "jobs" SET "attempt" = "attempt" - 1 WHERE "id" = $1;
+-- give_back: $1 attempt refund, $2 id
+UPDATE "jobs" SET "attempt" = "attempt" - COALESCE($1, 1) WHERE "id" = $2;
 
 -- give_back_later: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1 WHERE "id" = $2;
@@ -564,8 +564,8 @@ DELETE FROM "jobs" WHERE "id" = $1;
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2;
 
--- give_back: $1 id
-UPDATE "jobs" SET "attempt" = "attempt" - 1 WHERE "id" = $1;
+-- give_back: $1 attempt refund, $2 id
+UPDATE "jobs" SET "attempt" = "attempt" - COALESCE($1, 1) WHERE "id" = $2;
 
 -- give_back_later: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1 WHERE "id" = $2;
@@ -702,8 +702,8 @@ DELETE FROM "jobs" WHERE "id" = $1;
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2;
 
--- give_back: $1 id
-UPDATE "jobs" SET "attempt" = "attempt" - 1 WHERE "id" = $1;
+-- give_back: $1 attempt refund, $2 id
+UPDATE "jobs" SET "attempt" = "attempt" - COALESCE($1, 1) WHERE "id" = $2;
 
 -- give_back_later: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1 WHERE "id" = $2;
@@ -721,7 +721,7 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped
     ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its
     columns during the move') AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN
-    CAST(concat('rowq: ', '"graveyard"', ' keeps no row that it is given: see to its triggers and
+    CAST(concat('rowq: ', '"graveyard"', ' did not store the moved row; check its triggers and
     rules') AS integer) END FROM rowq_gone;
 
 -- look: $1 id -> id
@@ -852,8 +852,8 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
 
--- give_back: $1 id
-UPDATE "jobs" SET "attempt" = "attempt" - 1 WHERE "id" = $1;
+-- give_back: $1 attempt refund, $2 id
+UPDATE "jobs" SET "attempt" = "attempt" - COALESCE($1, 1) WHERE "id" = $2;
 
 -- dead_letter: $1 id
 WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "priority",
@@ -868,7 +868,7 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped
     ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its
     columns during the move') AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN
-    CAST(concat('rowq: ', '"graveyard"', ' keeps no row that it is given: see to its triggers and
+    CAST(concat('rowq: ', '"graveyard"', ' did not store the moved row; check its triggers and
     rules') AS integer) END FROM rowq_gone;
 
 -- look: $1 id -> id

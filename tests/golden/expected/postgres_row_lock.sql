@@ -24,7 +24,7 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped
     ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its
     columns during the move') AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN
-    CAST(concat('rowq: ', '"graveyard"', ' keeps no row that it is given: see to its triggers and
+    CAST(concat('rowq: ', '"graveyard"', ' did not store the moved row; check its triggers and
     rules') AS integer) END FROM rowq_gone;
 
 -- look: $1 id -> id
@@ -779,7 +779,7 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped
     ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its
     columns during the move') AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN
-    CAST(concat('rowq: ', '"graveyard"', ' keeps no row that it is given: see to its triggers and
+    CAST(concat('rowq: ', '"graveyard"', ' did not store the moved row; check its triggers and
     rules') AS integer) END FROM rowq_gone;
 
 -- look: $1 id -> id
@@ -873,7 +873,7 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped
     ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its
     columns during the move') AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN
-    CAST(concat('rowq: ', '"graveyard"', ' keeps no row that it is given: see to its triggers and
+    CAST(concat('rowq: ', '"graveyard"', ' did not store the moved row; check its triggers and
     rules') AS integer) END FROM rowq_gone;
 
 -- look: $1 id -> id

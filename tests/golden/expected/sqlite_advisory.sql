@@ -94,8 +94,8 @@ DELETE FROM "jobs" WHERE "id" = ?1;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
--- give_back: ?1 id
-UPDATE "jobs" SET "attempt" = "attempt" - 1 WHERE "id" = ?1;
+-- give_back: ?1 attempt refund, ?2 id
+UPDATE "jobs" SET "attempt" = "attempt" - COALESCE(?1, 1) WHERE "id" = ?2;
 
 -- give_back_later: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1 WHERE "id" = ?2;
@@ -251,8 +251,8 @@ UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
--- give_back: ?1 id
-UPDATE "jobs" SET "attempt" = "attempt" - 1 WHERE "id" = ?1;
+-- give_back: ?1 attempt refund, ?2 id
+UPDATE "jobs" SET "attempt" = "attempt" - COALESCE(?1, 1) WHERE "id" = ?2;
 
 -- give_back_later: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1 WHERE "id" = ?2;
@@ -377,8 +377,8 @@ DELETE FROM "jobs" WHERE "id" = ?1;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
--- give_back: ?1 id
-UPDATE "jobs" SET "attempt" = "attempt" - 1 WHERE "id" = ?1;
+-- give_back: ?1 attempt refund, ?2 id
+UPDATE "jobs" SET "attempt" = "attempt" - COALESCE(?1, 1) WHERE "id" = ?2;
 
 -- give_back_later: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1 WHERE "id" = ?2;
@@ -460,8 +460,8 @@ DELETE FROM "jobs" WHERE "id" = ?1;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
--- give_back: ?1 id
-UPDATE "jobs" SET "attempt" = "attempt" - 1 WHERE "id" = ?1;
+-- give_back: ?1 attempt refund, ?2 id
+UPDATE "jobs" SET "attempt" = "attempt" - COALESCE(?1, 1) WHERE "id" = ?2;
 
 -- give_back_later: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1 WHERE "id" = ?2;
@@ -563,8 +563,8 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
 
--- give_back: ?1 id
-UPDATE "jobs" SET "attempt" = "attempt" - 1 WHERE "id" = ?1;
+-- give_back: ?1 attempt refund, ?2 id
+UPDATE "jobs" SET "attempt" = "attempt" - COALESCE(?1, 1) WHERE "id" = ?2;
 
 -- dead_letter: ?1 id
 INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",

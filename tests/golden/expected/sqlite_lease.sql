@@ -17,8 +17,8 @@ DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry: ?1 id, ?2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 
--- give_back: ?1 id, ?2 token
-UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
+-- give_back: ?1 released lease, ?2 id, ?3 token
+UPDATE "jobs" SET "locked_until" = ?1 WHERE "id" = ?2 AND "locked_until" = ?3;
 
 -- dead_letter: ?1 id, ?2 token
 INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",
@@ -61,11 +61,11 @@ SELECT '', count(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) THEN
     count(CASE WHEN "locked_until" > ?1 THEN 1 END), 0, NULL FROM "jobs";
 
 -- list: ?1 now, ?2 limit
-SELECT "id", NULL, CASE WHEN "locked_until" > ?1 THEN 'working' ELSE 'due' END, NULL, NULL,
+SELECT "id", NULL, CASE WHEN "locked_until" > ?1 THEN 'running' ELSE 'due' END, NULL, NULL,
     "payload" FROM "jobs" ORDER BY "id" LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT "id", NULL, CASE WHEN "locked_until" > ?1 THEN 'working' ELSE 'due' END, NULL, NULL,
+SELECT "id", NULL, CASE WHEN "locked_until" > ?1 THEN 'running' ELSE 'due' END, NULL, NULL,
     "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) ORDER BY "id" LIMIT
     ?2;
 
@@ -77,23 +77,27 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_usual
 
--- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, payload, retry_after
-SELECT "id", COALESCE("attempt", 1), "payload", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND
-    "retry_after" <= ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND COALESCE("id" NOT
-    IN (SELECT value FROM json_each(?4)), true) ORDER BY "retry_after", "id" LIMIT ?5;
+-- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, payload, retry_after, crashed attempt
+SELECT "id", COALESCE("attempt", 1), "payload", "retry_after", CASE WHEN "locked_until" IS NOT NULL
+    THEN "attempt" END FROM "jobs" WHERE "queue" = ?1 AND "retry_after" <= ?2 AND ("locked_until" IS
+    NULL OR "locked_until" <= ?3) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)
+    ORDER BY "retry_after", "id" LIMIT ?5;
 
--- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, payload, retry_after
-SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "payload", "retry_after" FROM "jobs" WHERE
-    "retry_after" IS ?1 AND "id" > ?2 AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until"
-    <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY "retry_after",
-    "id" LIMIT ?6) UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "payload",
-    "retry_after" FROM "jobs" WHERE "retry_after" > ?1 AND "queue" = ?3 AND "retry_after" <= ?7 AND
-    ("locked_until" IS NULL OR "locked_until" <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?5)), true) ORDER BY "retry_after", "id" LIMIT ?6) LIMIT ?6;
+-- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, payload, retry_after, crashed attempt
+SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "payload", "retry_after", CASE WHEN
+    "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "retry_after" IS ?1 AND "id" >
+    ?2 AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND COALESCE("id" NOT
+    IN (SELECT value FROM json_each(?5)), true) ORDER BY "retry_after", "id" LIMIT ?6) UNION ALL
+    SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "payload", "retry_after", CASE WHEN
+    "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "retry_after" > ?1 AND "queue" =
+    ?3 AND "retry_after" <= ?7 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY "retry_after", "id" LIMIT
+    ?6) LIMIT ?6;
 
--- take: ?1 expiry, ?2 ids
-UPDATE "jobs" SET "locked_until" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" IN (SELECT value FROM json_each(?2));
+-- take: ?1 suspect threshold, ?2 expiry, ?3 ids
+UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= ?1 THEN
+    "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1)
+    + 1 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM json_each(?3));
 
 -- ack: ?1 id, ?2 token
 DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;
@@ -104,9 +108,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- give_back: ?1 id, ?2 token
-UPDATE "jobs" SET "locked_until" = NULL, "attempt" = "attempt" - 1 WHERE "id" = ?1 AND
-    "locked_until" = ?2;
+-- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
+    "locked_until" = ?4;
 
 -- give_back_later: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -148,12 +152,12 @@ SELECT "queue", count(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1)
     ORDER BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "locked_until" > ?1 THEN 'working' WHEN ("locked_until" IS NULL OR
+SELECT "id", "queue", CASE WHEN "locked_until" > ?1 THEN 'running' WHEN ("locked_until" IS NULL OR
     "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" ORDER BY "retry_after", "id" LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "locked_until" > ?1 THEN 'working' WHEN ("locked_until" IS NULL OR
+SELECT "id", "queue", CASE WHEN "locked_until" > ?1 THEN 'running' WHEN ("locked_until" IS NULL OR
     "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND
     ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "retry_after", "id" LIMIT ?2;
@@ -196,8 +200,8 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- give_back: ?1 id, ?2 token
-UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
+-- give_back: ?1 released lease, ?2 id, ?3 token
+UPDATE "jobs" SET "locked_until" = ?1 WHERE "id" = ?2 AND "locked_until" = ?3;
 
 -- dead_letter: ?1 destination, ?2 id, ?3 token
 UPDATE "jobs" SET "queue" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
@@ -235,12 +239,12 @@ SELECT "queue", count(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1)
     ORDER BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "locked_until" > ?1 THEN 'working' WHEN ("locked_until" IS NULL OR
+SELECT "id", "queue", CASE WHEN "locked_until" > ?1 THEN 'running' WHEN ("locked_until" IS NULL OR
     "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, NULL, "retry_after",
     "payload" FROM "jobs" ORDER BY "retry_after", "id" LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "locked_until" > ?1 THEN 'working' WHEN ("locked_until" IS NULL OR
+SELECT "id", "queue", CASE WHEN "locked_until" > ?1 THEN 'running' WHEN ("locked_until" IS NULL OR
     "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, NULL, "retry_after",
     "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after"
     IS NULL OR "retry_after" <= ?1) ORDER BY "retry_after", "id" LIMIT ?2;
@@ -267,8 +271,9 @@ SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_af
     "queue" = ?1 AND "processed_at" IS NULL AND "locked_until" IS NOT NULL);
 
 -- take: ?1 expiry, ?2 ids
-UPDATE "jobs" SET "locked_until" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" IN (SELECT value FROM json_each(?2));
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE("attempt", 1) + 1 END, "locked_until" = ?1 WHERE "id" IN (SELECT value FROM
+    json_each(?2));
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE "jobs" SET "processed_at" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
@@ -279,9 +284,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- give_back: ?1 id, ?2 token
-UPDATE "jobs" SET "locked_until" = NULL, "attempt" = "attempt" - 1 WHERE "id" = ?1 AND
-    "locked_until" = ?2;
+-- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
+    "locked_until" = ?4;
 
 -- give_back_later: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -326,13 +331,13 @@ SELECT "queue", count(CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NU
 
 -- list: ?1 now, ?2 limit
 SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "locked_until" > ?1 THEN 'working' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
+    AND "locked_until" > ?1 THEN 'running' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
     OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
 SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "locked_until" > ?1 THEN 'working' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
+    AND "locked_until" > ?1 THEN 'running' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
     OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" WHERE "processed_at" IS NULL AND ("locked_until" IS NULL OR
     "locked_until" <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority",
@@ -361,8 +366,9 @@ SELECT "id", COALESCE("attempt", 1), "headers", "queue", "payload", "priority", 
     "queue" = ?1 AND "processed_at" IS NULL AND "locked_until" IS NOT NULL);
 
 -- take: ?1 expiry, ?2 ids
-UPDATE "jobs" SET "locked_until" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" IN (SELECT value FROM json_each(?2));
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE("attempt", 1) + 1 END, "locked_until" = ?1 WHERE "id" IN (SELECT value FROM
+    json_each(?2));
 
 -- free groups: ?1 destination, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at"
@@ -397,9 +403,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- give_back: ?1 id, ?2 token
-UPDATE "jobs" SET "locked_until" = NULL, "attempt" = "attempt" - 1 WHERE "id" = ?1 AND
-    "locked_until" = ?2;
+-- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
+    "locked_until" = ?4;
 
 -- give_back_later: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -444,13 +450,13 @@ SELECT "queue", count(CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NU
 
 -- list: ?1 now, ?2 limit
 SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "locked_until" > ?1 THEN 'working' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
+    AND "locked_until" > ?1 THEN 'running' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
     OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
 SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "locked_until" > ?1 THEN 'working' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
+    AND "locked_until" > ?1 THEN 'running' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
     OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" WHERE "processed_at" IS NULL AND ("locked_until" IS NULL OR
     "locked_until" <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority",
@@ -466,30 +472,33 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- lease_full
 
--- candidates: ?1 behind priority, ?2 group, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, attempt, headers, payload, priority, retry_after
-SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after" FROM "jobs"
-    WHERE "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?5)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?6;
+-- candidates: ?1 behind priority, ?2 group, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, attempt, headers, payload, priority, retry_after, crashed attempt
+SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after", CASE WHEN
+    "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND "queue" =
+    ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
+    "locked_until" <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT ?6;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 lease cutoff, ?6 excluded ids, ?7 limit, ?8 now -> id, attempt, headers, payload, priority, retry_after
-SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after"
-    FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?5) AND COALESCE("id"
-    NOT IN (SELECT value FROM json_each(?6)), true) ORDER BY "priority", "retry_after", "id" LIMIT
-    ?7) UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload",
-    "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue"
-    = ?4 AND "retry_after" <= ?8 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= ?5) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT ?7) LIMIT ?7;
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 lease cutoff, ?6 excluded ids, ?7 limit, ?8 now -> id, attempt, headers, payload, priority, retry_after, crashed attempt
+SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after",
+    CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND
+    "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND "processed_at" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= ?5) AND COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?6)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?7) UNION ALL SELECT * FROM
+    (SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after", CASE WHEN
+    "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND
+    "retry_after" > ?2 AND "queue" = ?4 AND "retry_after" <= ?8 AND "processed_at" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= ?5) AND COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?6)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?7) LIMIT ?7;
 
 -- next priority: ?1 behind priority, ?2 group -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1;
 
--- take: ?1 expiry, ?2 ids
-UPDATE "jobs" SET "locked_until" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" IN (SELECT value FROM json_each(?2));
+-- take: ?1 suspect threshold, ?2 expiry, ?3 ids
+UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= ?1 THEN
+    "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1)
+    + 1 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM json_each(?3));
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE "jobs" SET "processed_at" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
@@ -500,9 +509,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- give_back: ?1 id, ?2 token
-UPDATE "jobs" SET "locked_until" = NULL, "attempt" = "attempt" - 1 WHERE "id" = ?1 AND
-    "locked_until" = ?2;
+-- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
+    "locked_until" = ?4;
 
 -- give_back_later: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -547,13 +556,13 @@ SELECT "queue", count(CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NU
 
 -- list: ?1 now, ?2 limit
 SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "locked_until" > ?1 THEN 'working' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
+    AND "locked_until" > ?1 THEN 'running' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
     OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
 SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "locked_until" > ?1 THEN 'working' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
+    AND "locked_until" > ?1 THEN 'running' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
     OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" WHERE "processed_at" IS NULL AND ("locked_until" IS NULL OR
     "locked_until" <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority",
@@ -602,33 +611,36 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_keyed
 
--- candidates: ?1 behind priority, ?2 group, ?3 partition keys, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, attempt, partition key, payload, priority, retry_after
-SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload", "priority", "retry_after"
-    FROM "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND COALESCE(CAST("account" AS text) NOT IN
-    (SELECT value FROM json_each(?3)), true) AND "retry_after" <= ?4 AND ("locked_until" IS NULL OR
-    "locked_until" <= ?5) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT ?7;
+-- candidates: ?1 behind priority, ?2 group, ?3 partition keys, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, attempt, partition key, payload, priority, retry_after, crashed attempt
+SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload", "priority", "retry_after",
+    CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND
+    "queue" = ?2 AND COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?3)),
+    true) AND "retry_after" <= ?4 AND ("locked_until" IS NULL OR "locked_until" <= ?5) AND
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?7;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 partition keys, ?6 lease cutoff, ?7 excluded ids, ?8 limit, ?9 now -> id, attempt, partition key, payload, priority, retry_after
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 partition keys, ?6 lease cutoff, ?7 excluded ids, ?8 limit, ?9 now -> id, attempt, partition key, payload, priority, retry_after, crashed attempt
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload", "priority",
-    "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND
-    "queue" = ?4 AND COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?5)),
-    true) AND ("locked_until" IS NULL OR "locked_until" <= ?6) AND COALESCE("id" NOT IN (SELECT
-    value FROM json_each(?7)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?8) UNION ALL
-    SELECT * FROM (SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload",
-    "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue"
-    = ?4 AND COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?5)), true) AND
-    "retry_after" <= ?9 AND ("locked_until" IS NULL OR "locked_until" <= ?6) AND COALESCE("id" NOT
-    IN (SELECT value FROM json_each(?7)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?8)
-    LIMIT ?8;
+    "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE
+    "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND
+    COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?5)), true) AND
+    ("locked_until" IS NULL OR "locked_until" <= ?6) AND COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?7)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?8) UNION ALL SELECT * FROM
+    (SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload", "priority",
+    "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE
+    "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND COALESCE(CAST("account" AS text)
+    NOT IN (SELECT value FROM json_each(?5)), true) AND "retry_after" <= ?9 AND ("locked_until" IS
+    NULL OR "locked_until" <= ?6) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?7)), true)
+    ORDER BY "priority", "retry_after", "id" LIMIT ?8) LIMIT ?8;
 
 -- next priority: ?1 behind priority, ?2 group -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- take: ?1 expiry, ?2 ids
-UPDATE "jobs" SET "locked_until" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" IN (SELECT value FROM json_each(?2));
+-- take: ?1 suspect threshold, ?2 expiry, ?3 ids
+UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= ?1 THEN
+    "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1)
+    + 1 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM json_each(?3));
 
 -- ack: ?1 id, ?2 token
 DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;
@@ -639,9 +651,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- give_back: ?1 id, ?2 token
-UPDATE "jobs" SET "locked_until" = NULL, "attempt" = "attempt" - 1 WHERE "id" = ?1 AND
-    "locked_until" = ?2;
+-- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
+    "locked_until" = ?4;
 
 -- give_back_later: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -684,12 +696,12 @@ SELECT "queue", count(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1)
     ORDER BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "locked_until" > ?1 THEN 'working' WHEN ("locked_until" IS NULL OR
+SELECT "id", "queue", CASE WHEN "locked_until" > ?1 THEN 'running' WHEN ("locked_until" IS NULL OR
     "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "locked_until" > ?1 THEN 'working' WHEN ("locked_until" IS NULL OR
+SELECT "id", "queue", CASE WHEN "locked_until" > ?1 THEN 'running' WHEN ("locked_until" IS NULL OR
     "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND
     ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority", "retry_after", "id" LIMIT ?2;
@@ -717,8 +729,9 @@ SELECT "id", COALESCE("attempt", 1), "account", "payload", "priority", "retry_af
     "locked_until" IS NOT NULL);
 
 -- take: ?1 expiry, ?2 ids
-UPDATE "jobs" SET "locked_until" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" IN (SELECT value FROM json_each(?2));
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE("attempt", 1) + 1 END, "locked_until" = ?1 WHERE "id" IN (SELECT value FROM
+    json_each(?2));
 
 -- free groups: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> group
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" WHERE "processed_at"
@@ -753,9 +766,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- give_back: ?1 id, ?2 token
-UPDATE "jobs" SET "locked_until" = NULL, "attempt" = "attempt" - 1 WHERE "id" = ?1 AND
-    "locked_until" = ?2;
+-- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
+    "locked_until" = ?4;
 
 -- give_back_later: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -789,28 +802,30 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 
 ---- lease_one_queue
 
--- candidates: ?1 behind priority, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, headers, payload, priority, retry_after
-SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after" FROM "jobs"
-    WHERE "priority" IS ?1 AND "retry_after" <= ?2 AND ("locked_until" IS NULL OR "locked_until" <=
-    ?3) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?5;
+-- candidates: ?1 behind priority, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, headers, payload, priority, retry_after, crashed attempt
+SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after", CASE WHEN
+    "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND
+    "retry_after" <= ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND COALESCE("id" NOT
+    IN (SELECT value FROM json_each(?4)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?5;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, headers, payload, priority, retry_after
-SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after"
-    FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND ("locked_until" IS
-    NULL OR "locked_until" <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)
-    ORDER BY "priority", "retry_after", "id" LIMIT ?6) UNION ALL SELECT * FROM (SELECT "id",
-    COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after" FROM "jobs" WHERE
-    "priority" IS ?1 AND "retry_after" > ?2 AND "retry_after" <= ?7 AND ("locked_until" IS NULL OR
-    "locked_until" <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
+-- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, headers, payload, priority, retry_after, crashed attempt
+SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after",
+    CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND
+    "retry_after" IS ?2 AND "id" > ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?6) UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1),
+    "headers", "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN
+    "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "retry_after" <= ?7
+    AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?5)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
 -- next priority: ?1 behind priority -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
 
--- take: ?1 expiry, ?2 ids
-UPDATE "jobs" SET "locked_until" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" IN (SELECT value FROM json_each(?2));
+-- take: ?1 suspect threshold, ?2 expiry, ?3 ids
+UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= ?1 THEN
+    "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1)
+    + 1 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM json_each(?3));
 
 -- ack: ?1 id, ?2 token
 DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;
@@ -821,9 +836,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- give_back: ?1 id, ?2 token
-UPDATE "jobs" SET "locked_until" = NULL, "attempt" = "attempt" - 1 WHERE "id" = ?1 AND
-    "locked_until" = ?2;
+-- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
+    "locked_until" = ?4;
 
 -- give_back_later: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -873,12 +888,12 @@ SELECT '', count(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND 
     ("retry_after" IS NULL OR "retry_after" <= ?1) THEN "retry_after" END) FROM "jobs";
 
 -- list: ?1 now, ?2 limit
-SELECT "id", NULL, CASE WHEN "locked_until" > ?1 THEN 'working' WHEN ("locked_until" IS NULL OR
+SELECT "id", NULL, CASE WHEN "locked_until" > ?1 THEN 'running' WHEN ("locked_until" IS NULL OR
     "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT "id", NULL, CASE WHEN "locked_until" > ?1 THEN 'working' WHEN ("locked_until" IS NULL OR
+SELECT "id", NULL, CASE WHEN "locked_until" > ?1 THEN 'running' WHEN ("locked_until" IS NULL OR
     "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND
     ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority", "retry_after", "id" LIMIT ?2;
@@ -916,19 +931,20 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 ---- lease_rows
 
--- candidates: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, attempt, data, data, data
-SELECT "id", COALESCE("attempt", 1), "id", "account", "cents" FROM "jobs" WHERE ("locked_until" IS
-    NULL OR "locked_until" <= ?1) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true)
-    ORDER BY "id" LIMIT ?3;
+-- candidates: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, attempt, data, data, data, crashed attempt
+SELECT "id", COALESCE("attempt", 1), "id", "account", "cents", CASE WHEN "locked_until" IS NOT NULL
+    THEN "attempt" END FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true) ORDER BY "id" LIMIT ?3;
 
--- candidates behind a row: ?1 behind id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, attempt, data, data, data
-SELECT "id", COALESCE("attempt", 1), "id", "account", "cents" FROM "jobs" WHERE "id" > ?1 AND
-    ("locked_until" IS NULL OR "locked_until" <= ?2) AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?3)), true) ORDER BY "id" LIMIT ?4;
+-- candidates behind a row: ?1 behind id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, attempt, data, data, data, crashed attempt
+SELECT "id", COALESCE("attempt", 1), "id", "account", "cents", CASE WHEN "locked_until" IS NOT NULL
+    THEN "attempt" END FROM "jobs" WHERE "id" > ?1 AND ("locked_until" IS NULL OR "locked_until" <=
+    ?2) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true) ORDER BY "id" LIMIT ?4;
 
--- take: ?1 expiry, ?2 ids
-UPDATE "jobs" SET "locked_until" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" IN (SELECT value FROM json_each(?2));
+-- take: ?1 suspect threshold, ?2 expiry, ?3 ids
+UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= ?1 THEN
+    "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1)
+    + 1 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM json_each(?3));
 
 -- ack: ?1 id, ?2 token
 DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;
@@ -936,9 +952,9 @@ DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry: ?1 id, ?2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 
--- give_back: ?1 id, ?2 token
-UPDATE "jobs" SET "locked_until" = NULL, "attempt" = "attempt" - 1 WHERE "id" = ?1 AND
-    "locked_until" = ?2;
+-- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
+    "locked_until" = ?4;
 
 -- dead_letter: ?1 id, ?2 token
 INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",
@@ -981,11 +997,11 @@ SELECT '', count(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) THEN
     count(CASE WHEN "locked_until" > ?1 THEN 1 END), 0, NULL FROM "jobs";
 
 -- list: ?1 now, ?2 limit
-SELECT "id", NULL, CASE WHEN "locked_until" > ?1 THEN 'working' ELSE 'due' END, "attempt", NULL,
+SELECT "id", NULL, CASE WHEN "locked_until" > ?1 THEN 'running' ELSE 'due' END, "attempt", NULL,
     NULL FROM "jobs" ORDER BY "id" LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT "id", NULL, CASE WHEN "locked_until" > ?1 THEN 'working' ELSE 'due' END, "attempt", NULL,
+SELECT "id", NULL, CASE WHEN "locked_until" > ?1 THEN 'running' ELSE 'due' END, "attempt", NULL,
     NULL FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) ORDER BY "id" LIMIT ?2;
 
 -- list what is dead: ?1 limit
@@ -1016,8 +1032,8 @@ DELETE FROM "main"."Two ""Words""" WHERE "The ""Id""" = ?1 AND "lease end" = ?2;
 -- retry: ?1 id, ?2 token
 UPDATE "main"."Two ""Words""" SET "lease end" = NULL WHERE "The ""Id""" = ?1 AND "lease end" = ?2;
 
--- give_back: ?1 id, ?2 token
-UPDATE "main"."Two ""Words""" SET "lease end" = NULL WHERE "The ""Id""" = ?1 AND "lease end" = ?2;
+-- give_back: ?1 released lease, ?2 id, ?3 token
+UPDATE "main"."Two ""Words""" SET "lease end" = ?1 WHERE "The ""Id""" = ?2 AND "lease end" = ?3;
 
 -- dead_letter: ?1 destination, ?2 id, ?3 token
 UPDATE "main"."Two ""Words""" SET "select" = ?1, "lease end" = NULL WHERE "The ""Id""" = ?2 AND
@@ -1059,11 +1075,11 @@ SELECT "select", count(CASE WHEN ("lease end" IS NULL OR "lease end" <= ?1) THEN
     ORDER BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT "The ""Id""", "select", CASE WHEN "lease end" > ?1 THEN 'working' ELSE 'due' END, NULL, NULL,
+SELECT "The ""Id""", "select", CASE WHEN "lease end" > ?1 THEN 'running' ELSE 'due' END, NULL, NULL,
     "payload" FROM "main"."Two ""Words""" ORDER BY "The ""Id""" LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT "The ""Id""", "select", CASE WHEN "lease end" > ?1 THEN 'working' ELSE 'due' END, NULL, NULL,
+SELECT "The ""Id""", "select", CASE WHEN "lease end" > ?1 THEN 'running' ELSE 'due' END, NULL, NULL,
     "payload" FROM "main"."Two ""Words""" WHERE ("lease end" IS NULL OR "lease end" <= ?1) ORDER BY
     "The ""Id""" LIMIT ?2;
 

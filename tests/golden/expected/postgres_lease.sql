@@ -36,8 +36,8 @@ WITH rowq_done AS (DELETE FROM "jobs" USING unnest(CAST($1 AS bigint[]), CAST($2
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
--- give_back: $1 id, $2 token
-UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
+-- give_back: $1 released lease, $2 id, $3 token
+UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = $2 AND "locked_until" IS NOT DISTINCT FROM $3;
 
 -- dead_letter: $1 id, $2 token
 WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2
@@ -53,7 +53,7 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT 
     to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum) AS
     rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its columns during the move')
     AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"',
-    ' keeps no row that it is given: see to its triggers and rules') AS integer) END FROM rowq_gone;
+    ' did not store the moved row; check its triggers and rules') AS integer) END FROM rowq_gone;
 
 -- look: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
@@ -92,11 +92,11 @@ SELECT '', count(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= $1) THEN
     count(CASE WHEN "locked_until" > $1 THEN 1 END), 0, NULL FROM "jobs";
 
 -- list: $1 now, $2 limit
-SELECT "id", NULL, CASE WHEN "locked_until" > $1 THEN 'working' ELSE 'due' END, NULL, NULL,
+SELECT "id", NULL, CASE WHEN "locked_until" > $1 THEN 'running' ELSE 'due' END, NULL, NULL,
     "payload" FROM "jobs" ORDER BY "id" LIMIT $2;
 
 -- list what is due: $1 now, $2 limit
-SELECT "id", NULL, CASE WHEN "locked_until" > $1 THEN 'working' ELSE 'due' END, NULL, NULL,
+SELECT "id", NULL, CASE WHEN "locked_until" > $1 THEN 'running' ELSE 'due' END, NULL, NULL,
     "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) ORDER BY "id" LIMIT
     $2;
 
@@ -108,24 +108,28 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_usual
 
--- claim: $1 group, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, attempt, token, payload, retry_after
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1 AND
-    "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
-    ALL($4), true) ORDER BY "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED), rowq_taken AS
-    (UPDATE "jobs" SET "locked_until" = $6, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id"
-    AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "payload" AS c3, "retry_after" AS c4,
-    "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM rowq_taken ORDER BY o0, o1;
+-- claim: $1 group, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, payload, retry_after, crashed attempt
+WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
+    "attempt" END AS rowq_crashed FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
+    "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt"
+    = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= $6 THEN "attempt" ELSE CASE WHEN
+    "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END END,
+    "locked_until" = $7 FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS
+    c1, "locked_until" AS c2, "payload" AS c3, "retry_after" AS c4, rowq_crashed AS c5,
+    "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4, c5 FROM rowq_taken ORDER BY o0, o1;
 
--- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, attempt, token, payload, retry_after
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("retry_after", "id") > ($1,
-    $2) AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <=
-    $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP
-    LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $8, "attempt" = CASE WHEN "attempt" +
-    0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" =
-    rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "payload" AS c3,
-    "retry_after" AS c4, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM rowq_taken
-    ORDER BY o0, o1;
+-- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, payload, retry_after, crashed attempt
+WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
+    "attempt" END AS rowq_crashed FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" =
+    $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
+    COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED),
+    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt"
+    + 0 >= $8 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE("attempt", 1) + 1 END END, "locked_until" = $9 FROM rowq_due WHERE "id" = rowq_id
+    RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "payload" AS c3, "retry_after"
+    AS c4, rowq_crashed AS c5, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4, c5 FROM
+    rowq_taken ORDER BY o0, o1;
 
 -- candidates: $1 group, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
 SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
@@ -155,9 +159,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- give_back: $1 id, $2 token
-UPDATE "jobs" SET "locked_until" = NULL, "attempt" = "attempt" - 1 WHERE "id" = $1 AND
-    "locked_until" IS NOT DISTINCT FROM $2;
+-- give_back: $1 released lease, $2 attempt refund, $3 id, $4 token
+UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
+    "locked_until" IS NOT DISTINCT FROM $4;
 
 -- give_back_later: $1 due_at, $2 id, $3 token
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -208,12 +212,12 @@ SELECT "queue", count(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= $1)
     ORDER BY 1;
 
 -- list: $1 now, $2 limit
-SELECT "id", "queue", CASE WHEN "locked_until" > $1 THEN 'working' WHEN ("locked_until" IS NULL OR
+SELECT "id", "queue", CASE WHEN "locked_until" > $1 THEN 'running' WHEN ("locked_until" IS NULL OR
     "locked_until" <= $1) AND "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" ORDER BY "retry_after", "id" LIMIT $2;
 
 -- list what is due: $1 now, $2 limit
-SELECT "id", "queue", CASE WHEN "locked_until" > $1 THEN 'working' WHEN ("locked_until" IS NULL OR
+SELECT "id", "queue", CASE WHEN "locked_until" > $1 THEN 'running' WHEN ("locked_until" IS NULL OR
     "locked_until" <= $1) AND "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND
     ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY "retry_after", "id" LIMIT $2;
@@ -293,8 +297,8 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- give_back: $1 id, $2 token
-UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
+-- give_back: $1 released lease, $2 id, $3 token
+UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = $2 AND "locked_until" IS NOT DISTINCT FROM $3;
 
 -- dead_letter: $1 destination, $2 id, $3 token
 UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS NOT
@@ -341,12 +345,12 @@ SELECT "queue", count(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= $1)
     ORDER BY 1;
 
 -- list: $1 now, $2 limit
-SELECT "id", "queue", CASE WHEN "locked_until" > $1 THEN 'working' WHEN ("locked_until" IS NULL OR
+SELECT "id", "queue", CASE WHEN "locked_until" > $1 THEN 'running' WHEN ("locked_until" IS NULL OR
     "locked_until" <= $1) AND "retry_after" > $1 THEN 'delayed' ELSE 'due' END, NULL, "retry_after",
     "payload" FROM "jobs" ORDER BY "retry_after", "id" LIMIT $2;
 
 -- list what is due: $1 now, $2 limit
-SELECT "id", "queue", CASE WHEN "locked_until" > $1 THEN 'working' WHEN ("locked_until" IS NULL OR
+SELECT "id", "queue", CASE WHEN "locked_until" > $1 THEN 'running' WHEN ("locked_until" IS NULL OR
     "locked_until" <= $1) AND "retry_after" > $1 THEN 'delayed' ELSE 'due' END, NULL, "retry_after",
     "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND ("retry_after"
     IS NULL OR "retry_after" <= $1) ORDER BY "retry_after", "id" LIMIT $2;
@@ -376,11 +380,11 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" = (
     IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT EXISTS (SELECT 1
     FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL AND "locked_until" IS NOT NULL) AND
     current_setting('rowq.group_taken') = 'true' FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE
-    "jobs" SET "locked_until" = $5, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id"
-    AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3, "payload" AS c4, "priority"
-    AS c5, "retry_after" AS c6, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1,
-    c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
+    "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE("attempt", 1) + 1 END, "locked_until" = $5 FROM rowq_due WHERE "id" = rowq_id RETURNING
+    "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3, "payload" AS c4,
+    "priority" AS c5, "retry_after" AS c6, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT
+    c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
@@ -401,9 +405,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- give_back: $1 id, $2 token
-UPDATE "jobs" SET "locked_until" = NULL, "attempt" = "attempt" - 1 WHERE "id" = $1 AND
-    "locked_until" IS NOT DISTINCT FROM $2;
+-- give_back: $1 released lease, $2 attempt refund, $3 id, $4 token
+UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
+    "locked_until" IS NOT DISTINCT FROM $4;
 
 -- give_back_later: $1 due_at, $2 id, $3 token
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -457,13 +461,13 @@ SELECT "queue", count(CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NU
 
 -- list: $1 now, $2 limit
 SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "locked_until" > $1 THEN 'working' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
+    AND "locked_until" > $1 THEN 'running' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
     OR "locked_until" <= $1) AND "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- list what is due: $1 now, $2 limit
 SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "locked_until" > $1 THEN 'working' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
+    AND "locked_until" > $1 THEN 'running' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
     OR "locked_until" <= $1) AND "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" WHERE "processed_at" IS NULL AND ("locked_until" IS NULL OR
     "locked_until" <= $1) AND ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY "priority",
@@ -493,8 +497,8 @@ WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <>
     ALL($3), true) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND
     "processed_at" IS NULL AND "locked_until" IS NOT NULL) FOR UPDATE SKIP LOCKED) AS rowq_head),
-    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $4, "attempt" = CASE WHEN "attempt" + 0 >=
-    2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" =
+    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
+    2147483647 ELSE COALESCE("attempt", 1) + 1 END, "locked_until" = $4 FROM rowq_due WHERE "id" =
     rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3,
     "queue" AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7, "priority" AS o0,
     "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY
@@ -561,9 +565,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- give_back: $1 id, $2 token
-UPDATE "jobs" SET "locked_until" = NULL, "attempt" = "attempt" - 1 WHERE "id" = $1 AND
-    "locked_until" IS NOT DISTINCT FROM $2;
+-- give_back: $1 released lease, $2 attempt refund, $3 id, $4 token
+UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
+    "locked_until" IS NOT DISTINCT FROM $4;
 
 -- give_back_later: $1 due_at, $2 id, $3 token
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -617,13 +621,13 @@ SELECT "queue", count(CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NU
 
 -- list: $1 now, $2 limit
 SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "locked_until" > $1 THEN 'working' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
+    AND "locked_until" > $1 THEN 'running' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
     OR "locked_until" <= $1) AND "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- list what is due: $1 now, $2 limit
 SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "locked_until" > $1 THEN 'working' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
+    AND "locked_until" > $1 THEN 'running' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
     OR "locked_until" <= $1) AND "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" WHERE "processed_at" IS NULL AND ("locked_until" IS NULL OR
     "locked_until" <= $1) AND ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY "priority",
@@ -639,37 +643,42 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- lease_full
 
--- claim: $1 group, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, attempt, token, headers, payload, priority, retry_after
+-- claim: $1 group, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY
     "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority AND "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1),
     rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100)
-    SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id
-    FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND
+    SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS
+    rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END AS rowq_crashed FROM "jobs"
+    WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS
+    NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
+    ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_row) AS
+    rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL
+    THEN "attempt" END AS rowq_crashed FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM
+    rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
     ALL($4), true) ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS
-    rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE
-    "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" =
-    $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY "priority", "retry_after",
-    "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5), rowq_taken AS (UPDATE "jobs" SET
-    "locked_until" = $6, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0,
-    "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3, "payload" AS c4, "priority" AS c5,
-    "retry_after" AS c6, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
-    c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
+    rowq_rest LIMIT $5), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS
+    NOT NULL AND "attempt" + 0 >= $6 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN
+    2147483647 ELSE COALESCE("attempt", 1) + 1 END END, "locked_until" = $7 FROM rowq_due WHERE "id"
+    = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3,
+    "payload" AS c4, "priority" AS c5, "retry_after" AS c6, rowq_crashed AS c7, "priority" AS o0,
+    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY
+    o0, o1, o2;
 
--- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 group, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 expiry -> id, attempt, token, headers, payload, priority, retry_after
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("priority", "retry_after",
-    "id") > ($1, $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $8 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs"
-    SET "locked_until" = $9, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0,
-    "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3, "payload" AS c4, "priority" AS c5,
-    "retry_after" AS c6, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
-    c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
+-- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 group, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 suspect threshold, $10 expiry -> id, attempt, token, headers, payload, priority, retry_after, crashed attempt
+WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
+    "attempt" END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3)
+    AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND ("locked_until" IS NULL
+    OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) ORDER BY "priority", "retry_after",
+    "id" LIMIT $8 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN
+    "locked_until" IS NOT NULL AND "attempt" + 0 >= $9 THEN "attempt" ELSE CASE WHEN "attempt" + 0
+    >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END END, "locked_until" = $10 FROM
+    rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2,
+    "headers" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, rowq_crashed AS c7,
+    "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM
+    rowq_taken ORDER BY o0, o1, o2;
 
 -- candidates: $1 group, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
@@ -712,9 +721,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- give_back: $1 id, $2 token
-UPDATE "jobs" SET "locked_until" = NULL, "attempt" = "attempt" - 1 WHERE "id" = $1 AND
-    "locked_until" IS NOT DISTINCT FROM $2;
+-- give_back: $1 released lease, $2 attempt refund, $3 id, $4 token
+UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
+    "locked_until" IS NOT DISTINCT FROM $4;
 
 -- give_back_later: $1 due_at, $2 id, $3 token
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -768,13 +777,13 @@ SELECT "queue", count(CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NU
 
 -- list: $1 now, $2 limit
 SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "locked_until" > $1 THEN 'working' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
+    AND "locked_until" > $1 THEN 'running' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
     OR "locked_until" <= $1) AND "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- list what is due: $1 now, $2 limit
 SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "locked_until" > $1 THEN 'working' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
+    AND "locked_until" > $1 THEN 'running' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
     OR "locked_until" <= $1) AND "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" WHERE "processed_at" IS NULL AND ("locked_until" IS NULL OR
     "locked_until" <= $1) AND ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY "priority",
@@ -823,26 +832,29 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_keyed
 
--- claim: $1 group, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit, $7 expiry -> id, attempt, token, partition key, payload, priority, retry_after
+-- claim: $1 group, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit, $7 suspect threshold, $8 expiry -> id, attempt, token, partition key, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL
     SELECT (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY
     "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND
     rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL
-    (SELECT "id" AS rowq_id FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND
-    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
-    ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first
-    UNION ALL SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "priority" > (SELECT
-    rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND
-    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
-    ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $6),
-    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $7, "attempt" = CASE WHEN "attempt" + 0 >=
-    2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" =
-    rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, CAST("account" AS text)
-    AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, "priority" AS o0, "retry_after"
-    AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
+    (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END AS rowq_crashed
+    FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND COALESCE(CAST("account" AS
+    text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND ("locked_until" IS NULL OR
+    "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY "priority", "retry_after",
+    "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT
+    "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END AS rowq_crashed FROM
+    "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100)
+    AND "queue" = $1 AND COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND
+    "retry_after" <= $3 AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <>
+    ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS
+    rowq_rest LIMIT $6), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS
+    NOT NULL AND "attempt" + 0 >= $7 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN
+    2147483647 ELSE COALESCE("attempt", 1) + 1 END END, "locked_until" = $8 FROM rowq_due WHERE "id"
+    = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, CAST("account" AS
+    text) AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, rowq_crashed AS c7,
+    "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM
+    rowq_taken ORDER BY o0, o1, o2;
 
 -- candidates: $1 group, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
@@ -878,9 +890,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- give_back: $1 id, $2 token
-UPDATE "jobs" SET "locked_until" = NULL, "attempt" = "attempt" - 1 WHERE "id" = $1 AND
-    "locked_until" IS NOT DISTINCT FROM $2;
+-- give_back: $1 released lease, $2 attempt refund, $3 id, $4 token
+UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
+    "locked_until" IS NOT DISTINCT FROM $4;
 
 -- give_back_later: $1 due_at, $2 id, $3 token
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -932,12 +944,12 @@ SELECT "queue", count(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= $1)
     ORDER BY 1;
 
 -- list: $1 now, $2 limit
-SELECT "id", "queue", CASE WHEN "locked_until" > $1 THEN 'working' WHEN ("locked_until" IS NULL OR
+SELECT "id", "queue", CASE WHEN "locked_until" > $1 THEN 'running' WHEN ("locked_until" IS NULL OR
     "locked_until" <= $1) AND "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- list what is due: $1 now, $2 limit
-SELECT "id", "queue", CASE WHEN "locked_until" > $1 THEN 'working' WHEN ("locked_until" IS NULL OR
+SELECT "id", "queue", CASE WHEN "locked_until" > $1 THEN 'running' WHEN ("locked_until" IS NULL OR
     "locked_until" <= $1) AND "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND
     ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY "priority", "retry_after", "id" LIMIT $2;
@@ -965,11 +977,11 @@ WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     = rowq_group AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
     "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT EXISTS (SELECT 1 FROM "jobs"
     WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" IS
-    NOT NULL) FOR UPDATE SKIP LOCKED) AS rowq_head), rowq_taken AS (UPDATE "jobs" SET "locked_until"
-    = $5, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt",
-    1) + 1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
-    "locked_until" AS c2, "account" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6,
-    "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6 FROM
+    NOT NULL) FOR UPDATE SKIP LOCKED) AS rowq_head), rowq_taken AS (UPDATE "jobs" SET "attempt" =
+    CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END,
+    "locked_until" = $5 FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS
+    c1, "locked_until" AS c2, "account" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS
+    c6, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6 FROM
     rowq_taken ORDER BY o0, o1, o2;
 
 -- free groups: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> group
@@ -1037,9 +1049,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- give_back: $1 id, $2 token
-UPDATE "jobs" SET "locked_until" = NULL, "attempt" = "attempt" - 1 WHERE "id" = $1 AND
-    "locked_until" IS NOT DISTINCT FROM $2;
+-- give_back: $1 released lease, $2 attempt refund, $3 id, $4 token
+UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
+    "locked_until" IS NOT DISTINCT FROM $4;
 
 -- give_back_later: $1 due_at, $2 id, $3 token
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -1082,34 +1094,39 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 
 ---- lease_one_queue
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, attempt, token, headers, payload, priority, retry_after
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT
     "priority" FROM "jobs" WHERE "priority" > rowq_priority ORDER BY "priority" LIMIT 1),
     rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100)
-    SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id
-    FROM "jobs" WHERE "priority" = rowq_priority AND "retry_after" <= $1 AND ("locked_until" IS NULL
-    OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after",
+    SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS
+    rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END AS rowq_crashed FROM "jobs"
+    WHERE "priority" = rowq_priority AND "retry_after" <= $1 AND ("locked_until" IS NULL OR
+    "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after",
     "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT
-    "id" AS rowq_id FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
-    rowq_number = 100) AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $2)
-    AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE
-    SKIP LOCKED) AS rowq_rest LIMIT $4), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $5,
-    "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) +
-    1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
-    "locked_until" AS c2, "headers" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6,
-    "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6 FROM
-    rowq_taken ORDER BY o0, o1, o2;
+    "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END AS rowq_crashed FROM
+    "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100)
+    AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id"
+    <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS
+    rowq_rest LIMIT $4), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS
+    NOT NULL AND "attempt" + 0 >= $5 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN
+    2147483647 ELSE COALESCE("attempt", 1) + 1 END END, "locked_until" = $6 FROM rowq_due WHERE "id"
+    = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3,
+    "payload" AS c4, "priority" AS c5, "retry_after" AS c6, rowq_crashed AS c7, "priority" AS o0,
+    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY
+    o0, o1, o2;
 
--- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, attempt, token, headers, payload, priority, retry_after
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("priority", "retry_after",
-    "id") > ($1, $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <=
-    $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR
-    UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $8, "attempt" = CASE WHEN
-    "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due
-    WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers"
-    AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, "priority" AS o0, "retry_after"
-    AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
+-- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, headers, payload, priority, retry_after, crashed attempt
+WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
+    "attempt" END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3)
+    AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id"
+    <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED),
+    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt"
+    + 0 >= $8 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE("attempt", 1) + 1 END END, "locked_until" = $9 FROM rowq_due WHERE "id" = rowq_id
+    RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3, "payload" AS
+    c4, "priority" AS c5, "retry_after" AS c6, rowq_crashed AS c7, "priority" AS o0, "retry_after"
+    AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- candidates: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
@@ -1149,9 +1166,9 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- give_back: $1 id, $2 token
-UPDATE "jobs" SET "locked_until" = NULL, "attempt" = "attempt" - 1 WHERE "id" = $1 AND
-    "locked_until" IS NOT DISTINCT FROM $2;
+-- give_back: $1 released lease, $2 attempt refund, $3 id, $4 token
+UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
+    "locked_until" IS NOT DISTINCT FROM $4;
 
 -- give_back_later: $1 due_at, $2 id, $3 token
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
@@ -1171,7 +1188,7 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT 
     to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum) AS
     rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its columns during the move')
     AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"',
-    ' keeps no row that it is given: see to its triggers and rules') AS integer) END FROM rowq_gone;
+    ' did not store the moved row; check its triggers and rules') AS integer) END FROM rowq_gone;
 
 -- look: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
@@ -1214,12 +1231,12 @@ SELECT '', count(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= $1) AND 
     ("retry_after" IS NULL OR "retry_after" <= $1) THEN "retry_after" END) FROM "jobs";
 
 -- list: $1 now, $2 limit
-SELECT "id", NULL, CASE WHEN "locked_until" > $1 THEN 'working' WHEN ("locked_until" IS NULL OR
+SELECT "id", NULL, CASE WHEN "locked_until" > $1 THEN 'running' WHEN ("locked_until" IS NULL OR
     "locked_until" <= $1) AND "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- list what is due: $1 now, $2 limit
-SELECT "id", NULL, CASE WHEN "locked_until" > $1 THEN 'working' WHEN ("locked_until" IS NULL OR
+SELECT "id", NULL, CASE WHEN "locked_until" > $1 THEN 'running' WHEN ("locked_until" IS NULL OR
     "locked_until" <= $1) AND "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt",
     "retry_after", "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND
     ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY "priority", "retry_after", "id" LIMIT $2;
@@ -1257,22 +1274,27 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 ---- lease_rows
 
--- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 expiry -> id, attempt, token, data, data, data
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("locked_until" IS NULL OR
-    "locked_until" <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP
-    LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $4, "attempt" = CASE WHEN "attempt" +
-    0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END FROM rowq_due WHERE "id" =
-    rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "id" AS c3, "account"
-    AS c4, "cents" AS c5, "id" AS o0) SELECT c0, c1, c2, c3, c4, c5 FROM rowq_taken ORDER BY o0;
+-- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 suspect threshold, $5 expiry -> id, attempt, token, data, data, data, crashed attempt
+WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
+    "attempt" END AS rowq_crashed FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1)
+    AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP LOCKED), rowq_taken
+    AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= $4
+    THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE("attempt", 1) + 1 END END, "locked_until" = $5 FROM rowq_due WHERE "id" = rowq_id
+    RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "id" AS c3, "account" AS c4,
+    "cents" AS c5, rowq_crashed AS c6, "id" AS o0) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken
+    ORDER BY o0;
 
--- claim behind a row: $1 behind id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, attempt, token, data, data, data
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("id") > ($1) AND
-    ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY
-    "id" LIMIT $4 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $5,
-    "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) +
-    1 END FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
-    "locked_until" AS c2, "id" AS c3, "account" AS c4, "cents" AS c5, "id" AS o0) SELECT c0, c1, c2,
-    c3, c4, c5 FROM rowq_taken ORDER BY o0;
+-- claim behind a row: $1 behind id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, data, data, data, crashed attempt
+WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
+    "attempt" END AS rowq_crashed FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR
+    "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR UPDATE SKIP
+    LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND
+    "attempt" + 0 >= $5 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
+    ELSE COALESCE("attempt", 1) + 1 END END, "locked_until" = $6 FROM rowq_due WHERE "id" = rowq_id
+    RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "id" AS c3, "account" AS c4,
+    "cents" AS c5, rowq_crashed AS c6, "id" AS o0) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken
+    ORDER BY o0;
 
 -- candidates: $1 lease cutoff, $2 excluded ids, $3 limit -> id
 SELECT "id" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND COALESCE("id" <>
@@ -1296,9 +1318,9 @@ WITH rowq_done AS (DELETE FROM "jobs" USING unnest(CAST($1 AS bigint[]), CAST($2
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
--- give_back: $1 id, $2 token
-UPDATE "jobs" SET "locked_until" = NULL, "attempt" = "attempt" - 1 WHERE "id" = $1 AND
-    "locked_until" IS NOT DISTINCT FROM $2;
+-- give_back: $1 released lease, $2 attempt refund, $3 id, $4 token
+UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
+    "locked_until" IS NOT DISTINCT FROM $4;
 
 -- dead_letter: $1 id, $2 token
 WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2
@@ -1314,7 +1336,7 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT 
     to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum) AS
     rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its columns during the move')
     AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"',
-    ' keeps no row that it is given: see to its triggers and rules') AS integer) END FROM rowq_gone;
+    ' did not store the moved row; check its triggers and rules') AS integer) END FROM rowq_gone;
 
 -- look: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
@@ -1353,11 +1375,11 @@ SELECT '', count(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= $1) THEN
     count(CASE WHEN "locked_until" > $1 THEN 1 END), 0, NULL FROM "jobs";
 
 -- list: $1 now, $2 limit
-SELECT "id", NULL, CASE WHEN "locked_until" > $1 THEN 'working' ELSE 'due' END, "attempt", NULL,
+SELECT "id", NULL, CASE WHEN "locked_until" > $1 THEN 'running' ELSE 'due' END, "attempt", NULL,
     NULL FROM "jobs" ORDER BY "id" LIMIT $2;
 
 -- list what is due: $1 now, $2 limit
-SELECT "id", NULL, CASE WHEN "locked_until" > $1 THEN 'working' ELSE 'due' END, "attempt", NULL,
+SELECT "id", NULL, CASE WHEN "locked_until" > $1 THEN 'running' ELSE 'due' END, "attempt", NULL,
     NULL FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) ORDER BY "id" LIMIT $2;
 
 -- list what is dead: $1 limit
@@ -1409,9 +1431,9 @@ WITH rowq_done AS (DELETE FROM "main"."Two ""Words""" USING unnest(CAST($1 AS uu
 UPDATE "main"."Two ""Words""" SET "lease end" = NULL WHERE "The ""Id""" = $1 AND "lease end" IS NOT
     DISTINCT FROM $2;
 
--- give_back: $1 id, $2 token
-UPDATE "main"."Two ""Words""" SET "lease end" = NULL WHERE "The ""Id""" = $1 AND "lease end" IS NOT
-    DISTINCT FROM $2;
+-- give_back: $1 released lease, $2 id, $3 token
+UPDATE "main"."Two ""Words""" SET "lease end" = $1 WHERE "The ""Id""" = $2 AND "lease end" IS NOT
+    DISTINCT FROM $3;
 
 -- dead_letter: $1 destination, $2 id, $3 token
 UPDATE "main"."Two ""Words""" SET "select" = $1, "lease end" = NULL WHERE "The ""Id""" = $2 AND
@@ -1457,11 +1479,11 @@ SELECT "select", count(CASE WHEN ("lease end" IS NULL OR "lease end" <= $1) THEN
     ORDER BY 1;
 
 -- list: $1 now, $2 limit
-SELECT "The ""Id""", "select", CASE WHEN "lease end" > $1 THEN 'working' ELSE 'due' END, NULL, NULL,
+SELECT "The ""Id""", "select", CASE WHEN "lease end" > $1 THEN 'running' ELSE 'due' END, NULL, NULL,
     "payload" FROM "main"."Two ""Words""" ORDER BY "The ""Id""" LIMIT $2;
 
 -- list what is due: $1 now, $2 limit
-SELECT "The ""Id""", "select", CASE WHEN "lease end" > $1 THEN 'working' ELSE 'due' END, NULL, NULL,
+SELECT "The ""Id""", "select", CASE WHEN "lease end" > $1 THEN 'running' ELSE 'due' END, NULL, NULL,
     "payload" FROM "main"."Two ""Words""" WHERE ("lease end" IS NULL OR "lease end" <= $1) ORDER BY
     "The ""Id""" LIMIT $2;
 

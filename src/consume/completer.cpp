@@ -214,6 +214,7 @@ Feedback Completer::report_failure(const Job& job, const Error& error) const {
     if (error.cause() == ErrorCause::read_only) return Feedback::failover;
     if (error.code() == ErrorCode::batch_rolled_back) return Feedback::batch_rolled_back;
     if (conflict) return Feedback::conflict;
+    if (is_stuck(job, error)) return Feedback::none;
     return lost || !decision.outcome ? feedback_for(decision.reason) : Feedback::failure;
 }
 

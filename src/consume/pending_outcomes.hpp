@@ -1,4 +1,4 @@
-// Outcomes that a demoted primary refused, kept until their jobs are claimed on the new one.
+// Outcomes that a failover or deadlock rolled back, kept until their jobs are claimed again.
 #pragma once
 
 #include <rowq/detail/delivery_state.hpp>

@@ -29,6 +29,10 @@ bool keeps_place(const Decision& decision, const Table& table) noexcept {
     return decision.outcome->kind() == Outcome::Kind::retry_after && !table.has(Role::retry_after);
 }
 
+bool is_stuck(const Job& job, const Error& failure) {
+    return !job.ran() && is_caused_by_job(failure, job.decision());
+}
+
 void RedeliveryGuard::record(const Job& job, const Error* failure) {
     const auto& outcome = job.decision().outcome;
     const bool custom_sql =
@@ -44,7 +48,7 @@ void RedeliveryGuard::record(const Job& job, const Error* failure) {
     if (!first_delay) return;
     reporter_.warn(
         fmt::format(
-            "job {} keeps being redelivered, so it is now delayed by up to 1 s each time; "
+            "job {} keeps being redelivered, so it is now delayed each time; "
             "check its handler, its dead letter and any custom SQL",
             rowq::to_string(job.id())),
         &job);
@@ -55,13 +59,16 @@ bool RedeliveryGuard::record_locked(
     const Job& job, const Error* failure, bool custom_sql, Time now) {
     using Kind = Outcome::Kind;
     const Decision& decision = job.decision();
-    if (decision.reason == Decision::Reason::failover ||
+    const bool lost_deadlock = failure != nullptr && failure->cause() == ErrorCause::conflict &&
+                               decision.outcome && !job.has_transaction();
+    if (lost_deadlock || decision.reason == Decision::Reason::failover ||
         (failure != nullptr && is_failover(job, *failure))) {
+        last_pending_ = now;
         // The handler's writes are gone, so a job with a transaction has to run again.
         pending_outcomes_.add(
             job.id(), {job.fingerprint(), job.attempt(),
                        job.has_transaction() ? std::nullopt : decision.outcome});
-        count_attempt(job, true, now); // as with conflicts, only the first few repeats are free
+        count_attempt(job, true, now); // only the first few repeats are free
         return decision.outcome.has_value();
     }
     if (!decision.outcome) {
@@ -77,6 +84,7 @@ bool RedeliveryGuard::record_locked(
             count_attempt(
                 job, job.has_transaction() && failure->cause() == ErrorCause::conflict, now);
         if (is_caused_by_job(*failure, decision)) tracker_.record_rejection(job.id(), now);
+        if (is_stuck(job, *failure)) tracker_.quarantine(job.id(), job.partition_key(), now);
         return true;
     }
     const Kind kind = decision.outcome->kind();
@@ -124,7 +132,9 @@ std::optional<PendingOutcomes::Entry> RedeliveryGuard::take_pending_outcome(cons
     // Jobs that have not come back by then were taken by other brokers.
     std::chrono::milliseconds retention = std::chrono::seconds(30);
     if (queue_.table.strategy() == ClaimStrategy::lease) retention += queue_.lease;
-    if (queue_.database.pool()->last_read_only() + retention < Time::clock::now())
+    const auto* pool = queue_.database.pool();
+    const Time read_only = pool != nullptr ? pool->last_read_only() : Time{};
+    if (std::max(last_pending_.load(), read_only) + retention < Time::clock::now())
         pending_outcomes_.clear();
     const auto pending = pending_outcomes_.take(job.id(), job.fingerprint());
     // An application that chooses its own ids may have pushed an identical job since.

@@ -15,6 +15,10 @@ namespace rowq::detail::consume {
 // Whether a decision makes its job due again at once, in its old position.
 [[nodiscard]] bool keeps_place(const Decision& decision, const Table& table) noexcept;
 
+// Whether the database has rejected even the attempt to postpone or dead-letter a job without running
+// it. Such a job is quarantined, because pausing claims for it would starve the jobs behind it.
+[[nodiscard]] bool is_stuck(const Job& job, const Error& failure);
+
 // Thread safe. Takes no lock while no job is being tracked.
 class RedeliveryGuard {
 public:
@@ -30,7 +34,7 @@ public:
     // Whether an error means that the queue's primary was demoted while the job was in flight. A
     // handler may also throw a read-only error that comes from another database.
     [[nodiscard]] bool is_failover(const Job& job, const Error& error) const;
-    // The attempt and outcome of the job's previous delivery, if a failover interrupted it.
+    // The attempt and outcome of the job's previous delivery, if a failover or deadlock undid it.
     [[nodiscard]] std::optional<PendingOutcomes::Entry> take_pending_outcome(const Job& job);
 
     struct History {
@@ -56,6 +60,7 @@ private:
     bool has_max_attempts_;
     const Reporter& reporter_;
     PendingOutcomes pending_outcomes_;
+    std::atomic<Time> last_pending_{Time{}}; // when the latest one was added
     mutable std::mutex mutex_;
     RedeliveryTracker tracker_;
     std::atomic<bool> active_ = false; // false: the tracker is empty

@@ -44,6 +44,11 @@ bool RedeliveryTracker::take_rejection(const Id& id) {
     return false;
 }
 
+void RedeliveryTracker::quarantine(const Id& id, const std::optional<std::string>& key, Time now) {
+    using namespace std::chrono_literals;
+    exclude(id, {false, key}, now + backoff(history(id, now).returns, 250ms, 1min));
+}
+
 void RedeliveryTracker::skip(const Id& id, Time until) { exclude(id, {true, std::nullopt}, until); }
 
 void RedeliveryTracker::forget(const Id& id) {

@@ -52,6 +52,9 @@ public:
     void record_rejection(const Id& id, Time now) { history(id, now).rejected = true; }
     [[nodiscard]] bool take_rejection(const Id& id);
 
+    // Delays a job and its key, from 250 ms doubling with each of its returns up to a minute.
+    void quarantine(const Id& id, const std::optional<std::string>& key, Time now);
+
     // Treats a job as absent until `until`: it blocks neither its FIFO group nor its key.
     void skip(const Id& id, Time until);
 

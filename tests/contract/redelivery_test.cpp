@@ -146,9 +146,34 @@ TEST_P(SessionRedelivery, of_a_job_that_kills_its_session_stops_at_max_attempts)
     EXPECT_EQ(runs(), "xxx");
 }
 
+TEST_P(SessionRedelivery, of_jobs_that_cannot_be_dead_lettered_starves_no_other_job) {
+    insert_range(session(), 1, 10);
+    session().run("ALTER TABLE jobs ADD CHECK (queue <> 'failed')");
+    Broker broker = this->broker();
+    const auto work = [](const std::string& id) { return std::stoi(id) <= 2 ? retry() : ack(); };
+    broker.subscribe(jobs(), "q", work).max_attempts(1).dead_letter("failed");
+    broker.start();
+    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 8));
+    EXPECT_EQ(recorder->count(Event::Kind::started), 10U);
+}
+
 class RedeliveryLoop : public RedeliveryTest {};
 
 ROWQ_CASES(RedeliveryLoop, cases_of(Server::postgres));
+
+TEST_P(RedeliveryLoop, is_not_started_by_an_ack_that_loses_a_deadlock) {
+    add({.id = 1});
+    session().run(
+        "CREATE SEQUENCE tries; CREATE FUNCTION lose() RETURNS trigger LANGUAGE plpgsql AS $$"
+        " BEGIN IF nextval('tries') < 3 THEN RAISE deadlock_detected; END IF; RETURN old; END $$;"
+        "CREATE TRIGGER lose BEFORE DELETE ON jobs FOR EACH ROW EXECUTE FUNCTION lose()");
+    Broker broker = this->broker();
+    broker.subscribe(jobs(), "q", [](const std::string&) {}).max_attempts(1).dead_letter("failed");
+    broker.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::settled)) << recorder->troubles();
+    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 1U);
+    EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
+}
 
 TEST_P(RedeliveryLoop, of_dropped_deliveries_backs_off) {
     add({.id = 1});

@@ -18,6 +18,9 @@ find_path(ASIO_INCLUDE asio/awaitable.hpp)
 if(ASIO_INCLUDE)
     rowq_bridge(asio)
     target_include_directories(rowq_bridge_asio SYSTEM INTERFACE ${ASIO_INCLUDE})
+    # Asio 1.22 does not detect that Clang 14 supports standard coroutines.
+    target_compile_definitions(rowq_bridge_asio INTERFACE
+        "$<$<CXX_COMPILER_ID:Clang>:ASIO_HAS_CO_AWAIT;ASIO_HAS_STD_COROUTINE>")
 endif()
 if(ROWQ_POSTGRES AND libpqxx_FOUND)
     rowq_bridge(pqxx PkgConfig::libpqxx PkgConfig::libpq)

@@ -36,8 +36,7 @@ public:
         // Called exactly once for every job, last of all.
         virtual void on_done(Job& job, bool committed, Scheduler::Feedback feedback) noexcept = 0;
 
-    protected:
-        ~Listener() = default;
+        virtual ~Listener() = default;
     };
 
     // A settlement that the caller must send together with the claim.

@@ -40,7 +40,7 @@ public:
 
     // `config` must outlive the consumer. `queue` has passed the startup checks.
     Consumer(const SubscriptionConfig& config, claim::Queue queue, BrokerContext context);
-    ~Consumer();
+    ~Consumer() override;
     Consumer(const Consumer&) = delete;
     Consumer& operator=(const Consumer&) = delete;
 

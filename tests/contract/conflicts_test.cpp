@@ -57,7 +57,7 @@ ROWQ_CASES(ConflictsOfSessions, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy != ClaimStrategy::lease;
            }));
 
-TEST_P(ConflictsOfSessions, settlement_conflict_redelivers_the_job) {
+TEST_P(ConflictsOfSessions, settlement_conflict_does_not_rerun_the_job) {
     make_conflicts("DELETE");
     add({.id = 1});
     Broker broker = this->broker();
@@ -65,7 +65,7 @@ TEST_P(ConflictsOfSessions, settlement_conflict_redelivers_the_job) {
     broker.start();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
     broker.stop();
-    EXPECT_EQ(recorder->count(Event::Kind::started), 3U);
+    EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
     EXPECT_EQ(count(), 0);
 }
 

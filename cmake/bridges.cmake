@@ -21,6 +21,9 @@ if(ASIO_INCLUDE)
     # Asio 1.22 does not detect that Clang 14 supports standard coroutines.
     target_compile_definitions(rowq_bridge_asio INTERFACE
         "$<$<CXX_COMPILER_ID:Clang>:ASIO_HAS_CO_AWAIT;ASIO_HAS_STD_COROUTINE>")
+    # Clang 14 cannot generate code for coroutines with this UBSan check.
+    target_compile_options(rowq_bridge_asio INTERFACE
+        $<$<CXX_COMPILER_ID:Clang>:-fno-sanitize=function>)
 endif()
 if(ROWQ_POSTGRES AND libpqxx_FOUND)
     rowq_bridge(pqxx PkgConfig::libpqxx PkgConfig::libpq)

@@ -64,6 +64,8 @@ TEST_P(Stopping, finishes_while_the_database_is_blocked) {
     // stop() must not wait for the statement timeout of 30 s.
     EXPECT_LT(std::chrono::steady_clock::now() - begun, 10s) << recorder->troubles();
     unlock_table(session());
+    gate.open();
+    const Broker joined = std::move(broker); // joins the handler before the gate is destroyed
 }
 
 class StoppingClaims : public QueueTest {};
@@ -312,6 +314,8 @@ TEST_P(StoppingLeases, finishes_even_if_release_is_blocked) {
     // stop() must not wait for the statement timeout of 30 s.
     EXPECT_LT(std::chrono::steady_clock::now() - begun, 10s) << recorder->troubles();
     unlock_table(session());
+    gate.open();
+    const Broker joined = std::move(broker); // joins the handler before the gate is destroyed
 }
 
 TEST_P(StoppingLeases, releases_prefetched_jobs_without_a_grace_period) {
@@ -329,6 +333,7 @@ TEST_P(StoppingLeases, releases_prefetched_jobs_without_a_grace_period) {
     EXPECT_EQ(count("locked_until IS NOT NULL"), 0);
     EXPECT_LE(count("attempt = 2"), 1) << "none but the one whose handler had begun";
     gate.open();
+    const Broker joined = std::move(broker); // joins the handler before the gate is destroyed
 }
 
 // The first subscription has a prefetched job whose release blocks on a lock. The second must still

@@ -20,7 +20,7 @@ struct ProgressLine {
 
 std::int64_t count_rows(
     const Globals& globals, const std::string& word,
-    const std::function<std::int64_t(const detail::ops::Progress&)>& work) {
+    const std::function<std::int64_t(const detail::admin::Progress&)>& work) {
     const bool shows = !globals.quiet && isatty(STDERR_FILENO) != 0;
     const auto count = [&] {
         ProgressLine line;

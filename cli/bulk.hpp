@@ -1,8 +1,8 @@
 // Progress and result output for commands that change many rows.
 #pragma once
 
+#include "admin/bulk.hpp"
 #include "common.hpp"
-#include "ops/bulk.hpp"
 
 #include <functional>
 #include <string>
@@ -13,6 +13,6 @@ namespace rowq::cli {
 // {"deleted":12}. Shows progress meanwhile if standard error is a terminal.
 std::int64_t count_rows(
     const Globals& globals, const std::string& word,
-    const std::function<std::int64_t(const detail::ops::Progress&)>& work);
+    const std::function<std::int64_t(const detail::admin::Progress&)>& work);
 
 } // namespace rowq::cli

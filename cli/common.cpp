@@ -1,11 +1,11 @@
 // Duration parsing, table lookup and output helpers for all commands.
 #include "common.hpp"
 
+#include "admin/inspect.hpp"
+#include "base/one_line.hpp"
 #include "config.hpp"
-#include "ops/inspect.hpp"
 #include "query/server_clock.hpp"
 #include "sql/dialect.hpp"
-#include "table/one_line.hpp"
 
 #include <rowq/error.hpp>
 
@@ -88,7 +88,7 @@ detail::Description describe(const Globals& globals, const std::string& key) {
     const auto database = open(globals);
     const auto columns = [&] {
         try {
-            return detail::ops::columns(
+            return detail::admin::columns(
                 *database, detail::Table(detail::sql::init_description(options)));
         } catch (const Error& error) {
             if (error.text().find("there is no such file") == std::string_view::npos) throw;

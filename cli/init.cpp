@@ -1,6 +1,6 @@
 // rowq init: creates the recommended table or prints its DDL.
+#include "admin/inspect.hpp"
 #include "commands.hpp"
-#include "ops/inspect.hpp"
 
 #include <rowq/error.hpp>
 
@@ -37,7 +37,7 @@ detail::sql::InitOptions init_options(const Globals& globals, const InitCommand&
 // Verifies the columns, because IF NOT EXISTS also accepts an existing table with another schema.
 void check_created(detail::db::Database& database, const detail::sql::InitOptions& options) {
     const detail::Table table(detail::sql::init_description(options));
-    const auto names = detail::ops::columns(database, table);
+    const auto names = detail::admin::columns(database, table);
     const auto has = [&](std::string_view name) {
         return std::ranges::find(names, name) != names.end();
     };
@@ -78,7 +78,7 @@ void run(const Globals& globals, const InitCommand& command) {
         for (const auto& statement : dialect.init_ddl(options))
             globals.json ? print_json({{"ddl", statement}}) : print_line(statement + ";");
     } else {
-        detail::ops::init(*database, options);
+        detail::admin::init(*database, options);
         check_created(*database, options);
         if (globals.json)
             print_json({{"table", options.table}, {"database", database->name()}});

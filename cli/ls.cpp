@@ -1,8 +1,8 @@
 // rowq ls: lists jobs in claim order.
+#include "admin/inspect.hpp"
+#include "base/one_line.hpp"
+#include "base/value_conversions.hpp"
 #include "commands.hpp"
-#include "db/values.hpp"
-#include "ops/inspect.hpp"
-#include "table/one_line.hpp"
 
 #include <rowq/clock.hpp>
 #include <rowq/table.hpp>
@@ -26,7 +26,7 @@ struct LsCommand {
 };
 
 void print_rows(
-    const std::vector<detail::ops::ListedRow>& rows, const LsCommand& command, bool json,
+    const std::vector<detail::admin::ListedRow>& rows, const LsCommand& command, bool json,
     Timestamp now) {
     std::vector<std::vector<std::string>> cells;
     for (const auto& row : rows) {
@@ -34,7 +34,7 @@ void print_rows(
             nlohmann::json object{{"id", nullptr}, {"queue", row.queue}, {"state", row.state}};
             if (row.id) std::visit([&](const auto& id) { object["id"] = id; }, *row.id);
             if (row.attempt) object["attempt"] = *row.attempt;
-            if (row.due) object["due"] = detail::db::format_timestamp(*row.due) + "Z";
+            if (row.due) object["due"] = detail::format_timestamp(*row.due) + "Z";
             if (command.payload && row.payload) object["payload"] = *row.payload;
             print_json(object);
             continue;
@@ -62,8 +62,8 @@ void run(const Globals& globals, const LsCommand& command) {
     const detail::Table table(description);
     const auto database = open(globals);
     const auto now = cli::now(database);
-    const detail::ops::Selection selection{command.state, command.dead_letter, command.limit};
-    print_rows(detail::ops::list(*database, table, selection, now), command, globals.json, now);
+    const detail::admin::Selection selection{command.state, command.dead_letter, command.limit};
+    print_rows(detail::admin::list(*database, table, selection, now), command, globals.json, now);
     flush_output();
 }
 

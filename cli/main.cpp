@@ -1,7 +1,7 @@
 // The CLI's entry point: global options, command dispatch and exit codes.
+#include "base/one_line.hpp"
 #include "commands.hpp"
 #include "first_process.hpp"
-#include "table/one_line.hpp"
 
 #include <rowq/error.hpp>
 

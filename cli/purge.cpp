@@ -15,7 +15,7 @@ namespace {
 struct PurgeCommand {
     std::string older_than;
     std::optional<std::string> queue;
-    std::int64_t limit = detail::ops::no_limit;
+    std::int64_t limit = detail::admin::no_limit;
 };
 
 void run(const Globals& globals, const PurgeCommand& command) {
@@ -30,7 +30,7 @@ void run(const Globals& globals, const PurgeCommand& command) {
     if (command.queue) static_cast<void>(queue_to_use(description, command.queue));
     const auto database = open(globals);
     count_rows(globals, "deleted", [&](const auto& progress) {
-        return detail::ops::purge(
+        return detail::admin::purge(
             *database, table, {now(database) - age, command.queue, command.limit}, progress);
     });
 }

@@ -1,7 +1,7 @@
 // rowq push: enqueues jobs from an argument or standard input.
+#include "base/value_conversions.hpp"
 #include "commands.hpp"
 #include "db/database.hpp"
-#include "db/values.hpp"
 #include "line_spool.hpp"
 
 #include <rowq/publisher.hpp>
@@ -35,7 +35,7 @@ struct PushCommand {
 // it.
 std::vector<Value> encode_payload(std::string content) {
     std::vector<Value> row;
-    if (detail::db::is_utf8(content) && content.find('\0') == std::string::npos)
+    if (detail::is_utf8(content) && content.find('\0') == std::string::npos)
         row.emplace_back(std::move(content));
     else
         row.emplace_back(DefaultCodec<Bytes>{}.decode(std::move(content)));

@@ -16,7 +16,7 @@ struct RedriveCommand {
     std::string from;
     std::string to;
     std::vector<std::string> ids;
-    std::int64_t limit = detail::ops::no_limit;
+    std::int64_t limit = detail::admin::no_limit;
 };
 
 void check_places(const Globals& globals, const RedriveCommand& command, bool has_queues) {
@@ -35,11 +35,11 @@ void check_places(const Globals& globals, const RedriveCommand& command, bool ha
 void run(const Globals& globals, const RedriveCommand& command) {
     const detail::Table table(describe(globals));
     check_places(globals, command, table.has(detail::Role::queue));
-    const detail::ops::Redrive redrive{
+    const detail::admin::Redrive redrive{
         command.from, command.to, {command.ids.begin(), command.ids.end()}, command.limit};
     const auto database = open(globals);
     const auto moved = count_rows(globals, "moved", [&](const auto& progress) {
-        return detail::ops::redrive(*database, table, redrive, now(database), progress);
+        return detail::admin::redrive(*database, table, redrive, now(database), progress);
     });
     const auto named = static_cast<std::int64_t>(redrive.ids.size());
     if (moved < named)

@@ -1,6 +1,6 @@
 // rowq stats: shows the size and age of each queue's backlog.
+#include "admin/inspect.hpp"
 #include "commands.hpp"
-#include "ops/inspect.hpp"
 
 #include <rowq/clock.hpp>
 
@@ -16,9 +16,9 @@ namespace rowq::cli {
 
 namespace {
 
-using Queues = std::vector<detail::ops::QueueStats>;
+using Queues = std::vector<detail::admin::QueueStats>;
 
-std::int64_t waiting(const detail::ops::QueueStats& queue) {
+std::int64_t waiting(const detail::admin::QueueStats& queue) {
     return queue.due + queue.delayed + queue.running.value_or(0);
 }
 
@@ -60,7 +60,7 @@ void print_queues(
 void run(const Globals& globals, bool watch) {
     const detail::Table table(describe(globals));
     const auto database = open(globals);
-    detail::ops::StatsReader reader(*database, table);
+    detail::admin::StatsReader reader(*database, table);
     std::map<std::string, std::int64_t> before;
     for (bool first = true;; first = false) {
         const auto now = cli::now(database);

@@ -1,8 +1,8 @@
 // Counts broker events and prints them as text or JSON.
 #include "work_observer.hpp"
 
+#include "base/one_line.hpp"
 #include "common.hpp"
-#include "table/one_line.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

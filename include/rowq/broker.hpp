@@ -85,14 +85,14 @@ class BrokerCore;
 namespace db {
 class Database;
 }
-namespace query {
+namespace notify {
 class Notifier;
 }
 
 // Accessors for publishers, which share the broker's connections but may outlive it.
 [[nodiscard]] std::weak_ptr<db::Database> database_of(Broker& broker);
 [[nodiscard]] std::shared_ptr<const Clock> clock_of(Broker& broker);
-[[nodiscard]] std::weak_ptr<query::Notifier> notifier_of(Broker& broker);
+[[nodiscard]] std::weak_ptr<notify::Notifier> notifier_of(Broker& broker);
 // Calls Broker::wake() on every broker in this process.
 void wake_process(std::string_view table, std::string_view queue);
 } // namespace detail

@@ -63,7 +63,7 @@ std::weak_ptr<db::Database> database_of(Broker& broker) {
     return owned_core(broker.core()).database();
 }
 std::shared_ptr<const Clock> clock_of(Broker& broker) { return broker.core().clock(); }
-std::weak_ptr<query::Notifier> notifier_of(Broker& broker) { return broker.core().notifier(); }
+std::weak_ptr<notify::Notifier> notifier_of(Broker& broker) { return broker.core().notifier(); }
 void wake_process(std::string_view table, std::string_view queue) {
     BrokerCore::wake_all(table, queue);
 }

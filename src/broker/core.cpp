@@ -101,7 +101,7 @@ std::vector<BrokerCore*>& alive() { return db::process_local<LiveBrokers>().core
 BrokerCore::BrokerCore(std::string_view url, const BrokerOptions& options)
     : options_(checked(options)),
       database_(db::open_database(url, database_options(options_))),
-      notifier_(std::make_shared<query::Notifier>(
+      notifier_(std::make_shared<notify::Notifier>(
           *database_, !options.dialect_ || options.dialect_->has_notifications())),
       stop_wanted_(new_stop_event()) {
     if (options_.follows_database_) options_.clock_ = query::server_clock(database_);
@@ -250,17 +250,17 @@ void BrokerCore::listen() {
     std::set<std::string> channels;
     auto interval = max_look;
     for (const auto& consumer : consumers_) {
-        channels.insert(query::channel_of(consumer->config().table.name()));
+        channels.insert(notify::channel_of(consumer->config().table.name()));
         interval = std::min(interval, consumer->config().options->poll_interval);
     }
     if (channels.empty()) return;
     if (dialect.announce().empty()) return watch();
     if (database_->server().shares_sessions)
-        return fall_back_to_polling(broker::Listener::poll_only_warning);
+        return fall_back_to_polling(notify::Listener::poll_only_warning);
     if (!database_->server().notifies) return adapt_polling();
-    listener_ = std::make_unique<broker::Listener>(
+    listener_ = std::make_unique<notify::Listener>(
         *database_, dialect, channels, std::max(interval, min_look),
-        broker::Listener::Reports{
+        notify::Listener::Reports{
             .wake = [this](auto channel, auto group) { wake_channel(channel, group); },
             .lost =
                 [this](const Error& error) {
@@ -291,7 +291,7 @@ void BrokerCore::adapt_polling() const {
 void BrokerCore::wake_channel(std::string_view channel, std::string_view group) {
     std::set<std::string_view> tables; // same-named tables in different schemas share a channel
     for (const auto& consumer : consumers_) {
-        if (query::channel_of(consumer->config().table.name()) == channel)
+        if (notify::channel_of(consumer->config().table.name()) == channel)
             tables.insert(consumer->config().table.name());
     }
     for (const auto table : tables) wake(table, group);

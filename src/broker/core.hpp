@@ -2,13 +2,13 @@
 #pragma once
 
 #include "broker/idle_poller.hpp"
-#include "broker/listener.hpp"
 #include "claim/lease/lease_renewer.hpp"
 #include "claim/settle/settler.hpp"
 #include "consume/consumer.hpp"
 #include "db/database.hpp"
 #include "db/fork.hpp"
-#include "query/notifier.hpp"
+#include "notify/listener.hpp"
+#include "notify/notifier.hpp"
 
 #include <rowq/broker.hpp>
 
@@ -53,7 +53,7 @@ public:
     [[nodiscard]] const std::shared_ptr<const Clock>& clock() const noexcept {
         return options_.clock_;
     }
-    [[nodiscard]] const std::shared_ptr<query::Notifier>& notifier() const noexcept {
+    [[nodiscard]] const std::shared_ptr<notify::Notifier>& notifier() const noexcept {
         return notifier_;
     }
 
@@ -75,12 +75,12 @@ private:
     db::OwningProcess process_;
     BrokerOptions options_;
     std::shared_ptr<db::Database> database_; // shared with pushes in progress
-    std::shared_ptr<query::Notifier> notifier_;
+    std::shared_ptr<notify::Notifier> notifier_;
     int stop_wanted_ = -1; // an eventfd, so that a signal handler can write to it
     std::unique_ptr<claim::DisconnectMonitor> monitor_;
     std::unique_ptr<claim::Settler> settler_;
     std::unique_ptr<claim::LeaseRenewer> renewer_;
-    consume::ThreadPool threads_;
+    ThreadPool threads_;
     std::atomic<std::size_t> idle_workers_ = 0;
     std::map<std::string, std::shared_ptr<claim::TableGate>> gates_;
     std::once_flag stopper_started_;
@@ -95,7 +95,7 @@ private:
     std::map<std::pair<std::string_view, std::string_view>, consume::Consumer*> queues_;
     std::unique_ptr<db::Changes> changes_; // moved to poller_ by start()
     std::unique_ptr<broker::IdlePoller> poller_;
-    std::unique_ptr<broker::Listener> listener_;
+    std::unique_ptr<notify::Listener> listener_;
 };
 
 } // namespace rowq::detail

@@ -1,9 +1,9 @@
 // The shared polling thread. It ticks four times a second, however many subscriptions there are.
 #include "broker/idle_poller.hpp"
 
+#include "base/value_conversions.hpp"
 #include "broker/failover_probe.hpp"
 #include "claim/schema_tracker.hpp"
-#include "db/values.hpp"
 
 #include <array>
 #include <chrono>
@@ -39,12 +39,12 @@ void IdlePoller::run(const std::stop_token& stop) {
     const std::stop_callback end(stop, [this] { stopped_.set(); });
     const int descriptor = changes_ ? changes_->descriptor() : -1;
     FailoverProbe failover(database_);
-    auto next_tick = StopEvent::Time::clock::now() + tick;
+    auto next_tick = EventFd::Time::clock::now() + tick;
     for (;;) {
         const bool notified = stopped_.wait(descriptor, next_tick);
         if (stop.stop_requested()) return;
         if (changes_ && changes_->any()) poll_tables(true);
-        const auto now = StopEvent::Time::clock::now();
+        const auto now = EventFd::Time::clock::now();
         if (now >= next_tick) {
             for (const auto& consumer : consumers_) consumer->release_stale();
             if (failover.poll(now)) {
@@ -64,7 +64,7 @@ void IdlePoller::poll_tables(bool database_changed) {
         std::vector<Request> requests;
     };
     std::map<std::string_view, TablePoll> polls; // by the text of their statement
-    const auto now = StopEvent::Time::clock::now();
+    const auto now = EventFd::Time::clock::now();
     for (const auto& consumer : consumers_) {
         const auto request = consumer->poll_request();
         if (!request) {
@@ -98,7 +98,7 @@ void IdlePoller::poll_table(const std::vector<Request>& requests) {
                 [&] { return database_.read(calls, {.lock = table_lock_timeout}); });
         });
         for (const Value& index : results.front().values)
-            due.at(static_cast<std::size_t>(db::as_integer(index).value())) = true;
+            due.at(static_cast<std::size_t>(as_integer(index).value())) = true;
     } catch (...) {
         const auto& reporter = requests.front().consumer->reporter();
         const Error error = reporter.to_error(std::current_exception(), "poll");

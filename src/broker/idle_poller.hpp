@@ -1,7 +1,7 @@
 // Polls for the subscriptions of a broker that have no free worker.
 #pragma once
 
-#include "broker/stop_event.hpp"
+#include "base/event_fd.hpp"
 #include "consume/consumer.hpp"
 #include "db/changes.hpp"
 
@@ -36,7 +36,7 @@ private:
     db::Database& database_;
     const Consumers& consumers_;
     std::unique_ptr<db::Changes> changes_;
-    StopEvent stopped_;
+    EventFd stopped_;
     std::jthread thread_; // declared last, because it uses the other members
 };
 

@@ -1,7 +1,7 @@
 // Pages through due rows, one priority at a time if the dialect's statements require that.
 #include "claim/candidates.hpp"
 
-#include "db/values.hpp"
+#include "base/value_conversions.hpp"
 
 #include <utility>
 

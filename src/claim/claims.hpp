@@ -48,8 +48,8 @@ public:
 };
 
 struct Claimed {
-    db::SmallVector<std::unique_ptr<Held>, 1> rows; // in claim order
-    bool full = false;                              // more jobs may be due, so claim again
+    SmallVector<std::unique_ptr<Held>, 1> rows; // in claim order
+    bool full = false;                          // more jobs may be due, so claim again
     bool everywhere = true; // false: only the FIFO groups passed to wake() were searched
     bool blocked = false;   // jobs were skipped for locks that our in-flight jobs may hold
 };

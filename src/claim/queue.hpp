@@ -155,7 +155,7 @@ struct Queue {
 
     // The statements of one claim. The last one returns the claimed rows. `first` is an optional
     // statement that selects the FIFO groups to claim from.
-    using ClaimCalls = db::SmallVector<db::Call, 4>;
+    using ClaimCalls = SmallVector<db::Call, 4>;
     [[nodiscard]] ClaimCalls calls(
         const Prepared& claim, const Inputs& inputs, std::optional<db::Call> first = {}) const {
         ClaimCalls calls;

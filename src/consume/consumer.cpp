@@ -1,7 +1,7 @@
 // The worker loop of a subscription, and its shutdown.
 #include "consume/consumer.hpp"
 
-#include "db/values.hpp"
+#include "base/value_conversions.hpp"
 
 #include <fmt/format.h>
 
@@ -42,8 +42,8 @@ SchedulerConfig scheduler_config(
 }
 
 std::size_t size_in_bytes(const Content& content) {
-    std::size_t size = db::size_of(content.payload) + content.headers.size();
-    for (const auto& value : content.row) size += db::size_of(value);
+    std::size_t size = size_of(content.payload) + content.headers.size();
+    for (const auto& value : content.row) size += size_of(value);
     return size;
 }
 
@@ -148,7 +148,7 @@ void Consumer::run_task(Lock& lock, JobList jobs) {
     std::optional<std::chrono::nanoseconds> handler_time;
     std::optional<Completer::Chained> chained;
     try {
-        db::SmallVector<Execution, 1> executions;
+        SmallVector<Execution, 1> executions;
         for (const auto& job : jobs)
             executions.push_back(
                 {.job = &as_job(job), .decision = policy_.before_run(as_job(job))});
@@ -174,7 +174,7 @@ void Consumer::prepare_claim(const Scheduler::Claim& claim, Time now) {
     auto keys = keyed ? scheduler_.jobs().partitions().keys() : std::vector<Id>();
     if (redeliveries_.update_exclusions(now, keys)) claims_->wake("");
     if (!keyed) return;
-    std::erase_if(keys, [](const Id& key) { return !db::is_text_id(std::get<std::string>(key)); });
+    std::erase_if(keys, [](const Id& key) { return !is_text_id(std::get<std::string>(key)); });
     queue_.passed_keys->set(queue_.dialect.list_of(keys));
 }
 

@@ -9,7 +9,7 @@
 namespace rowq::detail::consume {
 
 std::optional<std::chrono::nanoseconds> Executor::run(std::span<Execution> executions) const {
-    db::SmallVector<Execution*, 1> runnable;
+    SmallVector<Execution*, 1> runnable;
     for (auto& execution : executions) {
         if (execution.decision) continue;
         Job& job = *execution.job;

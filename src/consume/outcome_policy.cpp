@@ -1,8 +1,8 @@
 // From a handler's result to the decision that is settled.
 #include "consume/outcome_policy.hpp"
 
+#include "base/one_line.hpp"
 #include "consume/retry_policy.hpp"
-#include "table/one_line.hpp"
 
 #include <algorithm>
 #include <random>

@@ -1,8 +1,8 @@
 // The drain check and the report of rows with invalid ids.
 #include "consume/queue_inspector.hpp"
 
+#include "base/value_conversions.hpp"
 #include "claim/schema_tracker.hpp"
-#include "db/values.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -33,12 +33,12 @@ void QueueInspector::report_invalid_ids(const query::Inputs& inputs) {
     if (queue_.statements.unreadable.empty()) return;
     const auto found = query::ask(queue_.database, queue_.statements.unreadable, inputs);
     if (found.rows() == 0) return;
-    const auto count = db::as_integer(found.at(0, 0)).value_or(0);
+    const auto count = as_integer(found.at(0, 0)).value_or(0);
     if (invalid_ids_reported_.exchange(count) >= count) return;
 
     std::vector<std::string> rowids;
     for (std::size_t i = 0; i < found.rows(); ++i) {
-        if (auto rowid = db::as_text(found.at(i, 1))) rowids.push_back(std::move(*rowid));
+        if (auto rowid = as_text(found.at(i, 1))) rowids.push_back(std::move(*rowid));
     }
     auto text = fmt::format(
         "rows skipped because their id is NULL or neither an integer nor text: {}", count);

@@ -1,7 +1,7 @@
 // The part of a delivery that the scheduler sees.
 #pragma once
 
-#include "db/small_vector.hpp"
+#include "base/small_vector.hpp"
 
 #include <rowq/detail/delivery_state.hpp>
 
@@ -53,6 +53,6 @@ private:
 };
 
 using JobPtr = std::shared_ptr<ScheduledJob>;
-using JobList = db::SmallVector<JobPtr, 1>;
+using JobList = SmallVector<JobPtr, 1>;
 
 } // namespace rowq::detail::consume

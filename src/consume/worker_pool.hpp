@@ -1,7 +1,7 @@
 // The worker threads of one subscription.
 #pragma once
 
-#include "consume/thread_pool.hpp"
+#include "base/thread_pool.hpp"
 
 #include <atomic>
 #include <chrono>

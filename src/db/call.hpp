@@ -1,7 +1,7 @@
 // SQL statements, their parameters and their results.
 #pragma once
 
-#include "db/small_vector.hpp"
+#include "base/small_vector.hpp"
 
 #include <rowq/value.hpp>
 

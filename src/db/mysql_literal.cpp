@@ -1,7 +1,7 @@
 // String literals for MySQL and MariaDB.
 #include "db/mysql_literal.hpp"
 
-#include "db/values.hpp"
+#include "base/value_conversions.hpp"
 
 #include <algorithm>
 

@@ -1,11 +1,11 @@
 // The publisher: inserts all jobs of one push in a single transaction.
+#include "base/value_conversions.hpp"
 #include "db/database.hpp"
 #include "db/fork.hpp"
 #include "db/open_transaction.hpp"
 #include "db/retrying.hpp"
-#include "db/values.hpp"
+#include "notify/notifier.hpp"
 #include "publish/inserts.hpp"
-#include "query/notifier.hpp"
 #include "query/prepared.hpp"
 #include "sql/dialect.hpp"
 #include "table/description.hpp"
@@ -80,7 +80,7 @@ struct PublisherCore::State {
     db::OwningProcess process;
     std::weak_ptr<db::Database> lent; // owned by the broker
     std::shared_ptr<const Clock> clock;
-    std::weak_ptr<query::Notifier> notifier;
+    std::weak_ptr<notify::Notifier> notifier;
     Table table;
     std::string group;
     bool row_mode;
@@ -158,7 +158,7 @@ std::vector<Value> PublisherCore::State::written_columns(std::vector<Value> row)
         auto& value = row.at(member++);
         if (column.generated) continue;
         const auto* text = std::get_if<std::string>(&value);
-        if (column.role == Role::id && text != nullptr && !db::is_text_id(*text))
+        if (column.role == Role::id && text != nullptr && !is_text_id(*text))
             throw Error(ErrorCode::publish, "a text id must be UTF-8 text without zero bytes");
         written.push_back(std::move(value));
     }
@@ -257,7 +257,7 @@ std::vector<db::Call> PublisherCore::Push::calls(std::size_t& next) const {
         if (rows_.options.due_at)
             inputs.due_at = *rows_.options.due_at + std::chrono::microseconds(next);
         rows.push_back(inserts_.one().call(inputs));
-        for (const auto& value : rows.back().parameters) bytes += db::size_of(value);
+        for (const auto& value : rows.back().parameters) bytes += size_of(value);
     }
     // If the last row took the batch over the size limit, it gets its own statement.
     std::vector<db::Call> large;
@@ -275,7 +275,7 @@ std::vector<db::Call> PublisherCore::Push::calls(std::size_t& next) const {
 void PublisherCore::Push::read_ids(db::Results results, std::span<const db::Call> calls) {
     for (std::size_t i = 0; i < results.size(); ++i) {
         const db::Query* const query = calls[i].query;
-        if (query == &id_step_.query()) step_ = db::as_integer(results[i].at(0, 0)).value_or(1);
+        if (query == &id_step_.query()) step_ = as_integer(results[i].at(0, 0)).value_or(1);
         const bool inserts =
             query != &id_step_.query() && (!rows_.last || query != rows_.last->query);
         const std::size_t rows = inserts ? inserts_.rows_of(calls[i]) : 0;
@@ -296,8 +296,8 @@ void PublisherCore::Push::read_ids(db::Results results, std::span<const db::Call
 
 std::optional<Id> PublisherCore::Push::id_of(
     std::size_t row, const db::Call& call, const db::Result& result) const {
-    if (returns_ids()) return row < result.rows() ? db::as_id(result.at(row, 0)) : std::nullopt;
-    if (const auto* const given = inserts_.given_id(call, row)) return db::as_id(*given);
+    if (returns_ids()) return row < result.rows() ? as_id(result.at(row, 0)) : std::nullopt;
+    if (const auto* const given = inserts_.given_id(call, row)) return as_id(*given);
     if (result.rows() == 0) return std::nullopt;
     const std::uint64_t id =
         read_unsigned(result.at(0, 0)) + row * static_cast<std::uint64_t>(step_);

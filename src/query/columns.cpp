@@ -1,5 +1,5 @@
 // Converts column values to the C++ types that handlers take; see <rowq/detail/columns.hpp>.
-#include "db/values.hpp"
+#include "base/value_conversions.hpp"
 
 #include <rowq/detail/columns.hpp>
 
@@ -31,10 +31,10 @@ std::string_view payload_bytes(const Value& payload) {
 }
 
 std::int64_t read_integer(const Value& value) {
-    return required(db::as_integer(value), value, "an integer");
+    return required(as_integer(value), value, "an integer");
 }
 std::uint64_t read_unsigned(const Value& value) {
-    if (const auto number = db::as_integer(value); number && *number >= 0)
+    if (const auto number = as_integer(value); number && *number >= 0)
         return static_cast<std::uint64_t>(*number);
     std::uint64_t number = 0;
     const auto* text = std::get_if<std::string>(&value); // values from 2^63 arrive as text
@@ -44,19 +44,19 @@ std::uint64_t read_unsigned(const Value& value) {
         std::from_chars(text->data(), end, number) == std::from_chars_result{end, std::errc{}};
     return required(whole ? std::optional(number) : std::nullopt, value, "a non-negative integer");
 }
-double read_double(const Value& value) { return required(db::as_double(value), value, "a number"); }
-bool read_bool(const Value& value) { return required(db::as_bool(value), value, "a bool"); }
+double read_double(const Value& value) { return required(as_double(value), value, "a number"); }
+bool read_bool(const Value& value) { return required(as_bool(value), value, "a bool"); }
 std::string read_text(Value& value) {
     if (auto* text = std::get_if<std::string>(&value)) return std::move(*text);
-    return required(db::as_text(value), value, "text");
+    return required(as_text(value), value, "text");
 }
 // A date without a time is read as midnight UTC.
 Timestamp read_timestamp(const Value& value) {
     constexpr std::size_t date = 10;
     const auto* text = std::get_if<std::string>(&value);
     if (text != nullptr && text->size() == date)
-        return required(db::parse_timestamp(*text + " 00:00:00"), value, "a timestamp");
-    return required(db::as_timestamp(value), value, "a timestamp");
+        return required(parse_timestamp(*text + " 00:00:00"), value, "a timestamp");
+    return required(as_timestamp(value), value, "a timestamp");
 }
 
 Bytes read_bytes(Value& value) {

@@ -1,7 +1,7 @@
 // Binds statement parameters and decodes claimed rows.
 #include "query/prepared.hpp"
 
-#include "db/values.hpp"
+#include "base/value_conversions.hpp"
 
 #include <rowq/error.hpp>
 
@@ -81,14 +81,14 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
 
 // Reads an invalid attempt counter as 1, so that the job can still run.
 int read_attempt(const Value& value) {
-    const auto attempt = db::as_integer(value).value_or(1);
+    const auto attempt = as_integer(value).value_or(1);
     if (attempt < 1) return 1;
     return attempt > std::numeric_limits<int>::max() ? std::numeric_limits<int>::max()
                                                      : static_cast<int>(attempt);
 }
 
 void read_id(ClaimedRow& row, const Value& value) {
-    auto id = db::as_id(value);
+    auto id = as_id(value);
     row.has_id = id.has_value();
     if (id) row.content.id = std::move(*id);
 }
@@ -101,20 +101,20 @@ void read_output(ClaimedRow& row, sql::Output output, Value& value) {
         row.content.lease_expired = !std::holds_alternative<Null>(value);
         if (row.content.lease_expired) row.content.attempt = read_attempt(value);
         break;
-    case sql::Output::token: row.token = db::as_timestamp(value); break;
+    case sql::Output::token: row.token = as_timestamp(value); break;
     case sql::Output::headers:
-        if (auto text = db::as_text(value)) row.content.headers = std::move(*text);
+        if (auto text = as_text(value)) row.content.headers = std::move(*text);
         break;
     case sql::Output::payload: row.content.payload = std::move(value); break;
     case sql::Output::data: row.content.row.push_back(std::move(value)); break;
     case sql::Output::lock:
         if (!std::holds_alternative<Null>(value)) row.lock = std::move(value);
         break;
-    case sql::Output::key: row.key = db::as_text(value).value_or(""); break;
-    case sql::Output::group: row.content.queue = db::as_text(value).value_or(""); break;
-    case sql::Output::partition_key: row.content.partition_key = db::as_text(value); break;
-    case sql::Output::awaited: row.awaited = db::as_text(value).value_or(""); break;
-    case sql::Output::seen: row.seen = db::as_integer(value).value_or(0); break;
+    case sql::Output::key: row.key = as_text(value).value_or(""); break;
+    case sql::Output::group: row.content.queue = as_text(value).value_or(""); break;
+    case sql::Output::partition_key: row.content.partition_key = as_text(value); break;
+    case sql::Output::awaited: row.awaited = as_text(value).value_or(""); break;
+    case sql::Output::seen: row.seen = as_integer(value).value_or(0); break;
     case sql::Output::priority: row.priority = std::move(value); break;
     case sql::Output::retry_after: row.retry_after = std::move(value); break;
     case sql::Output::version: row.version = std::move(value); break;
@@ -177,7 +177,7 @@ Position position_of(const sql::Statement& statement, const db::Result& result, 
         const Value& value = result.at(row, i);
         if (statement.outputs[i] == sql::Output::priority) place.priority = value;
         if (statement.outputs[i] == sql::Output::retry_after) place.retry_after = value;
-        if (statement.outputs[i] == sql::Output::id) place.id = db::as_id(value).value_or(Id{});
+        if (statement.outputs[i] == sql::Output::id) place.id = as_id(value).value_or(Id{});
     }
     return place;
 }

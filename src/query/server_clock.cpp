@@ -1,7 +1,7 @@
 // Tracks the server's time as a measured offset from this host's time since boot.
 #include "query/server_clock.hpp"
 
-#include "db/values.hpp"
+#include "base/value_conversions.hpp"
 #include "query/prepared.hpp"
 #include "sql/dialect.hpp"
 
@@ -80,7 +80,7 @@ void ServerClock::measure() const {
     for (int i = 0; i < questions; ++i) {
         const auto results = database->read(calls, {.answer = max_answer});
         const auto here = since_boot();
-        const auto server = db::as_timestamp(results.front().at(0, 0)).value();
+        const auto server = as_timestamp(results.front().at(0, 0)).value();
         boot = std::max(boot, std::optional(server.time_since_epoch() - here));
     }
     boot_ = *boot;

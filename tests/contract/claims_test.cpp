@@ -1,5 +1,5 @@
 // Which jobs are claimed, in what order, and how many at a time.
-#include "ops/inspect.hpp"
+#include "admin/inspect.hpp"
 #include "support/matrix.hpp"
 
 #include <rowq/json.hpp>
@@ -74,7 +74,7 @@ TEST_P(Claims, treat_null_retry_after_as_due) {
         const auto table = describe(strategy(), {.priority = priority}, "undated");
         const detail::Table described(table.description());
         const auto opened = detail::db::open_database(database().url(), {});
-        const auto groups = detail::ops::StatsReader(*opened, described).read(Clock().now());
+        const auto groups = detail::admin::StatsReader(*opened, described).read(Clock().now());
         ASSERT_EQ(groups.size(), 1U);
         EXPECT_EQ(groups[0].due, 3);
         EXPECT_EQ(groups[0].delayed, 1);

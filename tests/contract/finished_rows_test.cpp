@@ -1,6 +1,6 @@
 // With the recommended indexes, claims and polls read neither finished rows nor the whole backlog.
+#include "base/value_conversions.hpp"
 #include "claim/preflight/startup_checks.hpp"
-#include "db/values.hpp"
 #include "support/matrix.hpp"
 #include "support/sqlite_steps.hpp"
 

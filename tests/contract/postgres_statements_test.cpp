@@ -3,8 +3,8 @@
 
 #if ROWQ_WITH_POSTGRES
 
+#include "admin/inspect.hpp"
 #include "db/prepared_statements.hpp"
-#include "ops/inspect.hpp"
 
 #include <limits>
 
@@ -78,10 +78,10 @@ TEST_F(PostgresStatements, cache_keeps_the_most_recently_used) {
 
 TEST_F(PostgresStatements, repeated_list_calls_reuse_one_statement) {
     const detail::Table table(detail::sql::init_description({}));
-    detail::ops::init(*database, {});
+    detail::admin::init(*database, {});
     const auto kept = [&] { return run("SELECT count(*) FROM pg_prepared_statements").at(0, 0); };
     const auto list_once = [&] {
-        EXPECT_TRUE(detail::ops::list(*database, table, {"", "", 20}, Timestamp{}).empty());
+        EXPECT_TRUE(detail::admin::list(*database, table, {"", "", 20}, Timestamp{}).empty());
     };
     list_once();
     connection.reset();

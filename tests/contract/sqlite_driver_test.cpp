@@ -1,7 +1,7 @@
 // The SQLite driver: opening, values, statements, reads.
+#include "admin/inspect.hpp"
 #include "db/sqlite/database.hpp"
 #include "db/sqlite/file.hpp"
-#include "ops/inspect.hpp"
 #include "support/sqlite_files.hpp"
 
 #include <gtest/gtest.h>
@@ -190,9 +190,9 @@ TEST_P(SqliteDriver, runs_more_statements_than_the_cache_holds) {
 
 TEST_P(SqliteDriver, repeated_list_calls_reuse_one_statement) {
     const detail::Table table(detail::sql::init_description({}));
-    detail::ops::init(*database, {});
+    detail::admin::init(*database, {});
     const auto list_once = [&] {
-        EXPECT_TRUE(detail::ops::list(*database, table, {"", "", 20}, Timestamp{}).empty());
+        EXPECT_TRUE(detail::admin::list(*database, table, {"", "", 20}, Timestamp{}).empty());
     };
     list_once();
     const auto before = sqlite3_memory_used();

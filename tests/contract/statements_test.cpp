@@ -1,5 +1,5 @@
 // Runs the generated SQL on real servers without a broker, to check its syntax and effects.
-#include "db/values.hpp"
+#include "base/value_conversions.hpp"
 #include "support/described_tables.hpp"
 #include "support/job_table.hpp"
 #include "support/required.hpp"
@@ -266,8 +266,8 @@ TEST_P(StatementsThatTell, renew_extends_only_leases_still_held) {
     const std::vector<Id> names{
         std::string("gone"), std::string("c"), std::string("b\"\\,{}"), std::string("a")};
     const std::string ids = dialect().list_of(names);
-    const std::string tokens = dialect().list_of(
-        names, std::vector<Timestamp>(4, detail::db::parse_timestamp(token).value()));
+    const std::string tokens =
+        dialect().list_of(names, std::vector<Timestamp>(4, detail::parse_timestamp(token).value()));
     const std::string expiry = "2026-01-01 12:02:00.000000";
     auto renewed = run(
         s.renew, {{Parameter::ids, ids}, {Parameter::tokens, tokens}, {Parameter::expiry, expiry}});

@@ -1,6 +1,6 @@
 // Timestamps and durations: parsing agrees with the C library, and formatting round-trips.
+#include "base/value_conversions.hpp"
 #include "common.hpp"
-#include "db/values.hpp"
 #include "fuzz.hpp"
 
 #include <ctime>

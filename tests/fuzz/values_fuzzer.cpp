@@ -1,8 +1,8 @@
 // Value encoding: values round-trip, and decoders reject malformed content with a typed error.
+#include "base/value_conversions.hpp"
 #include "db/mysql/text.hpp"
 #include "db/postgres/types.hpp"
 #include "db/postgres/values.hpp"
-#include "db/values.hpp"
 #include "fuzz.hpp"
 
 #include <rowq/error.hpp>

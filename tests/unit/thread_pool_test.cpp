@@ -1,5 +1,5 @@
 // Tests the thread pool that the workers of all subscriptions share.
-#include "consume/thread_pool.hpp"
+#include "base/thread_pool.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // Value conversions are exact or return nullopt.
+#include "base/value_conversions.hpp"
 #include "db/call.hpp"
-#include "db/values.hpp"
 
 #include <gtest/gtest.h>
 
@@ -18,7 +18,7 @@
 namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
-using namespace detail::db;
+using namespace detail;
 
 constexpr Timestamp at(
     int year, unsigned month, unsigned day, std::chrono::microseconds time = 0us) {

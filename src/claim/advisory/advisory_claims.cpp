@@ -2,13 +2,13 @@
 // its key. No transaction stays open.
 #include "claim/advisory/advisory_claims.hpp"
 
+#include "base/value_conversions.hpp"
 #include "claim/in_flight_locks.hpp"
 #include "claim/session.hpp"
 #include "claim/settle/settlement.hpp"
 #include "claim/skipped_rows.hpp"
 #include "claim/unclaimable_rows.hpp"
 #include "db/retrying.hpp"
-#include "db/values.hpp"
 #include "sql/custom_sql.hpp"
 
 #include <algorithm>
@@ -84,7 +84,7 @@ private:
     [[nodiscard]] std::optional<ClaimedRow> take_first_free(
         const Begun& begun, db::Connection& connection, std::optional<ClaimedRow> found,
         const std::stop_token& stop, bool& passed_over);
-    using Calls = db::SmallVector<db::Call, 5>;
+    using Calls = SmallVector<db::Call, 5>;
     [[nodiscard]] std::int64_t first_limit() const noexcept {
         return queue_.statements.before_claim.empty() ? first_look : min_look;
     }
@@ -166,7 +166,7 @@ void AdvisoryClaims::release_key(db::Connection& connection, const Value& lock) 
 
 // `results` starts with the result of the unlock statement.
 bool AdvisoryClaims::is_unlocked(const db::Results& results) const {
-    return !has_custom_unlock() || db::as_integer(results.front().at(0, 0)) == 1;
+    return !has_custom_unlock() || as_integer(results.front().at(0, 0)) == 1;
 }
 
 void AdvisoryClaims::close_after_failed_unlock(WatchedSession& session, const Id& id) const {

@@ -1,7 +1,7 @@
 // Iterates over FIFO groups from the cursor to the last group, then wraps around to the first.
 #include "claim/fifo/round_robin_cursor.hpp"
 
-#include "db/values.hpp"
+#include "base/value_conversions.hpp"
 
 #include <cstdint>
 
@@ -17,14 +17,14 @@ std::vector<std::string> RoundRobinCursor::Way::next(std::size_t n) {
         const auto found = ask_(round_.look(behind_, n));
         std::vector<std::string> groups;
         for (const Value& value : found.values) {
-            behind_ = db::as_text(value).value_or("");
+            behind_ = as_text(value).value_or("");
             if (seen_.insert(*behind_).second) groups.push_back(*behind_);
         }
         if (!groups.empty() || found.rows() > 0) return groups;
         if (!statements.last_group.empty()) {
             const auto last = ask_(statements.last_group.call(round_.inputs(behind_, n)));
             if (last.rows() > 0) {
-                behind_ = db::as_text(last.at(0, 0)).value_or("");
+                behind_ = as_text(last.at(0, 0)).value_or("");
                 continue;
             }
         }

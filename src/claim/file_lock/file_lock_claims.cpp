@@ -101,7 +101,7 @@ private:
     [[nodiscard]] Position hold(
         db::Result& page, std::size_t& row, Wanted wanted, Claimed& claimed, HeldCandidates& held);
     [[nodiscard]] Holding hold(const ClaimedRow& candidate, bool& blocked);
-    void keep(HeldCandidates& held, db::SmallVector<std::unique_ptr<Held>, 1>& rows) const;
+    void keep(HeldCandidates& held, SmallVector<std::unique_ptr<Held>, 1>& rows) const;
     void take(std::span<HeldCandidate> held);
     void take_together(std::span<HeldCandidate> held);
     void look_again(std::span<HeldCandidate> held, const Ask& ask) const;
@@ -220,8 +220,7 @@ Position FileLockClaims::hold(
     return place_of(last_is_held ? held.back().row : last);
 }
 
-void FileLockClaims::keep(
-    HeldCandidates& held, db::SmallVector<std::unique_ptr<Held>, 1>& rows) const {
+void FileLockClaims::keep(HeldCandidates& held, SmallVector<std::unique_ptr<Held>, 1>& rows) const {
     for (auto& [row, holding, due, kept] : held) {
         if (!due) continue;
         if (!queue_.group.empty()) row.content.queue = queue_.group;

@@ -1,8 +1,8 @@
 // Tracks the state and renewal schedule of active leases, without I/O, threads or a clock.
 #pragma once
 
+#include "base/small_vector.hpp"
 #include "claim/cancellation.hpp"
-#include "db/small_vector.hpp"
 
 #include <rowq/value.hpp>
 
@@ -41,7 +41,7 @@ public:
         std::shared_ptr<Cancellation> signal;
     };
 
-    using Tokens = db::SmallVector<Timestamp, 2>;
+    using Tokens = SmallVector<Timestamp, 2>;
 
     // `entries` allocates the lease records, which are created and destroyed for every job.
     explicit LeaseTable(

@@ -1,9 +1,9 @@
 // The startup checks of a subscription and their error messages.
 #include "claim/preflight/startup_checks.hpp"
 
+#include "base/value_conversions.hpp"
 #include "claim/custom_statements.hpp"
 #include "claim/schema_tracker.hpp"
-#include "db/values.hpp"
 #include "sql/custom_sql.hpp"
 
 #include <rowq/table.hpp>
@@ -124,7 +124,7 @@ std::vector<std::string> texts_of(
     std::vector<std::string> texts;
     if (statement.empty()) return texts;
     for (const auto& text : ask(database, statement, request).values)
-        texts.push_back(db::as_text(text).value_or(""));
+        texts.push_back(as_text(text).value_or(""));
     return texts;
 }
 
@@ -299,7 +299,7 @@ void check_clock(
     if ((!lease && !request.table.has(Role::retry_after)) || statement.empty()) return;
     const auto result = ask(database, statement, request);
     const auto after = clock.now();
-    const auto server = result.rows() == 1 ? db::as_timestamp(result.at(0, 0)) : std::nullopt;
+    const auto server = result.rows() == 1 ? as_timestamp(result.at(0, 0)) : std::nullopt;
     if (!server) return;
     const auto limit = lease ? request.lease / 4 : max_skew;
     if (*server >= before - limit && *server <= after + limit) return;
@@ -322,11 +322,11 @@ std::vector<std::string> time_limits(
     if (statement.empty()) return found;
     const auto result = ask(database, statement, request);
     for (std::size_t row = 0; row < result.rows(); ++row) {
-        const auto name = db::as_text(result.at(row, 0)).value_or("");
+        const auto name = as_text(result.at(row, 0)).value_or("");
         found.push_back(fmt::format(
             "{} is {}: if a handler runs longer, the server closes its session and the job "
             "is redelivered; set it to 0 for rowq's user, or use the lease strategy",
-            name, db::as_text(result.at(row, 1)).value_or("")));
+            name, as_text(result.at(row, 1)).value_or("")));
     }
     return found;
 }

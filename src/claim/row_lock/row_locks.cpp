@@ -1,8 +1,8 @@
 // Chooses and runs the statements that lock due rows.
 #include "claim/row_lock/row_locks.hpp"
 
+#include "base/value_conversions.hpp"
 #include "db/retrying.hpp"
-#include "db/values.hpp"
 
 #include <array>
 #include <span>
@@ -128,7 +128,7 @@ RowLocks::Rows RowLocks::read(db::Results& results, Begun& begun, bool everywher
     Rows rows;
     if (queue_.statements.claims_found_groups && everywhere)
         round_.came_to(
-            results.front().rows() > 0 ? db::as_text(results.front().at(0, 0)) : std::nullopt);
+            results.front().rows() > 0 ? as_text(results.front().at(0, 0)) : std::nullopt);
     for (std::size_t i = 0; i < found.rows(); ++i) {
         auto row = read_claimed(queue_.statements.claim.statement(), found, i);
         if (!queue_.group.empty()) row.content.queue = queue_.group;

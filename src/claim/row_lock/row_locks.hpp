@@ -16,7 +16,7 @@ namespace rowq::detail::claim {
 class RowLocks {
 public:
     using Begun = SharedClaimCursor::Begun;
-    using Rows = db::SmallVector<ClaimedRow, 1>;
+    using Rows = SmallVector<ClaimedRow, 1>;
 
     explicit RowLocks(const Queue& queue) : queue_(queue) {}
 

@@ -42,7 +42,7 @@ private:
 
 // The statements of one settlement, in order. Empty for a retry that only has to release a lock.
 // `token` applies to the lease strategy only.
-using SettlementCalls = db::SmallVector<db::Call, 2>;
+using SettlementCalls = SmallVector<db::Call, 2>;
 [[nodiscard]] SettlementCalls settlement_calls(
     const Queue& queue, const Content& content, const Settlement& settlement,
     std::optional<Timestamp> token = std::nullopt);

@@ -1,8 +1,8 @@
 // Statements whose values are sent to MySQL or MariaDB as server-side parameters.
 #include "db/mysql/bound_statements.hpp"
 
+#include "base/value_conversions.hpp"
 #include "db/mysql/text.hpp"
-#include "db/values.hpp"
 
 #include <fmt/format.h>
 

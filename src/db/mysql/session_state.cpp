@@ -1,10 +1,10 @@
 // Keeps a handler's MySQL session state away from rowq's statements and from the next job.
 #include "db/mysql/session_state.hpp"
 
+#include "base/value_conversions.hpp"
 #include "db/mysql/connect.hpp"
 #include "db/mysql/connection.hpp"
 #include "db/mysql/text.hpp"
-#include "db/values.hpp"
 
 #include <fmt/format.h>
 

@@ -1,8 +1,8 @@
 // Scans MySQL statements, substitutes their parameters and decodes text results.
 #include "db/mysql/text.hpp"
 
+#include "base/value_conversions.hpp"
 #include "db/mysql_literal.hpp"
-#include "db/values.hpp"
 
 #include <rowq/error.hpp>
 

@@ -1,9 +1,9 @@
 // Queries the server for sessions that wait for a lock.
 #include "db/postgres/lock_monitor.hpp"
 
+#include "base/value_conversions.hpp"
 #include "db/postgres/connect.hpp"
 #include "db/postgres/connection.hpp"
-#include "db/values.hpp"
 
 #include <algorithm>
 #include <array>

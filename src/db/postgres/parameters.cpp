@@ -1,7 +1,7 @@
 // Encodes statement parameters for libpq.
+#include "base/value_conversions.hpp"
 #include "db/postgres/types.hpp"
 #include "db/postgres/values.hpp"
-#include "db/values.hpp"
 
 #include <rowq/error.hpp>
 

@@ -1,9 +1,9 @@
 // Keeps a handler's PostgreSQL session state away from rowq's statements and from the next job.
 #include "db/postgres/session_state.hpp"
 
+#include "base/value_conversions.hpp"
 #include "db/postgres/connection.hpp"
 #include "db/postgres/settings.hpp"
-#include "db/values.hpp"
 
 #include <fmt/format.h>
 

@@ -1,8 +1,8 @@
 // Decodes column values from PostgreSQL's binary and text formats.
 #include "db/postgres/values.hpp"
 
+#include "base/value_conversions.hpp"
 #include "db/postgres/types.hpp"
-#include "db/values.hpp"
 
 #include <rowq/error.hpp>
 

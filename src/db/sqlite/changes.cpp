@@ -1,7 +1,7 @@
 // Detects external commits to an SQLite file with inotify.
 #include "db/sqlite/changes.hpp"
 
-#include "db/values.hpp"
+#include "base/value_conversions.hpp"
 
 #include <rowq/error.hpp>
 

@@ -1,7 +1,7 @@
 // Implements rowq_is_id(), needed because SQLite enforces neither column types nor text encoding.
 #include "db/sqlite/functions.hpp"
 
-#include "db/values.hpp"
+#include "base/value_conversions.hpp"
 
 #include <sqlite3.h>
 

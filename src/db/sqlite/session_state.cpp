@@ -1,8 +1,8 @@
 // Keeps a handler's SQLite connection state away from rowq's statements and from the next job.
 #include "db/sqlite/session_state.hpp"
 
+#include "base/value_conversions.hpp"
 #include "db/sqlite/connection.hpp"
-#include "db/values.hpp"
 
 #include <fmt/format.h>
 #include <sqlite3.h>

@@ -1,7 +1,7 @@
 // Binds SQLite parameters and reads result columns.
 #include "db/sqlite/values.hpp"
 
-#include "db/values.hpp"
+#include "base/value_conversions.hpp"
 
 #include <rowq/error.hpp>
 

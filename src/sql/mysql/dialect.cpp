@@ -1,7 +1,7 @@
 // The MySQL and MariaDB dialect. The SQL assumes a session in which || concatenates and a backslash
 // in a string is an ordinary character.
+#include "base/value_conversions.hpp"
 #include "db/mysql_literal.hpp"
-#include "db/values.hpp"
 #include "sql/mysql/catalog.hpp"
 #include "sql/mysql/claim.hpp"
 #include "sql/sql_builder.hpp"
@@ -128,7 +128,7 @@ std::string Mysql::list_of(std::span<const Id> ids, std::span<const Timestamp> t
     for (std::size_t i = 0; i < ids.size(); ++i) {
         list += list.empty() ? "(" : ",(";
         append_id(list, ids[i]);
-        const auto token = db::timestamp_text(tokens[i]);
+        const auto token = timestamp_text(tokens[i]);
         list.append(",'").append(token.data(), token.size()).append("')");
     }
     return list.empty() ? "(NULL,NULL)" : list;

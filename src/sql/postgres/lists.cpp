@@ -1,7 +1,7 @@
 // Formats PostgreSQL array literals such as {1,2} and {"a","b"}.
 #include "sql/postgres/lists.hpp"
 
-#include "db/values.hpp"
+#include "base/value_conversions.hpp"
 
 #include <fmt/format.h>
 
@@ -34,7 +34,7 @@ std::string postgres_list(std::span<const Timestamp> tokens) {
     std::optional<Timestamp> last;
     for (const Timestamp token : tokens) {
         if (token != last) {
-            const auto text = db::timestamp_text(token);
+            const auto text = timestamp_text(token);
             element.assign("\"").append(text.begin(), text.end()).append("Z\"");
             last = token;
         }

@@ -1,5 +1,5 @@
 // The SQLite dialect. Needs version 3.37 for 64-bit change counts (and 3.35 for RETURNING).
-// Timestamps are stored as text in the format of db/values.hpp.
+// Timestamps are stored as text in the format of base/value_conversions.hpp.
 #include "sql/sql_builder.hpp"
 #include "sql/sqlite/catalog.hpp"
 #include "sql/sqlite/claim.hpp"

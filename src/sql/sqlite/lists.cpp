@@ -1,7 +1,7 @@
 // Formats JSON arrays such as [1,"a"]. Integers are unquoted because 1 and '1' differ in SQLite.
 #include "sql/sqlite/lists.hpp"
 
-#include "db/values.hpp"
+#include "base/value_conversions.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -17,7 +17,7 @@ std::string sqlite_list(std::span<const Id> ids) {
 std::string sqlite_list(std::span<const Timestamp> tokens) {
     nlohmann::json::array_t list;
     list.reserve(tokens.size());
-    for (const auto token : tokens) list.emplace_back(db::format_timestamp(token));
+    for (const auto token : tokens) list.emplace_back(format_timestamp(token));
     return nlohmann::json(std::move(list)).dump();
 }
 

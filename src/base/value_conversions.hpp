@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-namespace rowq::detail::db {
+namespace rowq::detail {
 
 // A UTC timestamp such as "2026-11-30 15:04:05.123456". The fixed width makes text order match time
 // order.
@@ -40,4 +40,4 @@ using TimestampText = std::array<char, 26>;
 // Validates per RFC 3629: no overlong encodings, surrogates or code points above U+10FFFF.
 [[nodiscard]] bool is_utf8(std::string_view text);
 
-} // namespace rowq::detail::db
+} // namespace rowq::detail

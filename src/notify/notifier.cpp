@@ -1,5 +1,5 @@
 // The Notifier's background thread, which coalesces and sends notifications.
-#include "query/notifier.hpp"
+#include "notify/notifier.hpp"
 
 #include "sql/dialect.hpp"
 
@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-namespace rowq::detail::query {
+namespace rowq::detail::notify {
 
 namespace {
 
@@ -55,7 +55,7 @@ void Notifier::announce(std::string_view table, std::string_view group) {
 std::optional<db::Call> Notifier::announcement(
     std::string_view table, std::string_view group) const {
     if (statement_.empty()) return std::nullopt;
-    Inputs inputs;
+    query::Inputs inputs;
     inputs.channel = channel_of(table);
     inputs.group = std::string(group.size() > max_group ? "" : group);
     return statement_.call(inputs);
@@ -74,7 +74,7 @@ void Notifier::run(const std::stop_token& stop) {
 
 void Notifier::send(const Queues& queues) noexcept try {
     std::vector<db::Call> calls;
-    Inputs inputs;
+    query::Inputs inputs;
     for (const auto& [channel, group] : queues) {
         inputs.channel = channel;
         inputs.group = group;
@@ -85,4 +85,4 @@ void Notifier::send(const Queues& queues) noexcept try {
     return;
 }
 
-} // namespace rowq::detail::query
+} // namespace rowq::detail::notify

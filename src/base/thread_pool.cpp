@@ -1,10 +1,10 @@
 // Starts a thread whenever no idle one is available, so a task never waits for another task.
-#include "consume/thread_pool.hpp"
+#include "base/thread_pool.hpp"
 
 #include <chrono>
 #include <utility>
 
-namespace rowq::detail::consume {
+namespace rowq::detail {
 
 namespace {
 
@@ -58,4 +58,4 @@ void ThreadPool::serve(Place self) {
     if (before.joinable()) before.join();
 }
 
-} // namespace rowq::detail::consume
+} // namespace rowq::detail

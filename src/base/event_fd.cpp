@@ -1,5 +1,5 @@
-// Implements StopEvent with an eventfd and poll().
-#include "broker/stop_event.hpp"
+// Implements EventFd with an eventfd and poll().
+#include "base/event_fd.hpp"
 
 #include <rowq/error.hpp>
 
@@ -11,21 +11,21 @@
 #include <array>
 #include <cstdint>
 
-namespace rowq::detail::broker {
+namespace rowq::detail {
 
-StopEvent::StopEvent() : event_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
+EventFd::EventFd() : event_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
     if (event_ < 0)
         throw Error(ErrorCode::connect, "out of file descriptors: raise the limit (ulimit -n)");
 }
 
-StopEvent::~StopEvent() { close(event_); }
+EventFd::~EventFd() { close(event_); }
 
-void StopEvent::set() noexcept {
+void EventFd::set() noexcept {
     const std::uint64_t one = 1;
     [[maybe_unused]] const auto written = write(event_, &one, sizeof one);
 }
 
-bool StopEvent::wait(int descriptor, Time until) const noexcept {
+bool EventFd::wait(int descriptor, Time until) const noexcept {
     using std::chrono::milliseconds;
     const auto left = std::chrono::ceil<milliseconds>(until - Time::clock::now());
     std::array<pollfd, 2> sources{{{event_, POLLIN, 0}, {descriptor, POLLIN, 0}}};
@@ -33,4 +33,4 @@ bool StopEvent::wait(int descriptor, Time until) const noexcept {
     return sources[1].revents != 0;
 }
 
-} // namespace rowq::detail::broker
+} // namespace rowq::detail

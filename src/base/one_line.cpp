@@ -1,5 +1,5 @@
 // Sanitizes external text for log and error messages.
-#include "table/one_line.hpp"
+#include "base/one_line.hpp"
 
 namespace rowq::detail {
 

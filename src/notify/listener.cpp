@@ -1,7 +1,7 @@
 // The LISTEN connection: probing, heartbeats and reconnection.
-#include "broker/listener.hpp"
+#include "notify/listener.hpp"
 
-#include "query/notifier.hpp"
+#include "notify/notifier.hpp"
 
 #include <fmt/format.h>
 
@@ -10,7 +10,7 @@
 #include <random>
 #include <utility>
 
-namespace rowq::detail::broker {
+namespace rowq::detail::notify {
 
 namespace {
 
@@ -141,4 +141,4 @@ bool Listener::wake(const std::vector<db::Notification>& heard) const {
     return itself;
 }
 
-} // namespace rowq::detail::broker
+} // namespace rowq::detail::notify

@@ -14,7 +14,7 @@
 #include <set>
 #include <string>
 
-namespace rowq::detail::ops {
+namespace rowq::detail::admin {
 
 inline constexpr std::int64_t no_limit = std::numeric_limits<std::int64_t>::max();
 
@@ -46,4 +46,4 @@ std::int64_t redrive(
     db::Database& database, const Table& table, const Redrive& redrive, Timestamp now,
     const Progress& progress);
 
-} // namespace rowq::detail::ops
+} // namespace rowq::detail::admin

@@ -1,5 +1,5 @@
 // Lossless conversions of column values.
-#include "db/values.hpp"
+#include "base/value_conversions.hpp"
 
 #include <algorithm>
 #include <array>
@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-namespace rowq::detail::db {
+namespace rowq::detail {
 
 namespace {
 
@@ -302,4 +302,4 @@ bool is_utf8(std::string_view text) {
     return true;
 }
 
-} // namespace rowq::detail::db
+} // namespace rowq::detail

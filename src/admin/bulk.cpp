@@ -1,9 +1,9 @@
 // Purge and redrive in one pass: reads matching ids without locks, then locks and changes the rows
 // in batches.
-#include "ops/bulk.hpp"
+#include "admin/bulk.hpp"
 
+#include "base/value_conversions.hpp"
 #include "db/retrying.hpp"
-#include "db/values.hpp"
 #include "query/prepared.hpp"
 #include "sql/dialect.hpp"
 #include "sql/sql_builder.hpp"
@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-namespace rowq::detail::ops {
+namespace rowq::detail::admin {
 
 namespace {
 
@@ -27,7 +27,7 @@ constexpr std::size_t changed_at_once = 1'000;
 std::vector<Id> read_ids(const db::Result& result) {
     std::vector<Id> ids;
     for (std::size_t i = 0; i < result.rows(); ++i) {
-        if (auto id = db::as_id(result.at(i, 0))) ids.push_back(std::move(*id));
+        if (auto id = as_id(result.at(i, 0))) ids.push_back(std::move(*id));
     }
     return ids;
 }
@@ -207,4 +207,4 @@ std::int64_t redrive(
     });
 }
 
-} // namespace rowq::detail::ops
+} // namespace rowq::detail::admin

@@ -13,7 +13,7 @@
 #include <thread>
 #include <utility>
 
-namespace rowq::detail::query {
+namespace rowq::detail::notify {
 
 // Returns the table's notification channel: its name without the schema.
 [[nodiscard]] std::string channel_of(std::string_view table);
@@ -48,7 +48,7 @@ private:
     void send(const Queues& queues) noexcept;
 
     db::Database& database_;
-    Prepared statement_;
+    query::Prepared statement_;
     std::mutex mutex_;
     std::condition_variable_any arrived_;
     Queues waiting_;
@@ -56,4 +56,4 @@ private:
     std::jthread thread_; // started by the first announce()
 };
 
-} // namespace rowq::detail::query
+} // namespace rowq::detail::notify

@@ -1,7 +1,7 @@
 // Receives notifications (LISTEN/NOTIFY) about jobs that other processes have published.
 #pragma once
 
-#include "broker/stop_event.hpp"
+#include "base/event_fd.hpp"
 #include "db/database.hpp"
 #include "query/prepared.hpp"
 #include "sql/dialect.hpp"
@@ -18,7 +18,7 @@
 #include <thread>
 #include <vector>
 
-namespace rowq::detail::broker {
+namespace rowq::detail::notify {
 
 // Uses one connection and one thread for all tables of a broker. Reconnects immediately after a
 // disconnect, then with backoff. After reconnecting it wakes all subscriptions, because
@@ -56,8 +56,8 @@ private:
     Reports reports_;
     std::chrono::milliseconds pause_{0}; // reconnect backoff; reset when a probe arrives
     std::size_t missed_probes_ = 0;      // consecutive probes that did not arrive
-    StopEvent stopped_;
+    EventFd stopped_;
     std::jthread thread_; // declared last, because it uses the other members
 };
 
-} // namespace rowq::detail::broker
+} // namespace rowq::detail::notify

@@ -1,7 +1,7 @@
 // Queue statistics, job listings and creation of the recommended table.
-#include "ops/inspect.hpp"
+#include "admin/inspect.hpp"
 
-#include "db/values.hpp"
+#include "base/value_conversions.hpp"
 
 #include <rowq/error.hpp>
 
@@ -9,7 +9,7 @@
 #include <chrono>
 #include <thread>
 
-namespace rowq::detail::ops {
+namespace rowq::detail::admin {
 
 namespace {
 
@@ -27,7 +27,7 @@ db::Result ask(
     }
 }
 
-std::int64_t number(const Value& value) { return db::as_integer(value).value_or(0); }
+std::int64_t number(const Value& value) { return as_integer(value).value_or(0); }
 
 const sql::Dialect& dialect_for(db::Database& database) {
     return sql::dialect_for(database.kind());
@@ -43,9 +43,9 @@ std::vector<QueueStats> StatsReader::read(Timestamp now) {
     std::vector<QueueStats> groups;
     for (std::size_t i = 0; i < result.rows(); ++i) {
         groups.push_back(
-            {db::as_text(result.at(i, 0)).value_or(""), number(result.at(i, 1)),
-             number(result.at(i, 2)), db::as_integer(result.at(i, 3)), number(result.at(i, 4)),
-             db::as_timestamp(result.at(i, 5))});
+            {as_text(result.at(i, 0)).value_or(""), number(result.at(i, 1)),
+             number(result.at(i, 2)), as_integer(result.at(i, 3)), number(result.at(i, 4)),
+             as_timestamp(result.at(i, 5))});
     }
     return groups;
 }
@@ -57,9 +57,9 @@ std::vector<ListedRow> list(
     std::vector<ListedRow> rows;
     for (std::size_t i = 0; i < result.rows(); ++i) {
         rows.push_back(
-            {db::as_id(result.at(i, 0)), db::as_text(result.at(i, 1)).value_or(""),
-             db::as_text(result.at(i, 2)).value_or(""), db::as_integer(result.at(i, 3)),
-             db::as_timestamp(result.at(i, 4)), db::as_text(result.at(i, 5))});
+            {as_id(result.at(i, 0)), as_text(result.at(i, 1)).value_or(""),
+             as_text(result.at(i, 2)).value_or(""), as_integer(result.at(i, 3)),
+             as_timestamp(result.at(i, 4)), as_text(result.at(i, 5))});
     }
     return rows;
 }
@@ -69,7 +69,7 @@ std::vector<std::string> columns(db::Database& database, const Table& table) {
     const auto result = ask(database, table, statement, Timestamp{});
     std::vector<std::string> names;
     for (std::size_t i = 0; i < result.rows(); ++i)
-        names.push_back(db::as_text(result.at(i, 0)).value_or(""));
+        names.push_back(as_text(result.at(i, 0)).value_or(""));
     return names;
 }
 
@@ -93,4 +93,4 @@ void init(db::Database& database, const sql::InitOptions& options) {
     }
 }
 
-} // namespace rowq::detail::ops
+} // namespace rowq::detail::admin

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-namespace rowq::detail::db {
+namespace rowq::detail {
 
 // Stores up to N elements inline. T must be default-constructible, because unused slots hold
 // default values.
@@ -83,4 +83,4 @@ private:
     std::vector<T> many_; // if not empty, holds all elements instead of `few_`
 };
 
-} // namespace rowq::detail::db
+} // namespace rowq::detail

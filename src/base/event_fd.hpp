@@ -3,16 +3,16 @@
 
 #include <chrono>
 
-namespace rowq::detail::broker {
+namespace rowq::detail {
 
-class StopEvent {
+class EventFd {
 public:
     using Time = std::chrono::steady_clock::time_point;
 
-    StopEvent(); // throws `connect` if no file descriptor is available
-    ~StopEvent();
-    StopEvent(const StopEvent&) = delete;
-    StopEvent& operator=(const StopEvent&) = delete;
+    EventFd(); // throws `connect` if no file descriptor is available
+    ~EventFd();
+    EventFd(const EventFd&) = delete;
+    EventFd& operator=(const EventFd&) = delete;
 
     // Makes all current and future waits return immediately.
     void set() noexcept;
@@ -21,8 +21,11 @@ public:
     // `descriptor` is readable. Pass -1 to wait without a descriptor.
     bool wait(int descriptor, Time until) const noexcept;
 
+    // Becomes readable when set() is called.
+    [[nodiscard]] int descriptor() const noexcept { return event_; }
+
 private:
     int event_ = -1;
 };
 
-} // namespace rowq::detail::broker
+} // namespace rowq::detail

@@ -14,7 +14,7 @@
 #include <string_view>
 #include <vector>
 
-namespace rowq::detail::ops {
+namespace rowq::detail::admin {
 
 struct QueueStats {
     std::string queue; // empty: the table is one queue
@@ -62,4 +62,4 @@ struct Selection {
 // Creates the recommended table. Idempotent and safe to run concurrently.
 void init(db::Database& database, const sql::InitOptions& options);
 
-} // namespace rowq::detail::ops
+} // namespace rowq::detail::admin

@@ -9,7 +9,7 @@
 #include <mutex>
 #include <thread>
 
-namespace rowq::detail::consume {
+namespace rowq::detail {
 
 // The pool grows on demand. A thread exits after one second without a task. Thread safe.
 class ThreadPool {
@@ -37,4 +37,4 @@ private:
     bool stopping_ = false;
 };
 
-} // namespace rowq::detail::consume
+} // namespace rowq::detail

@@ -177,7 +177,7 @@ public:
     }
 
     /// Validates every subscription (see docs/errors.md) and starts the workers in the background.
-    /// @throws Error from the first failed check. Nothing runs then, and start() may be retried.
+    /// @throws Error listing the failed checks. Nothing runs then, and start() may be retried.
     void start();
 
     /// Calls start(), blocks until request_stop(), SIGINT, SIGTERM or a completed drain, then calls

@@ -3,7 +3,7 @@
 
 #include "broker/signals.hpp"
 #include "claim/callback_scope.hpp"
-#include "claim/preflight/startup_checks.hpp"
+#include "claim/open_queue.hpp"
 #include "query/server_clock.hpp"
 
 #include <poll.h>
@@ -187,13 +187,12 @@ std::size_t BrokerCore::connections() const noexcept {
     return spare_connections + held + std::min(shared, max_shared);
 }
 
-// Runs the startup checks of a subscription, and throws the first that fails.
+// Runs the startup checks of a subscription, throws their errors and reports their warnings.
 std::unique_ptr<consume::Consumer> BrokerCore::open(const consume::SubscriptionConfig& config) try {
     auto opened = claim::open_queue(
         *database_, *options_.clock_, sql::dialect_for(database_->kind()),
         {.table = config.table,
-         .group = config.queue,
-         .row_mode = config.row_mode,
+         .queue = config.queue,
          .writes = config.handler.writes,
          .batches = bool(config.handler.call_batch),
          .options = *config.options,
@@ -206,7 +205,7 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(const consume::SubscriptionC
             [this] { drained(); },
             [this](std::string_view table, std::string_view group) { wake(table, group); }});
     consumer->reporter().report({.kind = Event::Kind::opened});
-    for (const auto& warning : opened.warnings) consumer->reporter().warn(warning);
+    for (const auto& warning : opened.warnings) consumer->reporter().warn(warning.text());
     return consumer;
 } catch (const Error& error) {
     throw error.at(config.table.name(), config.name());

@@ -9,12 +9,6 @@
 
 namespace rowq::detail::claim {
 
-std::string moves_to(const Request& request) {
-    const bool by_own = !request.options.custom.dead_letter.empty();
-    return by_own && !request.table.moves_dead_letters_to_queue() ? ""
-                                                                  : request.options.dead_letter;
-}
-
 void apply_custom_sql(
     QueueStatements& statements, const Request& request, const Table& table,
     const sql::Catalog& catalog, const sql::Dialect& dialect) {

@@ -1,9 +1,9 @@
 // Prepares and runs the CustomSql statements that replace rowq's built-in ones.
 #pragma once
 
-#include "claim/preflight/config_checks.hpp"
 #include "claim/queue.hpp"
 #include "claim/settle/settlement.hpp"
+#include "preflight/config_checks.hpp"
 
 #include <functional>
 #include <optional>
@@ -11,9 +11,7 @@
 
 namespace rowq::detail::claim {
 
-// The dead-letter destination for generated SQL. Empty if a custom statement moves jobs to another
-// table.
-[[nodiscard]] std::string moves_to(const Request& request);
+using preflight::Request;
 
 // Adds the custom SQL to `statements`. Throws `invalid_config` for an unknown placeholder.
 void apply_custom_sql(

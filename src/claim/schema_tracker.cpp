@@ -1,7 +1,7 @@
 // Keeps a subscription's statements valid while its table is migrated.
 #include "claim/schema_tracker.hpp"
 
-#include "claim/preflight/startup_checks.hpp"
+#include "claim/open_queue.hpp"
 
 #include <optional>
 #include <utility>

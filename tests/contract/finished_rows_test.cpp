@@ -1,6 +1,6 @@
 // With the recommended indexes, claims and polls read neither finished rows nor the whole backlog.
 #include "base/value_conversions.hpp"
-#include "claim/preflight/startup_checks.hpp"
+#include "claim/open_queue.hpp"
 #include "support/matrix.hpp"
 #include "support/sqlite_steps.hpp"
 
@@ -30,21 +30,21 @@ protected:
         return detail::claim::open_queue(
             *driver_, clock_, detail::sql::dialect_for(driver_->kind()),
             {.table = table,
-             .group = queue,
+             .queue = queue,
              .options = subscription,
              .lease = std::chrono::seconds(30)});
     }
 
     void create_recommended_indexes(const Roles& roles, const std::string& queue = "q") {
         for (const auto& warning : open(roles, queue).warnings)
-            session().run(warning.substr(warning.find("CREATE INDEX")));
+            session().run(warning.text().substr(warning.text().find("CREATE INDEX")));
     }
 
     // Checks every search, first with ten delayed jobs and then with a backlog. Half the finished
     // rows share the group of the unfinished ones; the others have a group each.
     void expect_few_reads(const Roles& roles, const std::string& queue = "q") {
         const auto opened = open(roles, queue);
-        EXPECT_EQ(opened.warnings, std::vector<std::string>{});
+        for (const auto& warning : opened.warnings) ADD_FAILURE() << warning.text();
         const std::string past = "'2020-01-01 00:00:00.000000'";
         const std::string unique = "CAST(i AS char(20))";
         fill(finished / 2, (queue.empty() ? unique : "'q'") + ", " + unique, past, past);

@@ -98,11 +98,13 @@ TEST_P(Opening, the_second_subscription_that_fails_keeps_the_first_from_starting
     EXPECT_EQ(count(), 1);
 }
 
-TEST_P(Opening, a_missing_column_is_named_with_its_role) {
+TEST_P(Opening, all_missing_columns_are_named_with_their_roles) {
+    session().run("ALTER TABLE jobs RENAME COLUMN payload TO body");
     session().run("ALTER TABLE jobs RENAME COLUMN attempt TO tries");
     const auto error = refused(jobs());
     ASSERT_TRUE(error);
     EXPECT_EQ(error->code(), ErrorCode::schema);
+    EXPECT_TRUE(says(*error, "payload")) << error->what();
     EXPECT_TRUE(says(*error, "attempt")) << error->what();
     EXPECT_TRUE(says(*error, "jobs")) << error->what();
 }

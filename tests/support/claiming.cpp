@@ -37,7 +37,7 @@ Claiming::Claiming(
       queue_(detail::claim::open_queue(
                  *database_, clock_, detail::sql::dialect_for(database.server()),
                  {.table = table_,
-                  .group = group_,
+                  .queue = group_,
                   .options = options_,
                   .lease = std::chrono::seconds(60)})
                  .queue),

@@ -3,7 +3,7 @@
 
 #include "claim/claims.hpp"
 #include "claim/lease/lease_renewer.hpp"
-#include "claim/preflight/startup_checks.hpp"
+#include "claim/open_queue.hpp"
 #include "claim/settle/settler.hpp"
 #include "support/databases.hpp"
 

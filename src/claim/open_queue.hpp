@@ -1,0 +1,23 @@
+// Builds the Queue of a subscription before its first claim.
+#pragma once
+
+#include "claim/queue.hpp"
+#include "preflight/config_checks.hpp"
+#include "sql/dialect.hpp"
+
+namespace rowq::detail::claim {
+
+struct Opened {
+    Queue queue;
+    preflight::Findings warnings;
+};
+
+// Generates the statements and runs the startup checks. Throws one Error for all errors found.
+[[nodiscard]] Opened open_queue(
+    db::Database& database, const Clock& clock, const sql::Dialect& dialect,
+    preflight::Request request);
+
+// Switches an open queue to statements that were generated from a newer catalog.
+void replace_texts(const QueueStatements& statements, sql::Statements texts);
+
+} // namespace rowq::detail::claim

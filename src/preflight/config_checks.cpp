@@ -1,0 +1,141 @@
+// Validates a subscription's options against its table description, server and catalog.
+#include "preflight/config_checks.hpp"
+
+#include <rowq/table.hpp>
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace rowq::detail::preflight {
+
+using namespace std::chrono_literals;
+
+std::string dead_letter_destination(const Request& request) {
+    const bool generated =
+        request.options.custom.dead_letter.empty() || request.table.moves_dead_letters_to_queue();
+    return generated ? request.options.dead_letter : "";
+}
+
+Findings check_options(const Request& request, db::Kind kind) {
+    const auto& options = request.options;
+    const auto& table = request.table;
+    Findings findings;
+    const auto reject = [&](std::string_view message, std::string_view hint = {}) {
+        findings.push_back({ErrorCode::invalid_config, std::string(message), std::string(hint)});
+    };
+    if (options.workers < 1) reject("a subscription needs at least one worker");
+    if (options.max_in_flight.value_or(options.workers) < options.workers)
+        reject("max_in_flight must be at least the number of workers");
+    if (options.batch && !request.batches)
+        reject("batch() is for handlers that take std::span<const T>; this one takes single rows");
+    if (options.batch && *options.batch < 1) reject("the batch size must be at least 1");
+    if (options.max_in_flight && request.batches)
+        reject("max_in_flight does not apply to batch handlers: a worker runs one batch at a time");
+    if (options.poll_interval < 1ms) reject("the poll interval must be at least 1 ms");
+    if (options.first_backoff < 0ms || options.max_backoff < options.first_backoff)
+        reject("the initial backoff must be between 0 ms and the maximum backoff");
+    if (options.lease && table.strategy() != ClaimStrategy::lease)
+        reject("a lease length is given, but the table has no locked_until column");
+    if (request.lease < 1s) reject("the lease must be at least 1 s");
+    if (options.max_attempts && *options.max_attempts < 1)
+        reject("max_attempts must be at least 1");
+    if (options.max_attempts && options.dead_letter.empty())
+        reject("max_attempts needs a dead letter destination", "set one with dead_letter()");
+    if (!options.max_attempts && !options.dead_letter.empty())
+        reject("dead_letter() needs an attempt limit", "set one with max_attempts()");
+    if (options.max_attempts && !table.has(Role::attempt))
+        reject("max_attempts needs an attempt column in the table's description");
+    if (options.dead_letter.empty() && options.on_decode_error &&
+        options.on_decode_error->kind() == Outcome::Kind::dead_letter)
+        reject(
+            "on_decode_error() dead-letters jobs, but no dead letter is declared",
+            "set a destination with dead_letter()");
+    if (!options.dead_letter.empty() &&
+        options.dead_letter == (table.has(Role::queue) ? request.queue : table.name()))
+        reject("the dead letter destination is the queue itself", "choose another queue or table");
+    if (options.custom.lock.empty() != options.custom.unlock.empty())
+        reject("custom lock and unlock statements must be set together");
+    if (!options.custom.lock.empty() && table.strategy() != ClaimStrategy::advisory)
+        reject("custom lock and unlock statements need a table with a lock_key");
+    if (!options.custom.renew.empty() && table.strategy() != ClaimStrategy::lease)
+        reject("a custom renew statement needs a table with a locked_until column");
+
+    const auto level = table.isolation();
+    if (options.ordered_by_key && !table.keyed())
+        reject("ordered_by_key() needs a partition key column", "add it to the table description");
+    if (options.ordered_by_key && table.strategy() == ClaimStrategy::advisory)
+        reject(
+            "a lock key cannot be combined with ordered_by_key()",
+            "add the partition key column to the lock key instead, so that jobs with the same "
+            "key run one at a time");
+    if (options.ordered_by_key && level && level != Isolation::read_committed)
+        reject(fifo_isolation);
+    if (const auto why = level ? sql::dialect_for(kind).lacks(*level) : ""; !why.empty())
+        reject(fmt::format("the isolation level {} is not supported: {}", to_string(*level), why));
+    if (request.writes && table.strategy() == ClaimStrategy::lease &&
+        level > Isolation::read_committed && kind != db::Kind::sqlite)
+        reject(
+            "lease renewals conflict with the handler's transaction at isolation levels "
+            "above read_committed",
+            "declare read_committed, or use the row-lock strategy");
+    return findings;
+}
+
+Findings check_server(const Request& request, const db::Server& server) {
+    Findings findings;
+    const ClaimStrategy strategy = request.table.strategy();
+    if (server.shares_sessions && strategy == ClaimStrategy::advisory)
+        findings.push_back(
+            {ErrorCode::invalid_config,
+             "advisory locks need a dedicated session, but the connection goes through a "
+             "transaction-pooling proxy",
+             "connect directly to the server, enable session pooling (PgBouncer: pool_mode = "
+             "session), or use the row-lock or lease strategy"});
+    const bool ordered = request.table.fifo() || request.options.ordered_by_key;
+    if (!server.locks_names && (ordered || strategy == ClaimStrategy::advisory))
+        findings.push_back(
+            {ErrorCode::invalid_config,
+             std::string(ordered ? "ordered delivery" : "the advisory strategy") +
+                 " needs advisory locks, which this server lacks according to its PostgresDialect",
+             "use the row-lock or lease strategy, without FIFO groups or ordered_by_key()"});
+    // Use the kind that the server reports, because a mysql:// URL may also lead to MariaDB.
+    const auto& dialect = sql::dialect_for(server.kind);
+    const auto oldest = dialect.oldest_server();
+    if (std::pair(server.major, server.minor) < std::pair(oldest.major, oldest.minor))
+        findings.push_back(
+            {ErrorCode::server_too_old,
+             fmt::format("{} {} is too old", dialect.name(), server.version),
+             fmt::format(
+                 "the {} strategy needs {}.{} or newer", to_string(strategy), oldest.major,
+                 oldest.minor)});
+    return findings;
+}
+
+Findings check_columns(
+    const Request& request, const sql::Dialect& dialect, const sql::Catalog& catalog) {
+    Findings findings;
+    const auto require = [&](std::string_view name, std::string_view purpose) {
+        if (catalog.find(name) != nullptr) return;
+        const auto message = fmt::format("the table has no column \"{}\" for {}", name, purpose);
+        findings.push_back({ErrorCode::schema, message, "add it, or correct the description"});
+    };
+    for (const auto& column : request.table.columns())
+        require(column.name, fmt::format("the role {}", to_string(column.role)));
+    for (const auto& part : request.table.lock_key()) {
+        if (part.is_column) require(part.text, "the lock key");
+    }
+    for (const auto& problem : dialect.type_problems(request.table, catalog))
+        findings.push_back({ErrorCode::schema, problem});
+    if (!request.options.ordered_by_key) return findings;
+    // A job without a key would belong to no FIFO group.
+    const auto* key = catalog.find(request.table.column(Role::partition_key));
+    if (key != nullptr && key->nullable)
+        findings.push_back(
+            {ErrorCode::schema, "ordered_by_key() needs a partition key in every row",
+             "declare the column \"" + key->name +
+                 "\" NOT NULL, and give a unique key to each job that needs no ordering"});
+    return findings;
+}
+
+} // namespace rowq::detail::preflight

@@ -1,0 +1,157 @@
+// Runs the startup checks in order, and implements those that query the database.
+#include "preflight/startup_checks.hpp"
+
+#include "base/value_conversions.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdlib>
+
+namespace rowq::detail::preflight {
+
+Findings StartupChecks::check_table() {
+    const Table& table = request_.table;
+    findings_ = check_options(request_, database_.kind());
+    try {
+        // quote() throws if a name is too long.
+        for (const auto& column : table.columns()) static_cast<void>(dialect_.quote(column.name));
+        if (!table.schema().empty()) static_cast<void>(dialect_.quote(table.schema()));
+        static_cast<void>(dialect_.quote(table.relation()));
+        if (findings_.empty()) findings_ = check_server(request_, database_.server());
+        if (findings_.empty()) read_catalog();
+        if (!findings_.empty()) return findings_;
+        findings_ = check_columns(request_, dialect_, catalog_);
+        const auto obstacles = read(dialect_.obstacles(table, dead_letter_destination(request_)));
+        for (const auto& obstacle : obstacles.values)
+            findings_.push_back({ErrorCode::schema, as_text(obstacle).value_or("")});
+    } catch (const Error& error) {
+        findings_.push_back({error.code(), error.text(), {}, Severity::error, error.details()});
+    }
+    return findings_;
+}
+
+Findings StartupChecks::check_operation(
+    const Table& table, std::span<const NamedStatement> statements, const Clock& clock) {
+    findings_.clear();
+    try {
+        check_statements(statements);
+        if (findings_.empty()) check_privileges();
+        check_clock(clock);
+        check_session_timeouts();
+    } catch (const Error& error) {
+        findings_.push_back({error.code(), error.text(), {}, Severity::error, error.details()});
+    }
+    for (const auto& advice : dialect_.advice(table, catalog_))
+        findings_.push_back({ErrorCode::schema, advice, {}, Severity::warning});
+    return findings_;
+}
+
+// A dialect returns an empty statement for a check that does not apply to it.
+db::Result StartupChecks::read(const sql::Statement& statement) const {
+    if (statement.empty()) return {};
+    return query::ask(database_, query::Prepared(statement), {.group = request_.queue});
+}
+
+void StartupChecks::read_catalog() try {
+    const auto columns = read(dialect_.catalog_columns(request_.table));
+    if (columns.rows() == 0) {
+        findings_.push_back(
+            {ErrorCode::schema,
+             fmt::format("there is no table {} in {}", request_.table.name(), database_.name()),
+             "create it, or check the name's case and schema"});
+        return;
+    }
+    const auto indexes = read(dialect_.catalog_indexes(request_.table));
+    catalog_ = sql::read_catalog(columns.values, columns.columns, indexes.values, indexes.columns);
+} catch (const Error& error) {
+    const auto grant = dialect_.grant_to_look(request_.table);
+    if (error.cause() != ErrorCause::permission_denied || grant.empty()) throw;
+    add_missing_privileges({grant});
+}
+
+// Prepares each statement separately on the server, so that an error can name it. MySQL reports
+// missing privileges at this point, one per statement.
+void StartupChecks::check_statements(std::span<const NamedStatement> statements) {
+    std::vector<std::string> denied;
+    for (const auto& [name, statement] : statements) {
+        try {
+            if (!statement->empty()) database_.prepare(std::array{statement->query()});
+        } catch (const Error& error) {
+            const auto& reason = error.server_text();
+            if (error.cause() == ErrorCause::permission_denied) {
+                if (std::ranges::count(denied, reason) == 0) denied.push_back(reason);
+                continue;
+            }
+            if (error.code() != ErrorCode::schema) throw;
+            const auto text =
+                fmt::format("the statement for {} cannot be prepared: {}", name, error.text());
+            // One mistake, as in a custom condition, can break many statements.
+            const auto same = [&](const Finding& f) {
+                return f.message == text || f.details.server_text == reason;
+            };
+            if (std::ranges::none_of(findings_, same))
+                findings_.push_back({error.code(), text, {}, Severity::error, error.details()});
+        }
+    }
+    add_missing_privileges(denied);
+}
+
+// Without this check, a missing privilege would surface only after the first handler has run.
+void StartupChecks::check_privileges() {
+    database_.check_writable();
+    if (database_.file_locks() != nullptr && request_.table.strategy() != ClaimStrategy::lease)
+        static_cast<void>(database_.file_locks()->try_lock(0)); // creates the lock directory
+    const auto missing = read(
+        dialect_.missing_privileges(request_.table, catalog_, dead_letter_destination(request_)));
+    std::vector<std::string> grants;
+    for (const auto& grant : missing.values) grants.push_back(as_text(grant).value_or(""));
+    add_missing_privileges(grants);
+}
+
+void StartupChecks::add_missing_privileges(const std::vector<std::string>& missing) {
+    if (missing.empty()) return;
+    findings_.push_back(
+        {ErrorCode::schema, "the database user lacks privileges that the subscription needs",
+         fmt::format("{}", fmt::join(missing, "; "))});
+}
+
+// Leases and due times are compared with the host's clock, so hosts must agree.
+void StartupChecks::check_clock(const Clock& clock) {
+    // Allowed for tables without leases, where skew only shifts due times.
+    constexpr std::chrono::milliseconds max_skew{10'000};
+    const bool lease = request_.table.strategy() == ClaimStrategy::lease;
+    // Read the clock for every strategy: a database-based clock synchronizes on first use.
+    const auto before = clock.now();
+    if (!lease && !request_.table.has(Role::retry_after)) return;
+    const auto result = read(dialect_.server_clock());
+    const auto server = result.rows() == 1 ? as_timestamp(result.at(0, 0)) : std::nullopt;
+    const auto limit = lease ? request_.lease / 4 : max_skew;
+    if (!server || (*server >= before - limit && *server <= clock.now() + limit)) return;
+    const auto skew = std::chrono::duration_cast<std::chrono::milliseconds>(before - *server);
+    const auto message = fmt::format(
+        "this host's clock is {} ms {} the database's, {}", std::abs(skew.count()),
+        skew.count() > 0 ? "ahead of" : "behind",
+        lease ? fmt::format("more than a quarter of the lease of {} ms", request_.lease.count())
+              : "so delayed jobs would start early or late by that amount");
+    const auto hint = fmt::format(
+        "synchronize the clocks (NTP){} or use the database clock (BrokerOptions::clock)",
+        lease ? ", use longer leases," : "");
+    findings_.push_back({ErrorCode::invalid_config, message, hint});
+}
+
+void StartupChecks::check_session_timeouts() {
+    const auto result = read(dialect_.time_limits(request_.table.strategy()));
+    for (std::size_t row = 0; row < result.rows(); ++row) {
+        const auto message = fmt::format(
+            "{} is {}, so if a handler runs longer, its session ends and the job is redelivered",
+            as_text(result.at(row, 0)).value_or(""), as_text(result.at(row, 1)).value_or(""));
+        findings_.push_back(
+            {ErrorCode::invalid_config, message,
+             "set it to 0 for rowq's user, or use the lease strategy", Severity::warning});
+    }
+}
+
+} // namespace rowq::detail::preflight

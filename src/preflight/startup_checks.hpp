@@ -1,0 +1,50 @@
+// Validates a subscription against the database before its first claim.
+#pragma once
+
+#include "preflight/config_checks.hpp"
+#include "query/prepared.hpp"
+
+#include <rowq/clock.hpp>
+
+#include <span>
+#include <string_view>
+#include <utility>
+
+namespace rowq::detail::preflight {
+
+// A statement with the name that messages use for it. Empty statements are ignored.
+using NamedStatement = std::pair<std::string_view, const query::Prepared*>;
+
+// The checks run in two steps, because statements can be generated only for a valid table. A check
+// is skipped if one that it depends on has failed. Database errors are returned as findings too.
+class StartupChecks {
+public:
+    StartupChecks(db::Database& database, const sql::Dialect& dialect, const Request& request)
+        : database_(database), dialect_(dialect), request_(request) {}
+
+    // Step 1: options, names, server, table and columns. Finds errors only. Reads catalog().
+    [[nodiscard]] Findings check_table();
+    [[nodiscard]] const sql::Catalog& catalog() const noexcept { return catalog_; }
+
+    // Step 2: statements, privileges, clock, session timeouts and indexes. `table` is the
+    // description that the statements were generated from.
+    [[nodiscard]] Findings check_operation(
+        const Table& table, std::span<const NamedStatement> statements, const Clock& clock);
+
+private:
+    [[nodiscard]] db::Result read(const sql::Statement& statement) const;
+    void read_catalog();
+    void check_statements(std::span<const NamedStatement> statements);
+    void check_privileges();
+    void add_missing_privileges(const std::vector<std::string>& missing);
+    void check_clock(const Clock& clock);
+    void check_session_timeouts();
+
+    db::Database& database_;
+    const sql::Dialect& dialect_;
+    const Request& request_;
+    sql::Catalog catalog_;
+    Findings findings_; // of the current step
+};
+
+} // namespace rowq::detail::preflight

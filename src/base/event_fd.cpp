@@ -9,7 +9,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdint>
 
 namespace rowq::detail {
 
@@ -20,9 +19,13 @@ EventFd::EventFd() : event_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
 
 EventFd::~EventFd() { close(event_); }
 
-void EventFd::set() noexcept {
-    const std::uint64_t one = 1;
-    [[maybe_unused]] const auto written = write(event_, &one, sizeof one);
+void EventFd::set() noexcept { eventfd_write(event_, 1); }
+
+bool EventFd::wait(int descriptor) const noexcept {
+    std::array<pollfd, 2> sources{{{event_, POLLIN, 0}, {descriptor, POLLIN, 0}}};
+    while (poll(sources.data(), sources.size(), -1) < 1) {
+    }
+    return sources[1].revents != 0;
 }
 
 bool EventFd::wait(int descriptor, Time until) const noexcept {

@@ -14,12 +14,14 @@ public:
     EventFd(const EventFd&) = delete;
     EventFd& operator=(const EventFd&) = delete;
 
-    // Makes all current and future waits return immediately.
+    // Makes all current and future waits return immediately. Async-signal-safe.
     void set() noexcept;
 
     // Waits until set() is called, `descriptor` is readable or `until` is reached. Returns true if
     // `descriptor` is readable. Pass -1 to wait without a descriptor.
     bool wait(int descriptor, Time until) const noexcept;
+    // The same without a timeout. A signal does not end this wait.
+    bool wait(int descriptor = -1) const noexcept;
 
     // Becomes readable when set() is called.
     [[nodiscard]] int descriptor() const noexcept { return event_; }

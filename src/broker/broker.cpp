@@ -1,5 +1,5 @@
 // Implements rowq::Broker by forwarding to BrokerCore.
-#include "broker/core.hpp"
+#include "broker/broker_core.hpp"
 
 #include <rowq/broker.hpp>
 
@@ -64,9 +64,6 @@ std::weak_ptr<db::Database> database_of(Broker& broker) {
 }
 std::shared_ptr<const Clock> clock_of(Broker& broker) { return broker.core().clock(); }
 std::weak_ptr<notify::Notifier> notifier_of(Broker& broker) { return broker.core().notifier(); }
-void wake_process(std::string_view table, std::string_view queue) {
-    BrokerCore::wake_all(table, queue);
-}
 } // namespace detail
 
 } // namespace rowq

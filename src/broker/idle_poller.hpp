@@ -12,12 +12,12 @@
 
 namespace rowq::detail::broker {
 
+using Consumers = std::vector<std::unique_ptr<consume::Consumer>>;
+
 // One thread sends one statement per table for all of its queues, so a thousand idle subscriptions
 // cost little more than one. It also has consumers release prefetched jobs that have gone stale.
 class IdlePoller {
 public:
-    using Consumers = std::vector<std::unique_ptr<consume::Consumer>>;
-
     // `consumers` must outlive this object and not change. `changes` signals writes by other
     // processes, and may be null.
     IdlePoller(

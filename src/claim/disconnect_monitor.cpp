@@ -5,7 +5,6 @@
 #include <rowq/error.hpp>
 
 #include <sys/epoll.h>
-#include <sys/eventfd.h>
 #include <unistd.h>
 
 #include <array>
@@ -18,27 +17,23 @@ namespace {
 
 constexpr std::uint32_t hang_ups = EPOLLRDHUP | EPOLLHUP | EPOLLERR | EPOLLONESHOT;
 
-void control(int epoll, int operation, int socket, std::uint32_t events, std::uint64_t number) {
+bool control(int epoll, int operation, int socket, std::uint32_t events, std::uint64_t id) {
     epoll_event event{};
     event.events = events;
-    event.data.u64 = number;
-    epoll_ctl(epoll, operation, socket, &event);
+    event.data.u64 = id;
+    return epoll_ctl(epoll, operation, socket, &event) == 0;
 }
 
 } // namespace
 
-DisconnectMonitor::DisconnectMonitor()
-    : epoll_(epoll_create1(EPOLL_CLOEXEC)), wake_(eventfd(0, EFD_CLOEXEC)) {
-    epoll_event event{};
-    event.events = EPOLLIN;
-    event.data.u64 = 0; // reserved for the stop event; watches start at 1
+DisconnectMonitor::DisconnectMonitor() : epoll_(epoll_create1(EPOLL_CLOEXEC)) {
     try {
-        if (epoll_ < 0 || wake_ < 0 || epoll_ctl(epoll_, EPOLL_CTL_ADD, wake_, &event) != 0)
+        // Id 0 is reserved for the stop event.
+        if (!control(epoll_, EPOLL_CTL_ADD, stopped_.descriptor(), EPOLLIN, 0))
             throw Error(ErrorCode::connect, "out of file descriptors: raise the limit (ulimit -n)");
         thread_ = std::jthread([this] { run(); });
     } catch (...) {
-        for (const int file : {epoll_, wake_})
-            if (file >= 0) close(file);
+        if (epoll_ >= 0) close(epoll_);
         throw;
     }
 }
@@ -46,45 +41,42 @@ DisconnectMonitor::DisconnectMonitor()
 DisconnectMonitor::~DisconnectMonitor() {
     stop();
     close(epoll_);
-    close(wake_);
 }
 
 void DisconnectMonitor::stop() noexcept {
-    if (!thread_.joinable()) return;
-    const std::uint64_t one = 1;
-    [[maybe_unused]] const auto written = write(wake_, &one, sizeof one);
-    thread_.join();
+    stopped_.set();
+    if (thread_.joinable()) thread_.join();
 }
 
 DisconnectMonitor::Number DisconnectMonitor::watch(int socket, std::function<void()> on_hang_up) {
     if (socket < 0) return 0;
     const std::lock_guard lock(mutex_);
-    watched_[++last_] = {socket, std::move(on_hang_up)};
-    control(epoll_, EPOLL_CTL_ADD, socket, hang_ups, last_);
-    return last_;
+    watched_[++last_id_] = {socket, std::move(on_hang_up)};
+    control(epoll_, EPOLL_CTL_ADD, socket, hang_ups, last_id_);
+    return last_id_;
 }
 
-void DisconnectMonitor::rest(Number number) noexcept {
+void DisconnectMonitor::rest(Number id) noexcept {
     const std::lock_guard lock(mutex_);
-    const auto found = watched_.find(number);
+    const auto found = watched_.find(id);
     if (found != watched_.end()) found->second.on_hang_up = nullptr;
 }
 
-void DisconnectMonitor::watch_on(Number number, std::function<void()> on_hang_up) {
+void DisconnectMonitor::watch_on(Number id, std::function<void()> on_hang_up) {
     const std::lock_guard lock(mutex_);
-    const auto found = watched_.find(number);
+    const auto found = watched_.find(id);
     if (found == watched_.end()) return;
     auto& watched = found->second;
     watched.on_hang_up = std::move(on_hang_up);
     if (std::exchange(watched.hung_up, false)) // rearm to report a hang-up missed while paused
-        control(epoll_, EPOLL_CTL_MOD, watched.socket, hang_ups, number);
+        control(epoll_, EPOLL_CTL_MOD, watched.socket, hang_ups, id);
 }
 
-void DisconnectMonitor::forget(Number number, bool closed) noexcept {
+void DisconnectMonitor::forget(Number id, bool closed) noexcept {
     const std::lock_guard lock(mutex_);
-    const auto found = watched_.find(number);
+    const auto found = watched_.find(id);
     if (found == watched_.end()) return;
-    if (!closed) control(epoll_, EPOLL_CTL_DEL, found->second.socket, 0, number);
+    if (!closed) control(epoll_, EPOLL_CTL_DEL, found->second.socket, 0, id);
     watched_.erase(found);
 }
 
@@ -93,18 +85,18 @@ void DisconnectMonitor::run() noexcept {
     for (;;) {
         const int count = epoll_wait(epoll_, events.data(), static_cast<int>(events.size()), -1);
         for (int i = 0; i < count; ++i) {
-            const Number number = events[static_cast<std::size_t>(i)].data.u64;
-            if (number == 0) return;
-            hang_up(number);
+            const Number id = events[static_cast<std::size_t>(i)].data.u64;
+            if (id == 0) return;
+            hang_up(id);
         }
     }
 }
 
 // Runs the callback outside the mutex: it may call user code that settles a job, which in turn
 // calls forget().
-void DisconnectMonitor::hang_up(Number number) {
+void DisconnectMonitor::hang_up(Number id) {
     std::unique_lock lock(mutex_);
-    const auto found = watched_.find(number);
+    const auto found = watched_.find(id);
     if (found == watched_.end()) return;
     found->second.hung_up = true;
     const auto callback = std::exchange(found->second.on_hang_up, nullptr);

@@ -1,6 +1,8 @@
 // Detects immediately when the server closes a session that holds a row lock or advisory lock.
 #pragma once
 
+#include "base/event_fd.hpp"
+
 #include <cstdint>
 #include <functional>
 #include <mutex>
@@ -26,12 +28,12 @@ public:
 
     // Pauses callbacks until watch_on(). A callback that has already started may outlive this call,
     // so it must own everything it uses.
-    void rest(Number number) noexcept;
-    void watch_on(Number number, std::function<void()> on_hang_up);
+    void rest(Number id) noexcept;
+    void watch_on(Number id, std::function<void()> on_hang_up);
 
     // Removes a watch. Pass `closed` if the socket is already closed, because its descriptor may
     // have been reused.
-    void forget(Number number, bool closed) noexcept;
+    void forget(Number id, bool closed) noexcept;
 
     // Waits for any running callback and prevents further ones. Idempotent.
     void stop() noexcept;
@@ -44,13 +46,13 @@ private:
     };
 
     void run() noexcept;
-    void hang_up(Number number);
+    void hang_up(Number id);
 
     std::mutex mutex_;
     std::unordered_map<Number, Watched> watched_;
-    Number last_ = 0;
+    Number last_id_ = 0;
+    EventFd stopped_;
     int epoll_ = -1;
-    int wake_ = -1;
     std::jthread thread_;
 };
 

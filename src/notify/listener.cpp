@@ -1,7 +1,8 @@
 // The LISTEN connection: probing, heartbeats and reconnection.
 #include "notify/listener.hpp"
 
-#include "notify/notifier.hpp"
+#include "base/backoff.hpp"
+#include "sql/dialect.hpp"
 
 #include <fmt/format.h>
 
@@ -15,12 +16,10 @@ namespace rowq::detail::notify {
 namespace {
 
 using namespace std::chrono_literals;
-
-constexpr auto first_pause = 100ms;
-constexpr auto max_pause = 5'000ms;
+using SteadyClock = std::chrono::steady_clock;
 
 // Maximum time to wait for the probe notification that the listener sends to itself.
-constexpr auto max_way = 5s;
+constexpr auto probe_timeout = 5'000ms;
 
 // How often to check whether the pool has seen a demotion, and the backoff limit during one.
 constexpr auto failover_check_interval = 1'000ms;
@@ -34,29 +33,26 @@ Error listener_on_read_only_server() {
         std::move(details)};
 }
 
-std::string name_of_its_own() {
+std::string random_channel() {
     std::random_device random;
     return fmt::format("rowq_{:08x}{:08x}", random(), random());
 }
 
 } // namespace
 
-constexpr std::string_view Listener::poll_only_warning =
-    "notifications do not arrive, possibly because of a proxy (such as PgBouncer with "
-    "transaction pooling); jobs from other processes are found by polling";
-
 Listener::Listener(
-    db::Database& database, const sql::Dialect& dialect, const std::set<std::string>& channels,
-    std::chrono::milliseconds interval, Reports reports)
+    db::Database& database, const std::set<std::string>& channels,
+    std::chrono::milliseconds interval, Callbacks callbacks)
     : database_(database),
       channels_(channels),
-      own_channel_(name_of_its_own()),
-      announce_(dialect.announce()),
-      read_only_(dialect.read_only()),
-      interval_(interval),
-      reports_(std::move(reports)) {
+      probe_channel_(random_channel()),
+      notify_(sql::dialect_for(database.kind()).announce()),
+      read_only_(sql::dialect_for(database.kind()).read_only()),
+      interval_(std::clamp(interval, 1'000ms, 30'000ms)),
+      callbacks_(std::move(callbacks)) {
+    const auto& dialect = sql::dialect_for(database.kind());
     for (const auto& channel : channels) listen_.emplace_back(dialect.listen(channel));
-    listen_.emplace_back(dialect.listen(own_channel_));
+    listen_.emplace_back(dialect.listen(probe_channel_));
     std::unique_ptr<db::Connection> session;
     try {
         session = listen();
@@ -80,65 +76,64 @@ std::unique_ptr<db::Connection> Listener::listen() const {
 void Listener::run(std::unique_ptr<db::Connection> session, const std::stop_token& stop) {
     const std::stop_callback end(stop, [this] { stopped_.set(); });
     while (!stop.stop_requested()) {
+        Backoff backoff{100ms, 5s};
         try {
             if (!session) {
                 session = listen();
-                for (const auto& channel : channels_) reports_.wake(channel, "");
+                for (const auto& channel : channels_) callbacks_.wake(channel, "");
             }
-            if (hear(*session, stop)) return;
+            if (receive(*session, stop)) return;
             // One missed probe may be a stalled server. Keep trying after the report, too.
-            if (++missed_probes_ == 2) reports_.poll_only(poll_only_warning);
+            if (++missed_probes_ == 2) callbacks_.poll_only();
         } catch (const Error& error) {
             // Report once per outage, and only if reconnecting immediately has failed too.
-            if (pause_ == first_pause) reports_.lost(error);
-            if (error.cause() == ErrorCause::read_only)
-                pause_ = std::min(pause_, failover_check_interval);
+            if (reconnects_ == 1) callbacks_.lost(error);
+            if (error.cause() == ErrorCause::read_only) backoff.max = failover_check_interval;
         }
         session.reset();
-        stopped_.wait(-1, std::chrono::steady_clock::now() + pause_);
-        pause_ = std::clamp<std::chrono::milliseconds>(pause_ * 2, first_pause, max_pause);
+        if (reconnects_ > 0) stopped_.wait(-1, SteadyClock::now() + backoff.delay(reconnects_));
+        ++reconnects_;
     }
 }
 
 // Sends a probe, then dispatches notifications. Returns true when asked to stop, and false if the
 // probe does not arrive. Throws if the connection is lost or the server has turned read-only.
-bool Listener::hear(db::Connection& session, const std::stop_token& stop) {
-    query::Inputs to_itself;
-    to_itself.channel = own_channel_;
-    bool hears = false;
-    const auto since = std::chrono::steady_clock::now();
-    static_cast<void>(session.run(std::array{announce_.call(to_itself)}));
-    auto next_look = std::chrono::steady_clock::now() +
-                     std::min<std::chrono::milliseconds>(max_way, 2 * interval_);
+bool Listener::receive(db::Connection& session, const std::stop_token& stop) {
+    query::Inputs probe;
+    probe.channel = probe_channel_;
+    bool probe_received = false;
+    const auto since = SteadyClock::now();
+    static_cast<void>(session.run(std::array{notify_.call(probe)}));
+    auto next_heartbeat = SteadyClock::now() + std::min(probe_timeout, 2 * interval_);
     while (!stop.stop_requested()) {
         if (wake(session.notifications())) {
-            hears = true;
+            probe_received = true;
             missed_probes_ = 0;
-            pause_ = 0ms;
+            reconnects_ = 0;
         }
-        if (std::chrono::steady_clock::now() >= next_look) {
-            if (!hears) return false;
+        if (SteadyClock::now() >= next_heartbeat) {
+            if (!probe_received) return false;
             // Heartbeat: an empty transaction checks that the server still responds.
             static_cast<void>(
                 session.run({}, {.begin = true, .commit = true, .limits = {.answer = interval_}}));
-            next_look = std::chrono::steady_clock::now() + interval_;
+            next_heartbeat = SteadyClock::now() + interval_;
             continue;
         }
-        const auto now = std::chrono::steady_clock::now();
+        const auto now = SteadyClock::now();
         if (database_.pool()->last_read_only() >= since && now >= since + failover_check_interval)
             throw listener_on_read_only_server();
-        stopped_.wait(session.socket(), std::min(next_look, now + failover_check_interval));
+        stopped_.wait(session.socket(), std::min(next_heartbeat, now + failover_check_interval));
     }
     return true;
 }
 
 // Wakes each notified queue once. Returns true if the listener's own probe was received.
-bool Listener::wake(const std::vector<db::Notification>& heard) const {
+bool Listener::wake(const std::vector<db::Notification>& notifications) const {
     std::set<std::pair<std::string_view, std::string_view>> queues;
-    for (const auto& one : heard) queues.emplace(one.channel, one.payload);
-    const bool itself = queues.erase({own_channel_, ""}) > 0;
-    for (const auto& [channel, group] : queues) reports_.wake(channel, group);
-    return itself;
+    for (const auto& each : notifications) queues.emplace(each.channel, each.payload);
+    const bool has_probe = queues.erase({probe_channel_, ""}) > 0;
+    for (const auto& [channel, queue] : queues) callbacks_.wake(channel, queue);
+    return has_probe;
 }
 
 } // namespace rowq::detail::notify

@@ -14,12 +14,12 @@ namespace {
 using namespace std::chrono_literals;
 
 // Minimum interval between sends. Limits the notification rate of a busy publisher.
-constexpr auto pause = 5ms;
+constexpr auto min_send_interval = 5ms;
 
 // Limits on the number of pending queues and on the length of a queue name. Beyond either, the
 // notification wakes all queues of the table.
 constexpr std::size_t max_queues = 100;
-constexpr std::size_t max_group = 100;
+constexpr std::size_t max_queue_name = 100;
 
 } // namespace
 
@@ -28,9 +28,9 @@ std::string channel_of(std::string_view table) {
     return std::string(dot == std::string_view::npos ? table : table.substr(dot + 1));
 }
 
-Notifier::Notifier(db::Database& database, bool heard)
+Notifier::Notifier(db::Database& database, bool enabled)
     : database_(database),
-      statement_(heard ? sql::dialect_for(database.kind()).announce() : sql::Statement()) {}
+      statement_(enabled ? sql::dialect_for(database.kind()).announce() : sql::Statement()) {}
 
 void Notifier::finish() {
     {
@@ -41,45 +41,41 @@ void Notifier::finish() {
     if (thread_.joinable()) thread_.join();
 }
 
-void Notifier::announce(std::string_view table, std::string_view group) {
+void Notifier::announce(std::string_view table, std::string_view queue) {
     if (statement_.empty()) return;
     const std::lock_guard lock(mutex_);
     if (finished_) return;
-    const bool all = group.size() > max_group || waiting_.size() >= max_queues;
-    waiting_.emplace(channel_of(table), all ? "" : group);
+    const bool all = queue.size() > max_queue_name || pending_.size() >= max_queues;
+    pending_.emplace(channel_of(table), all ? "" : queue);
     if (!thread_.joinable())
         thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
     arrived_.notify_one();
 }
 
 std::optional<db::Call> Notifier::announcement(
-    std::string_view table, std::string_view group) const {
+    std::string_view table, std::string_view queue) const {
     if (statement_.empty()) return std::nullopt;
-    query::Inputs inputs;
-    inputs.channel = channel_of(table);
-    inputs.group = std::string(group.size() > max_group ? "" : group);
-    return statement_.call(inputs);
+    return call(channel_of(table), std::string(queue.size() > max_queue_name ? "" : queue));
+}
+
+db::Call Notifier::call(const std::string& channel, const std::string& queue) const {
+    return statement_.call({.group = queue, .channel = channel});
 }
 
 void Notifier::run(const std::stop_token& stop) {
     std::unique_lock lock(mutex_);
-    while (arrived_.wait(lock, stop, [this] { return !waiting_.empty(); })) {
-        const Queues queues = std::exchange(waiting_, {});
+    while (arrived_.wait(lock, stop, [this] { return !pending_.empty(); })) {
+        const Queues queues = std::exchange(pending_, {});
         lock.unlock();
         send(queues);
         lock.lock();
-        arrived_.wait_for(lock, stop, pause, [] { return false; });
+        arrived_.wait_for(lock, stop, min_send_interval, [] { return false; });
     }
 }
 
 void Notifier::send(const Queues& queues) noexcept try {
     std::vector<db::Call> calls;
-    query::Inputs inputs;
-    for (const auto& [channel, group] : queues) {
-        inputs.channel = channel;
-        inputs.group = group;
-        calls.push_back(statement_.call(inputs));
-    }
+    for (const auto& [channel, queue] : queues) calls.push_back(call(channel, queue));
     static_cast<void>(database_.write(calls));
 } catch (...) {
     return;

@@ -26,24 +26,24 @@ namespace rowq::detail::notify {
 // Thread safe. Does nothing if the database has no notifications.
 class Notifier {
 public:
-    // Pass false for `heard` to disable notifications.
-    Notifier(db::Database& database, bool heard);
+    Notifier(db::Database& database, bool enabled);
     ~Notifier() { finish(); }
 
     // Blocks until pending notifications are sent. Later calls to announce() are ignored.
     void finish();
 
-    // Schedules a notification for the queue `group`, or for the whole table if it is empty.
-    void announce(std::string_view table, std::string_view group);
+    // Schedules a notification for `queue`, or for the whole table if it is empty.
+    void announce(std::string_view table, std::string_view queue);
 
     // Returns a call that notifies from the caller's own transaction, and so only if that commits.
     // The call must not outlive the Notifier. Returns nullopt if notifications are unavailable.
     [[nodiscard]] std::optional<db::Call> announcement(
-        std::string_view table, std::string_view group) const;
+        std::string_view table, std::string_view queue) const;
 
 private:
     using Queues = std::set<std::pair<std::string, std::string>>; // (channel, queue) pairs
 
+    [[nodiscard]] db::Call call(const std::string& channel, const std::string& queue) const;
     void run(const std::stop_token& stop);
     void send(const Queues& queues) noexcept;
 
@@ -51,7 +51,7 @@ private:
     query::Prepared statement_;
     std::mutex mutex_;
     std::condition_variable_any arrived_;
-    Queues waiting_;
+    Queues pending_;
     bool finished_ = false;
     std::jthread thread_; // started by the first announce()
 };

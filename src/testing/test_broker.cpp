@@ -1,5 +1,5 @@
 // A broker for tests that records handler calls, can advance its clock, and can wait until idle.
-#include "broker/core.hpp"
+#include "broker/broker_core.hpp"
 
 #include <rowq/testing.hpp>
 

@@ -1,13 +1,12 @@
 // The implementation of rowq::Broker. Owns the database and starts and stops the subscriptions.
 #pragma once
 
-#include "broker/idle_poller.hpp"
+#include "broker/wake_router.hpp"
 #include "claim/lease/lease_renewer.hpp"
 #include "claim/settle/settler.hpp"
 #include "consume/consumer.hpp"
 #include "db/database.hpp"
 #include "db/fork.hpp"
-#include "notify/listener.hpp"
 #include "notify/notifier.hpp"
 
 #include <rowq/broker.hpp>
@@ -17,6 +16,8 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -36,15 +37,12 @@ public:
     void start();
     void run();
     void stop();
-    void request_stop() noexcept;
-    void wake(std::string_view table, std::string_view group);
+    void request_stop() noexcept { stop_requested_.set(); }
+    void wake(std::string_view table, std::string_view queue);
     void wake(); // wakes all subscriptions
     [[nodiscard]] bool has_started() const noexcept { return started_; }
     // Whether there was a moment during the call when no job was due or in flight.
     [[nodiscard]] bool is_quiet() const;
-
-    // Calls wake(table, group) on every broker in the process.
-    static void wake_all(std::string_view table, std::string_view group);
 
     [[nodiscard]] const db::OwningProcess& process() const noexcept { return process_; }
 
@@ -63,20 +61,14 @@ private:
     [[nodiscard]] std::unique_ptr<consume::Consumer> open(
         const consume::SubscriptionConfig& config);
     void stop_and_wait();
-    void listen();
-    void watch();
-    void fall_back_to_polling(std::string_view why) const;
-    void adapt_polling() const;
-    void wake_channel(std::string_view channel, std::string_view group);
-    void drained() noexcept;
-    [[nodiscard]] std::size_t connections() const noexcept;
-    void tell(Event::Kind kind, std::size_t count = 0) const;
+    void stop_if_drained() noexcept;
+    [[nodiscard]] std::size_t needed_connections() const noexcept;
 
     db::OwningProcess process_;
     BrokerOptions options_;
     std::shared_ptr<db::Database> database_; // shared with pushes in progress
     std::shared_ptr<notify::Notifier> notifier_;
-    int stop_wanted_ = -1; // an eventfd, so that a signal handler can write to it
+    EventFd stop_requested_; // also set by the signal handler
     std::unique_ptr<claim::DisconnectMonitor> monitor_;
     std::unique_ptr<claim::Settler> settler_;
     std::unique_ptr<claim::LeaseRenewer> renewer_;
@@ -90,12 +82,9 @@ private:
     State state_ = State::fresh;
     std::atomic<bool> started_{false}; // consumers_ is complete
     std::deque<consume::SubscriptionConfig> subscriptions_;
-    std::vector<std::unique_ptr<consume::Consumer>> consumers_; // never changed once started
-    // The consumers by table and queue name.
-    std::map<std::pair<std::string_view, std::string_view>, consume::Consumer*> queues_;
-    std::unique_ptr<db::Changes> changes_; // moved to poller_ by start()
-    std::unique_ptr<broker::IdlePoller> poller_;
-    std::unique_ptr<notify::Listener> listener_;
+    broker::Consumers consumers_;                                    // never changed once started
+    std::set<std::pair<std::string_view, std::string_view>> queues_; // table and queue names
+    std::optional<broker::WakeRouter> router_;                       // set before started_
 };
 
 } // namespace rowq::detail

@@ -1,17 +1,12 @@
-// Starts, wakes and stops the subscriptions of a broker.
-#include "broker/core.hpp"
+// Starts and stops the subscriptions of a broker.
+#include "broker/broker_core.hpp"
 
-#include "broker/signals.hpp"
+#include "broker/signal_guard.hpp"
 #include "claim/callback_scope.hpp"
 #include "claim/open_queue.hpp"
 #include "query/server_clock.hpp"
 
-#include <poll.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cstdint>
 #include <utility>
 
 namespace rowq::detail {
@@ -26,15 +21,11 @@ constexpr std::size_t max_shared = 8;
 
 // At startup: how many subscriptions make their first claim concurrently, and how long a slow claim
 // may delay the start of the next subscription.
-constexpr std::size_t started_together = 32;
-constexpr std::chrono::milliseconds wait_for_start{10};
-
-// The listener's heartbeat interval is the shortest poll interval, clamped to this range.
-constexpr std::chrono::milliseconds min_look{1'000};
-constexpr std::chrono::milliseconds max_look{30'000};
+constexpr std::size_t max_concurrent_starts = 32;
+constexpr std::chrono::milliseconds first_claim_timeout{10};
 
 // Time allowed after the grace period to release running jobs. Database calls are then aborted.
-constexpr std::chrono::milliseconds time_to_release{3'000};
+constexpr std::chrono::milliseconds release_timeout{3'000};
 
 // Keeps the deadline within the clock's range.
 constexpr std::chrono::milliseconds max_grace = std::chrono::hours(24 * 365);
@@ -80,40 +71,17 @@ db::Options database_options(const BrokerOptions& options) {
     return result;
 }
 
-int new_stop_event() {
-    const int event = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    if (event < 0)
-        throw Error(ErrorCode::connect, "out of file descriptors: raise the limit (ulimit -n)");
-    return event;
-}
-
-// All brokers in this process, so that publishing through one also wakes the others. A broker on
-// another database may be woken needlessly, which costs one claim.
-struct LiveBrokers {
-    std::mutex mutex;
-    std::vector<BrokerCore*> cores;
-};
-std::mutex& alive_mutex() { return db::process_local<LiveBrokers>().mutex; }
-std::vector<BrokerCore*>& alive() { return db::process_local<LiveBrokers>().cores; }
-
 } // namespace
 
 BrokerCore::BrokerCore(std::string_view url, const BrokerOptions& options)
     : options_(checked(options)),
       database_(db::open_database(url, database_options(options_))),
       notifier_(std::make_shared<notify::Notifier>(
-          *database_, !options.dialect_ || options.dialect_->has_notifications())),
-      stop_wanted_(new_stop_event()) {
+          *database_, !options.dialect_ || options.dialect_->has_notifications())) {
     if (options_.follows_database_) options_.clock_ = query::server_clock(database_);
-    const std::lock_guard lock(alive_mutex());
-    alive().push_back(this);
 }
 
 BrokerCore::~BrokerCore() {
-    {
-        const std::lock_guard lock(alive_mutex());
-        std::erase(alive(), this);
-    }
     stop_and_wait();
     std::call_once(stopper_started_, [] {}); // a late callback must not start the thread
     if (stopper_.joinable()) stopper_.join();
@@ -127,45 +95,37 @@ BrokerCore::~BrokerCore() {
     monitor_.reset();
     notifier_->finish();
     database_->close();
-    close(stop_wanted_);
 }
 
 void BrokerCore::add(consume::SubscriptionConfig config) {
     const std::lock_guard lock(mutex_);
     const auto& table = config.table.name();
-    const auto refuse = [&](ErrorCode code, std::string_view text) {
+    const auto reject = [&](std::string_view text, ErrorCode code = ErrorCode::invalid_config) {
         throw Error(code, text).at(table, config.name());
     };
     if (state_ != State::fresh)
-        refuse(ErrorCode::closed, "the broker has started: subscribe before start()");
+        reject("the broker has started: subscribe before start()", ErrorCode::closed);
     if (config.table.all_groups() && !config.table.fifo())
-        refuse(
-            ErrorCode::invalid_config,
-            "fifo_all requires a FIFO table: add fifo() to the table's description");
+        reject("fifo_all requires a FIFO table: add fifo() to the table's description");
     if (config.table.has(Role::queue) && config.queue.empty() && !config.table.all_groups())
-        refuse(
-            ErrorCode::invalid_config, "the table has a queue column: specify which queue to read");
+        reject("the table has a queue column: specify which queue to read");
     if (!config.table.has(Role::queue) && !config.queue.empty())
-        refuse(
-            ErrorCode::invalid_config,
-            "the table has no queue column: subscribe without a queue name");
+        reject("the table has no queue column: subscribe without a queue name");
     if (!config.row_mode && !config.table.has(Role::payload))
-        refuse(
-            ErrorCode::invalid_config,
-            "the handler takes a payload, but the table's description has no payload column");
+        reject("the handler takes a payload, but the table's description has no payload column");
     if (queues_.contains({table, config.queue}))
-        refuse(
-            ErrorCode::already_subscribed,
-            "this broker already subscribes to the queue: raise workers() instead");
+        reject(
+            "this broker already subscribes to the queue: raise workers() instead",
+            ErrorCode::already_subscribed);
     if (!monitor_) monitor_ = std::make_unique<claim::DisconnectMonitor>();
     if (!settler_) settler_ = std::make_unique<claim::Settler>(*database_);
     if (!renewer_) renewer_ = std::make_unique<claim::LeaseRenewer>(*options_.clock_);
     const auto& added = subscriptions_.emplace_back(std::move(config));
-    queues_[{added.table.name(), added.queue}] = nullptr;
+    queues_.emplace(added.table.name(), added.queue);
 }
 
 // The pool size at which no worker has to wait for a connection.
-std::size_t BrokerCore::connections() const noexcept {
+std::size_t BrokerCore::needed_connections() const noexcept {
     constexpr std::size_t for_claims = 2;
     constexpr std::size_t max_advisory_batch = 10; // each job of such a batch has a connection
     std::size_t held = 0;                          // connections that are held while handlers run
@@ -202,8 +162,8 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(const consume::SubscriptionC
         config, std::move(opened.queue),
         consume::BrokerContext{
             *options_.observer_, *monitor_, *settler_, *renewer_, threads_, idle_workers_,
-            [this] { drained(); },
-            [this](std::string_view table, std::string_view group) { wake(table, group); }});
+            [this] { stop_if_drained(); },
+            [this](std::string_view table, std::string_view queue) { wake(table, queue); }});
     consumer->reporter().report({.kind = Event::Kind::opened});
     for (const auto& warning : opened.warnings) consumer->reporter().warn(warning.text());
     return consumer;
@@ -217,91 +177,35 @@ void BrokerCore::start() {
         throw Error(
             ErrorCode::closed, state_ == State::started ? "the broker is already running"
                                                         : "the broker has stopped: make a new one");
-    if (options_.pool_size_ == 0) database_->reserve(connections());
-    broker::IdlePoller::Consumers opened;
+    if (options_.pool_size_ == 0) database_->reserve(needed_connections());
+    broker::Consumers opened;
     for (const auto& config : subscriptions_) opened.push_back(open(config));
     consumers_ = std::move(opened);
-    for (const auto& consumer : consumers_)
-        queues_[{consumer->config().table.name(), consumer->config().queue}] = consumer.get();
+    router_.emplace(*database_, *options_.observer_, consumers_);
     started_ = true;
     try {
-        // Listen before the first claim, so that a job inserted in between is not missed.
-        listen();
+        router_->listen();
         for (std::size_t i = 0; i < consumers_.size(); ++i) {
-            if (i >= started_together)
-                consumers_[i - started_together]->wait_for_first_claim(wait_for_start);
+            if (i >= max_concurrent_starts)
+                consumers_[i - max_concurrent_starts]->wait_for_first_claim(first_claim_timeout);
             consumers_[i]->start();
         }
     } catch (...) {
         state_ = State::stopped;
-        listener_.reset();
+        router_->stop();
         for (const auto& consumer : consumers_) consumer->stop_scheduling();
-        tell(Event::Kind::stopping);
+        options_.observer_->on({.kind = Event::Kind::stopping});
         for (const auto& consumer : consumers_) consumer->interrupt_handlers();
         throw;
     }
     state_ = State::started;
-    poller_ = std::make_unique<broker::IdlePoller>(*database_, consumers_, std::move(changes_));
-}
-
-void BrokerCore::listen() {
-    const auto& dialect = sql::dialect_for(database_->kind());
-    std::set<std::string> channels;
-    auto interval = max_look;
-    for (const auto& consumer : consumers_) {
-        channels.insert(notify::channel_of(consumer->config().table.name()));
-        interval = std::min(interval, consumer->config().options->poll_interval);
-    }
-    if (channels.empty()) return;
-    if (dialect.announce().empty()) return watch();
-    if (database_->server().shares_sessions)
-        return fall_back_to_polling(notify::Listener::poll_only_warning);
-    if (!database_->server().notifies) return adapt_polling();
-    listener_ = std::make_unique<notify::Listener>(
-        *database_, dialect, channels, std::max(interval, min_look),
-        notify::Listener::Reports{
-            .wake = [this](auto channel, auto group) { wake_channel(channel, group); },
-            .lost =
-                [this](const Error& error) {
-                    options_.observer_->on(
-                        {.kind = Event::Kind::error, .text = error.what(), .error = &error});
-                },
-            .poll_only = [this](std::string_view why) { fall_back_to_polling(why); }});
-}
-
-void BrokerCore::watch() {
-    try {
-        changes_ = database_->changes();
-        if (!changes_) adapt_polling();
-    } catch (const Error& error) {
-        fall_back_to_polling(error.what());
-    }
-}
-
-void BrokerCore::fall_back_to_polling(std::string_view why) const {
-    options_.observer_->on({.kind = Event::Kind::warning, .text = why});
-    adapt_polling();
-}
-
-void BrokerCore::adapt_polling() const {
-    for (const auto& consumer : consumers_) consumer->enable_adaptive_polling();
-}
-
-void BrokerCore::wake_channel(std::string_view channel, std::string_view group) {
-    std::set<std::string_view> tables; // same-named tables in different schemas share a channel
-    for (const auto& consumer : consumers_) {
-        if (notify::channel_of(consumer->config().table.name()) == channel)
-            tables.insert(consumer->config().table.name());
-    }
-    for (const auto table : tables) wake(table, group);
+    router_->start_polling();
 }
 
 void BrokerCore::run() {
-    const broker::SignalGuard guard(stop_wanted_);
+    const broker::SignalGuard guard(stop_requested_.descriptor());
     start();
-    pollfd wanted{stop_wanted_, POLLIN, 0};
-    while (poll(&wanted, 1, -1) < 1) {
-    }
+    stop_requested_.wait();
     stop();
 }
 
@@ -312,14 +216,11 @@ void BrokerCore::stop() {
 }
 
 void BrokerCore::stop_and_wait() {
-    const bool in_handler =
-        started_ && std::any_of(consumers_.begin(), consumers_.end(), [](const auto& consumer) {
-            return consumer->is_worker_thread();
-        });
-    if (in_handler)
+    if (started_ && std::ranges::any_of(consumers_, &consume::Consumer::is_worker_thread))
         throw Error(
             ErrorCode::invalid_config,
-            "a handler cannot call stop(), which waits for handlers: call request_stop(), or stop() from another thread");
+            "a handler cannot call stop(), which waits for handlers: call request_stop(), or "
+            "stop() from another thread");
     const std::lock_guard stopping(stop_mutex_);
     {
         const std::lock_guard lock(mutex_);
@@ -327,44 +228,30 @@ void BrokerCore::stop_and_wait() {
     }
     request_stop();
     for (const auto& consumer : consumers_) consumer->stop_scheduling();
-    tell(Event::Kind::stopping);
+    options_.observer_->on({.kind = Event::Kind::stopping});
     const auto deadline = std::chrono::steady_clock::now() + std::min(options_.grace_, max_grace);
-    database_->end_waits_at(deadline + time_to_release);
+    database_->end_waits_at(deadline + release_timeout);
     for (const auto& consumer : consumers_) consumer->interrupt_handlers();
     for (const auto& consumer : consumers_) consumer->release_unstarted();
     std::size_t released = 0;
     for (const auto& consumer : consumers_) {
         if (!consumer->wait_for_jobs(deadline))
-            released += consumer->release_running(deadline + time_to_release);
+            released += consumer->release_running(deadline + release_timeout);
     }
-    bool claims = false;
+    bool claims_pending = false;
     for (const auto& consumer : consumers_)
-        claims |= !consumer->wait_for_claims(deadline + time_to_release);
+        claims_pending |= !consumer->wait_for_claims(deadline + release_timeout);
     for (const auto& consumer : consumers_)
-        consumer->wait_for_settlements(deadline + time_to_release);
-    if (claims) database_->end_waits_at(std::chrono::steady_clock::now());
-    poller_.reset();
-    listener_.reset();
+        consumer->wait_for_settlements(deadline + release_timeout);
+    if (claims_pending) database_->end_waits_at(std::chrono::steady_clock::now());
+    router_->stop();
     notifier_->finish();
     database_->close();
-    tell(Event::Kind::stopped, released);
+    options_.observer_->on({.kind = Event::Kind::stopped, .count = released});
 }
 
-void BrokerCore::request_stop() noexcept {
-    const std::uint64_t one = 1;
-    [[maybe_unused]] const auto written = write(stop_wanted_, &one, sizeof one);
-}
-
-void BrokerCore::wake(std::string_view table, std::string_view group) {
-    if (!started_) return; // every subscription claims at startup anyway
-    const std::pair<std::string_view, std::string_view> all(table, ""), first(table, group);
-    if (const auto found = queues_.find(all); found != queues_.end() && !group.empty())
-        found->second->wake(group);
-    for (auto found = queues_.lower_bound(first); found != queues_.end(); ++found) {
-        if (found->first.first != table) return;
-        if (!group.empty() && found->first.second != group) return;
-        found->second->wake();
-    }
+void BrokerCore::wake(std::string_view table, std::string_view queue) {
+    if (started_) router_->wake(table, queue); // every subscription claims at startup anyway
 }
 
 void BrokerCore::wake() {
@@ -386,20 +273,11 @@ bool BrokerCore::is_quiet() const {
     });
 }
 
-void BrokerCore::wake_all(std::string_view table, std::string_view group) {
-    const std::lock_guard lock(alive_mutex());
-    for (auto* core : alive()) core->wake(table, group);
-}
-
-void BrokerCore::drained() noexcept {
+void BrokerCore::stop_if_drained() noexcept {
     const bool all = std::all_of(consumers_.begin(), consumers_.end(), [](const auto& s) {
         return !s->config().options->drain || s->drained();
     });
     if (all) request_stop();
-}
-
-void BrokerCore::tell(Event::Kind kind, std::size_t count) const {
-    options_.observer_->on({.kind = kind, .count = count});
 }
 
 } // namespace rowq::detail

@@ -1,9 +1,6 @@
 // Handles SIGINT and SIGTERM during Broker::run().
 #pragma once
 
-#include <array>
-#include <csignal>
-
 namespace rowq::detail::broker {
 
 // While a guard exists, the first signal makes `descriptor` (an eventfd) readable, and a second one

@@ -1,7 +1,7 @@
 // Progress and result output for commands that change many rows.
 #pragma once
 
-#include "admin/bulk.hpp"
+#include "admin/purge_redrive.hpp"
 #include "common.hpp"
 
 #include <functional>

@@ -86,9 +86,9 @@ detail::Description describe(const Globals& globals, const std::string& key) {
     options.table = globals.table;
     options.strategy = detail::ClaimStrategy::row_lock;
     const auto database = open(globals);
-    const auto columns = [&] {
+    const auto catalog = [&] {
         try {
-            return detail::admin::columns(
+            return detail::admin::read_columns(
                 *database, detail::Table(detail::sql::init_description(options)));
         } catch (const Error& error) {
             if (error.text().find("there is no such file") == std::string_view::npos) throw;
@@ -100,14 +100,13 @@ detail::Description describe(const Globals& globals, const std::string& key) {
                 error.details());
         }
     }();
-    if (columns.empty())
+    if (catalog.columns.empty())
         throw Error(
             ErrorCode::schema,
             fmt::format(
                 "there is no table {} in {}: create it with \"rowq init\", or name another with --table",
                 globals.table, database->name()));
-    const bool has_lease =
-        std::find(columns.begin(), columns.end(), "locked_until") != columns.end();
+    const bool has_lease = catalog.find("locked_until") != nullptr;
     if (!key.empty() && has_lease)
         throw UsageError(fmt::format(
             "--key: {} uses the lease strategy, which has no lock key; leave --key out, or create the "

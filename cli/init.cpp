@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include <algorithm>
 #include <memory>
 #include <string_view>
 
@@ -37,10 +36,8 @@ detail::sql::InitOptions init_options(const Globals& globals, const InitCommand&
 // Verifies the columns, because IF NOT EXISTS also accepts an existing table with another schema.
 void check_created(detail::db::Database& database, const detail::sql::InitOptions& options) {
     const detail::Table table(detail::sql::init_description(options));
-    const auto names = detail::admin::columns(database, table);
-    const auto has = [&](std::string_view name) {
-        return std::ranges::find(names, name) != names.end();
-    };
+    const auto catalog = detail::admin::read_columns(database, table);
+    const auto has = [&](std::string_view name) { return catalog.find(name) != nullptr; };
     std::string difference;
     for (const auto& column : table.columns()) {
         if (!has(column.name)) difference = fmt::format("it has no column {}", column.name);

@@ -13,47 +13,40 @@ namespace rowq::detail::admin {
 
 namespace {
 
-db::Result ask(
+db::Result query_table(
     db::Database& database, const Table& table, const query::Prepared& statement, Timestamp now,
-    const Selection& selection = {}) {
-    query::Inputs inputs;
-    inputs.now = now;
-    inputs.group = selection.queue;
-    inputs.limit = selection.limit;
-    try {
-        return query::ask(database, statement, inputs);
-    } catch (const Error& error) {
-        throw error.at(table.name(), "");
-    }
+    const Selection& selection = {}) try {
+    const query::Inputs inputs{.group = selection.queue, .now = now, .limit = selection.limit};
+    return query::ask(database, statement, inputs);
+} catch (const Error& error) {
+    throw error.at(table.name(), "");
 }
 
 std::int64_t number(const Value& value) { return as_integer(value).value_or(0); }
 
-const sql::Dialect& dialect_for(db::Database& database) {
-    return sql::dialect_for(database.kind());
-}
-
 } // namespace
 
 StatsReader::StatsReader(db::Database& database, const Table& table)
-    : database_(database), table_(table), statement_(dialect_for(database).stats(table)) {}
+    : database_(database),
+      table_(table),
+      statement_(sql::dialect_for(database.kind()).stats(table)) {}
 
 std::vector<QueueStats> StatsReader::read(Timestamp now) {
-    const auto result = ask(database_, table_, statement_, now);
-    std::vector<QueueStats> groups;
+    const auto result = query_table(database_, table_, statement_, now);
+    std::vector<QueueStats> queues;
     for (std::size_t i = 0; i < result.rows(); ++i) {
-        groups.push_back(
+        queues.push_back(
             {as_text(result.at(i, 0)).value_or(""), number(result.at(i, 1)),
              number(result.at(i, 2)), as_integer(result.at(i, 3)), number(result.at(i, 4)),
              as_timestamp(result.at(i, 5))});
     }
-    return groups;
+    return queues;
 }
 
 std::vector<ListedRow> list(
     db::Database& database, const Table& table, const Selection& selection, Timestamp now) {
-    const query::Prepared statement(dialect_for(database).list(table, selection.state));
-    const auto result = ask(database, table, statement, now, selection);
+    const query::Prepared statement(sql::dialect_for(database.kind()).list(table, selection.state));
+    const auto result = query_table(database, table, statement, now, selection);
     std::vector<ListedRow> rows;
     for (std::size_t i = 0; i < result.rows(); ++i) {
         rows.push_back(
@@ -64,20 +57,17 @@ std::vector<ListedRow> list(
     return rows;
 }
 
-std::vector<std::string> columns(db::Database& database, const Table& table) {
-    const query::Prepared statement(dialect_for(database).catalog_columns(table));
-    const auto result = ask(database, table, statement, Timestamp{});
-    std::vector<std::string> names;
-    for (std::size_t i = 0; i < result.rows(); ++i)
-        names.push_back(as_text(result.at(i, 0)).value_or(""));
-    return names;
+sql::Catalog read_columns(db::Database& database, const Table& table) {
+    const query::Prepared statement(sql::dialect_for(database.kind()).catalog_columns(table));
+    const auto result = query_table(database, table, statement, Timestamp{});
+    return sql::read_catalog(result.values, result.columns, {}, 0);
 }
 
 // Concurrent attempts to create a table can collide in the server's catalog. The loser retries and
 // finds that the table exists.
 void init(db::Database& database, const sql::InitOptions& options) {
     using namespace std::chrono_literals;
-    const auto statements = dialect_for(database).init_ddl(options);
+    const auto statements = sql::dialect_for(database.kind()).init_ddl(options);
     for (int attempt = 1;; ++attempt) {
         try {
             for (const auto& statement : statements) {

@@ -56,8 +56,8 @@ struct Selection {
 [[nodiscard]] std::vector<ListedRow> list(
     db::Database& database, const Table& table, const Selection& selection, Timestamp now);
 
-// Returns the table's column names, or an empty list if the table does not exist.
-[[nodiscard]] std::vector<std::string> columns(db::Database& database, const Table& table);
+// Returns the table's columns, or an empty catalog if the table does not exist.
+[[nodiscard]] sql::Catalog read_columns(db::Database& database, const Table& table);
 
 // Creates the recommended table. Idempotent and safe to run concurrently.
 void init(db::Database& database, const sql::InitOptions& options);

@@ -21,21 +21,17 @@ class TestBroker::AheadClock final : public Clock {
 public:
     explicit AheadClock(std::shared_ptr<const Clock> clock) : clock_(std::move(clock)) {}
     [[nodiscard]] Timestamp now() const override {
-        return clock_->now() + (right_ ? std::chrono::microseconds{0} : ahead_.load());
+        return clock_->now() + std::chrono::microseconds(suspended_ ? 0 : offset_.load());
     }
     // Turns the offset off during Broker::start(), which checks for skew between the host and
     // database clocks.
-    void show_right(bool right) { right_ = right; }
-    void advance(std::chrono::microseconds by) {
-        auto ahead = ahead_.load();
-        while (!ahead_.compare_exchange_weak(ahead, ahead + by)) {
-        }
-    }
+    void suspend_offset(bool suspended) { suspended_ = suspended; }
+    void advance(std::chrono::microseconds by) { offset_ += by.count(); }
 
 private:
     std::shared_ptr<const Clock> clock_;
-    std::atomic<std::chrono::microseconds> ahead_{std::chrono::microseconds{0}};
-    std::atomic<bool> right_{false};
+    std::atomic<std::chrono::microseconds::rep> offset_{0};
+    std::atomic<bool> suspended_{false};
 };
 
 class TestBroker::Recorder final : public Observer {
@@ -44,7 +40,7 @@ public:
 
     void on(const Event& event) noexcept override {
         if (event.content != nullptr) {
-            begun(event);
+            record_call(event);
         } else if (event.row != nullptr) {
             if (event.kind == Event::Kind::settled)
                 change(event, [&](HandlerCall& call) { call.outcome = event.outcome; });
@@ -60,7 +56,7 @@ public:
     }
 
 private:
-    void begun(const Event& event) {
+    void record_call(const Event& event) {
         const auto& content = *event.content;
         const std::lock_guard lock(mutex_);
         calls_.push_back(
@@ -121,14 +117,14 @@ void TestBroker::advance(std::chrono::microseconds by) {
 }
 
 void TestBroker::start() {
-    clock_->show_right(true);
+    clock_->suspend_offset(true);
     try {
         Broker::start();
     } catch (...) {
-        clock_->show_right(false);
+        clock_->suspend_offset(false);
         throw;
     }
-    clock_->show_right(false);
+    clock_->suspend_offset(false);
     core().wake(); // restoring the clock offset may have made more jobs due
 }
 

@@ -17,9 +17,7 @@
 
 namespace rowq {
 
-namespace detail::testing {
-
-namespace {
+namespace detail::testing { namespace {
 
 Answer run_on(db::Database& database, std::string sql, std::vector<Value> parameters) {
     const db::Query query(std::move(sql));
@@ -29,67 +27,25 @@ Answer run_on(db::Database& database, std::string sql, std::vector<Value> parame
     return {result.columns, result.affected, std::move(result.values)};
 }
 
-} // namespace
+}} // namespace detail::testing
 
-// A temporary directory. The destructor removes it and its contents.
-class Folder {
-public:
-    Folder() {
-        auto name = (std::filesystem::temp_directory_path() / "rowq_test_XXXXXX").string();
-        if (mkdtemp(name.data()) == nullptr)
-            throw std::system_error(errno, std::generic_category(), "cannot create " + name);
-        path_ = name;
-    }
-    ~Folder() {
-        std::error_code ignored;
-        std::filesystem::remove_all(path_, ignored);
-    }
-    Folder(const Folder&) = delete;
-    Folder& operator=(const Folder&) = delete;
-    [[nodiscard]] const std::string& path() const noexcept { return path_; }
+namespace db = detail::db;
 
-private:
-    std::string path_;
-};
-
-// A temporary schema. The destructor drops it and its contents.
-class Schema {
-public:
-    explicit Schema(std::string_view url)
-        : server_(db::open_database(url, {})),
-          name_(fmt::format("rowq_test_{:08x}{:08x}", random_(), random_())) {
-        run_on(*server_, dialect().create_schema(name_), {});
-    }
-    ~Schema() {
+// Owns a temporary directory (SQLite) or schema, and removes it with its contents.
+struct TestDatabase::State {
+    ~State() {
+        database.reset();
         try {
-            run_on(*server_, dialect().drop_schema(name_), {});
+            if (!directory.empty()) std::filesystem::remove_all(directory);
+            if (!drop_schema.empty()) detail::testing::run_on(*server, drop_schema, {});
         } catch (...) {
             return; // the server may already have shut down
         }
     }
-    Schema(const Schema&) = delete;
-    Schema& operator=(const Schema&) = delete;
 
-    [[nodiscard]] std::string address(std::string_view url) const {
-        if (server_->kind() != db::Kind::postgres) return db::with_path(url, name_);
-        return db::with_option(url, "options", "-csearch_path%3D" + name_);
-    }
-
-private:
-    [[nodiscard]] const sql::Dialect& dialect() const { return sql::dialect_for(server_->kind()); }
-
-    std::random_device random_;
-    std::unique_ptr<db::Database> server_;
-    std::string name_;
-};
-
-} // namespace detail::testing
-
-namespace db = detail::db;
-
-struct TestDatabase::State {
-    std::unique_ptr<detail::testing::Folder> folder;
-    std::unique_ptr<detail::testing::Schema> schema;
+    std::string directory;
+    std::string drop_schema; // the statement to run on `server`
+    std::unique_ptr<db::Database> server;
     std::string url;
     std::unique_ptr<db::Database> database;
 };
@@ -98,11 +54,21 @@ TestDatabase::TestDatabase() : TestDatabase("sqlite:") {}
 
 TestDatabase::TestDatabase(std::string_view url) : state_(std::make_unique<State>()) {
     if (db::scheme_of(url) == db::Scheme::sqlite) {
-        state_->folder = std::make_unique<detail::testing::Folder>();
-        state_->url = "sqlite:" + state_->folder->path() + "/test.db";
+        auto name = (std::filesystem::temp_directory_path() / "rowq_test_XXXXXX").string();
+        if (mkdtemp(name.data()) == nullptr)
+            throw std::system_error(errno, std::generic_category(), "cannot create " + name);
+        state_->directory = name;
+        state_->url = "sqlite:" + name + "/test.db";
     } else {
-        state_->schema = std::make_unique<detail::testing::Schema>(url);
-        state_->url = state_->schema->address(url);
+        std::random_device random;
+        const auto name = fmt::format("rowq_test_{:08x}{:08x}", random(), random());
+        state_->server = db::open_database(url, {});
+        const auto& dialect = detail::sql::dialect_for(state_->server->kind());
+        detail::testing::run_on(*state_->server, dialect.create_schema(name), {});
+        state_->drop_schema = dialect.drop_schema(name);
+        state_->url = state_->server->kind() == db::Kind::postgres
+                          ? db::with_option(url, "options", "-csearch_path%3D" + name)
+                          : db::with_path(url, name);
     }
     state_->database = db::open_database(state_->url, {});
 }

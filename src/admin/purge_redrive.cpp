@@ -1,7 +1,8 @@
 // Purge and redrive in one pass: reads matching ids without locks, then locks and changes the rows
 // in batches.
-#include "admin/bulk.hpp"
+#include "admin/purge_redrive.hpp"
 
+#include "admin/inspect.hpp"
 #include "base/value_conversions.hpp"
 #include "db/retrying.hpp"
 #include "query/prepared.hpp"
@@ -21,8 +22,8 @@ namespace rowq::detail::admin {
 
 namespace {
 
-constexpr std::int64_t found_at_once = 100'000;
-constexpr std::size_t changed_at_once = 1'000;
+constexpr std::int64_t ids_per_page = 100'000;
+constexpr std::size_t rows_per_transaction = 1'000;
 
 std::vector<Id> read_ids(const db::Result& result) {
     std::vector<Id> ids;
@@ -32,25 +33,21 @@ std::vector<Id> read_ids(const db::Result& result) {
     return ids;
 }
 
-sql::Catalog read_columns(db::Database& database, const Table& table) {
-    const query::Prepared statement(sql::dialect_for(database.kind()).catalog_columns(table));
-    const auto columns = query::ask(database, statement, {});
-    if (columns.rows() == 0)
-        throw Error(
-            ErrorCode::schema,
-            fmt::format("there is no table {} in {}", table.name(), database.name()))
-            .at(table.name(), "");
-    return sql::read_catalog(columns.values, columns.columns, {}, 0);
+sql::Catalog require_table(db::Database& database, const Table& table) {
+    auto catalog = read_columns(database, table);
+    if (!catalog.columns.empty()) return catalog;
+    const auto text = fmt::format("there is no table {} in {}", table.name(), database.name());
+    throw Error(ErrorCode::schema, text).at(table.name(), "");
 }
 
-class Walk {
+class BulkChange {
 public:
-    Walk(
+    BulkChange(
         db::Database& database, sql::BulkStatements statements, query::Inputs inputs,
         const Progress& progress)
         : database_(database),
           find_(std::move(statements.find)),
-          find_behind_(std::move(statements.find_behind)),
+          find_after_(std::move(statements.find_behind)),
           lock_(std::move(statements.lock)),
           inputs_(std::move(inputs)),
           progress_(progress) {
@@ -61,10 +58,10 @@ public:
     }
 
     // Changes up to `limit` matching rows and returns their count.
-    std::int64_t over_all(std::int64_t limit) {
+    std::int64_t apply_to_all(std::int64_t limit) {
         for (bool more = true; more && changed_ < limit;) {
-            inputs_.limit = std::min(found_at_once, limit - changed_);
-            const auto& find = inputs_.behind == nullptr ? find_ : find_behind_;
+            inputs_.limit = std::min(ids_per_page, limit - changed_);
+            const auto& find = inputs_.behind == nullptr ? find_ : find_after_;
             const auto page = query::ask(database_, find, inputs_);
             const auto ids = read_ids(page);
             change_all(ids);
@@ -75,11 +72,11 @@ public:
         return changed_;
     }
 
-    std::int64_t over(const std::set<std::string>& names) {
+    std::int64_t apply_to(const std::set<std::string>& names) {
         std::vector<Id> ids;
         for (const auto& name : names) {
             ids.emplace_back(name);
-            named_.insert(sql::lower(name));
+            requested_.insert(sql::lower(name));
         }
         change_all(ids);
         return changed_;
@@ -88,10 +85,10 @@ public:
 private:
     void change_all(std::span<const Id> ids) {
         while (!ids.empty()) {
-            const auto some = ids.first(std::min(changed_at_once, ids.size()));
-            changed_ += db::retrying(database_, [&] { return change(some); });
+            const auto batch = ids.first(std::min(rows_per_transaction, ids.size()));
+            changed_ += db::retrying(database_, [&] { return change(batch); });
             progress_(changed_);
-            ids = ids.subspan(some.size());
+            ids = ids.subspan(batch.size());
         }
     }
 
@@ -99,15 +96,15 @@ private:
     std::int64_t change(std::span<const Id> ids) {
         std::int64_t changed = 0;
         database_.transact([&](db::Transaction& transaction) {
-            std::vector<Id> free;
+            std::vector<Id> locked_ids;
             for (const auto& locked : transaction.run(calls_for(ids, std::span(&lock_, 1)))) {
                 for (auto& id : read_ids(locked)) {
                     // Accept only the requested ids: MySQL coerces '7b' to the integer 7.
-                    if (named_.empty() || named_.contains(sql::lower(rowq::to_string(id))))
-                        free.push_back(std::move(id));
+                    if (requested_.empty() || requested_.contains(sql::lower(rowq::to_string(id))))
+                        locked_ids.push_back(std::move(id));
                 }
             }
-            const auto calls = calls_for(free, change_);
+            const auto calls = calls_for(locked_ids, change_);
             auto results = transaction.run(calls);
             db::check_moves(calls, results);
             static_cast<void>(transaction.finish({}));
@@ -134,77 +131,58 @@ private:
             inputs_.ids = dialect.list_of(ids);
             if (!ids.empty()) add();
         } else {
-            for (const auto& id : ids) inputs_.id = id, add();
+            for (const auto& id : ids) {
+                inputs_.id = id;
+                add();
+            }
         }
         return calls;
     }
 
     db::Database& database_;
     query::Prepared find_;
-    query::Prepared find_behind_;
+    query::Prepared find_after_;
     query::Prepared lock_;
     std::vector<query::Prepared> change_;
     query::Inputs inputs_;
     query::Position last_;
     const Progress& progress_;
-    std::set<std::string> named_; // the requested ids in lower case; empty: all rows
+    std::set<std::string> requested_; // the requested ids in lower case; empty: all rows
     std::int64_t changed_ = 0;
 };
-
-// Runs `work` and adds the table name to any Error that it throws.
-template <class Work>
-std::int64_t located(const Table& table, const Work& work) {
-    try {
-        return work();
-    } catch (const Error& error) {
-        throw error.at(table.name(), "");
-    }
-}
 
 } // namespace
 
 std::int64_t purge(
-    db::Database& database, const Table& table, const Purge& purge, const Progress& progress) {
-    return located(table, [&] {
-        query::Inputs inputs;
-        inputs.now = purge.finished_until;
-        inputs.group = purge.queue.value_or("");
-        auto statements = sql::dialect_for(database.kind()).purge(table, purge.queue.has_value());
-        return Walk(database, std::move(statements), std::move(inputs), progress)
-            .over_all(purge.limit);
-    });
+    db::Database& database, const Table& table, const Purge& purge, const Progress& progress) try {
+    const query::Inputs inputs{.group = purge.queue.value_or(""), .now = purge.finished_until};
+    auto statements = sql::dialect_for(database.kind()).purge(table, purge.queue.has_value());
+    return BulkChange(database, std::move(statements), inputs, progress).apply_to_all(purge.limit);
+} catch (const Error& error) {
+    throw error.at(table.name(), "");
 }
 
 std::int64_t redrive(
     db::Database& database, const Table& table, const Redrive& redrive, Timestamp now,
-    const Progress& progress) {
-    return located(table, [&] {
-        const auto& dialect = sql::dialect_for(database.kind());
-        query::Inputs inputs;
-        inputs.now = now;
-        inputs.group = redrive.from;
-        inputs.destination = redrive.to;
-        sql::BulkStatements statements;
-        if (table.has(Role::queue)) {
-            statements = dialect.redrive(table);
-        } else {
-            const auto from = table.named(redrive.from);
-            static_cast<void>(read_columns(database, from)); // throws if the table is missing
-            statements = dialect.redrive(from, table, read_columns(database, table));
-        }
-        Walk walk(database, std::move(statements), std::move(inputs), progress);
-        try {
-            return redrive.ids.empty() ? walk.over_all(redrive.limit) : walk.over(redrive.ids);
-        } catch (const Error& error) {
-            if (error.cause() != ErrorCause::duplicate) throw;
-            throw Error(
-                error.code(),
-                fmt::format(
-                    "a job in {} has the same unique key as an existing row: change or delete one",
-                    redrive.from),
-                error.details());
-        }
-    });
+    const Progress& progress) try {
+    const auto& dialect = sql::dialect_for(database.kind());
+    sql::BulkStatements statements;
+    if (table.has(Role::queue)) {
+        statements = dialect.redrive(table);
+    } else {
+        const auto from = table.named(redrive.from);
+        require_table(database, from);
+        statements = dialect.redrive(from, table, require_table(database, table));
+    }
+    const query::Inputs inputs{.group = redrive.from, .now = now, .destination = redrive.to};
+    BulkChange bulk(database, std::move(statements), inputs, progress);
+    return redrive.ids.empty() ? bulk.apply_to_all(redrive.limit) : bulk.apply_to(redrive.ids);
+} catch (const Error& error) {
+    if (error.cause() != ErrorCause::duplicate) throw error.at(table.name(), "");
+    const auto text = fmt::format(
+        "a job in {} has the same unique key as an existing row: change or delete one",
+        redrive.from);
+    throw Error(error.code(), text, error.details()).at(table.name(), "");
 }
 
 } // namespace rowq::detail::admin

@@ -18,7 +18,7 @@ include(cmake/library.cmake)        # rowq::rowq
 include(cmake/install.cmake)
 
 if(ROWQ_CLI)
-    include(cmake/program.cmake)    # the rowq program
+    include(cmake/cli.cmake)
 endif()
 if(ROWQ_TESTS OR ROWQ_EXAMPLES)
     enable_testing()

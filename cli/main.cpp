@@ -1,7 +1,7 @@
 // The CLI's entry point: global options, command dispatch and exit codes.
 #include "base/one_line.hpp"
-#include "commands.hpp"
-#include "first_process.hpp"
+#include "commands/commands.hpp"
+#include "container_init.hpp"
 
 #include <rowq/error.hpp>
 
@@ -35,7 +35,7 @@ int failed(int code, const char* text) {
 
 // Redacts everything from "://" to the next whitespace, because a misplaced argument may be a
 // connection URL with a password.
-std::string without_addresses(std::string text) {
+std::string redact_urls(std::string text) {
     constexpr std::string_view mark = "://";
     for (auto at = text.find(mark); at != std::string::npos; at = text.find(mark, at)) {
         at += mark.size();
@@ -45,7 +45,7 @@ std::string without_addresses(std::string text) {
 }
 
 // Rejects `--option=`, for which CLI11 would silently use the next argument as the value.
-void refuse_empty_values(std::span<char*> arguments) {
+void reject_empty_values(std::span<char*> arguments) {
     for (const std::string_view argument : arguments) {
         if (argument == "--") return;
         if (argument.starts_with("--") && argument.find('=') == argument.size() - 1)
@@ -55,8 +55,8 @@ void refuse_empty_values(std::span<char*> arguments) {
 }
 
 int run(int argc, char** argv) {
-    refuse_empty_values({argv + 1, argv + argc});
-    rowq::cli::Globals globals;
+    reject_empty_values({argv + 1, argv + argc});
+    rowq::cli::GlobalOptions globals;
     CLI::App app(about, "rowq");
     app.set_version_flag("--version", "rowq " ROWQ_VERSION);
     app.require_subcommand(1);
@@ -88,10 +88,9 @@ int run(int argc, char** argv) {
         const auto unknown = app.remaining();
         if (app.get_subcommands().empty() && !unknown.empty() && !unknown.front().starts_with('-'))
             throw rowq::cli::UsageError(fmt::format(
-                "there is no command \"{}\" (see \"rowq --help\")",
-                without_addresses(unknown.front())));
+                "there is no command \"{}\" (see \"rowq --help\")", redact_urls(unknown.front())));
         throw rowq::cli::UsageError(
-            fmt::format("{} (see \"rowq --help\")", without_addresses(error.what())));
+            fmt::format("{} (see \"rowq --help\")", redact_urls(error.what())));
     }
 }
 
@@ -108,7 +107,7 @@ void occupy_standard_files() {
 
 int main(int argc, char** argv) {
     occupy_standard_files();
-    if (const auto status = rowq::cli::run_beneath_first_process()) return *status;
+    if (const auto status = rowq::cli::act_as_container_init()) return *status;
     // Report a broken pipe or an exceeded file size limit as an error instead of dying.
     for (const int signal : {SIGPIPE, SIGXFSZ}) std::signal(signal, SIG_IGN);
     try {

@@ -45,6 +45,7 @@ enum class ErrorCause {
     permission_denied,  ///< the database user lacks a privilege
     timeout,            ///< the broker's `statement_timeout` expired
     read_only,          ///< the server accepts no writes, as during a failover; rowq reconnects
+    file_not_found,     ///< the SQLite database file does not exist
 };
 
 /// The exception that rowq throws. Cheap to copy and safe to read from any thread.

@@ -64,6 +64,7 @@ TEST_P(BadInput, connection_urls) {
             "rowq " + command + " --db mysql://u:secret@h/d", 1,
             ROWQ_WITH_MYSQL != 0 ? "cannot connect" : "no driver for MySQL");
     }
+    refused("rowq ls --db sqlite:absent.db", 1, "create it with \"rowq init\"");
     refused("rowq init --db sqlite:nowhere/file.db", 1, "nowhere/file.db");
     refused("rowq ls --db 'postgresql://u:secret@127.0.0.1:1/d'", 1, "127.0.0.1");
     EXPECT_EQ(

@@ -21,7 +21,7 @@ protected:
     }
 
     // Returns the pid of the worker's helper process (its child named rowq), or 0 until it sleeps.
-    [[nodiscard]] static pid_t keeper_of(const Program& worker) {
+    [[nodiscard]] static pid_t watchdog_of(const Program& worker) {
         const std::string sign = "(rowq) S " + std::to_string(worker.pid()) + " ";
         for (const auto& process : std::filesystem::directory_iterator("/proc")) {
             std::ifstream file(process.path() / "stat");
@@ -31,10 +31,10 @@ protected:
         }
         return 0;
     }
-    static void kill_keeper_of(const Program& worker) {
-        pid_t keeper = 0;
-        ASSERT_TRUE(eventually([&] { return (keeper = keeper_of(worker)) > 0; }));
-        EXPECT_EQ(kill(keeper, SIGKILL), 0);
+    static void kill_watchdog_of(const Program& worker) {
+        pid_t watchdog = 0;
+        ASSERT_TRUE(eventually([&] { return (watchdog = watchdog_of(worker)) > 0; }));
+        EXPECT_EQ(kill(watchdog, SIGKILL), 0);
     }
 };
 
@@ -146,13 +146,13 @@ TEST_P(Commands, are_not_started_after_the_helper_process_dies) {
         work("--exec 'echo $ROWQ_ID >>seen; until [ -e go ]; do sleep 0.01; done' 2>busy"));
     const auto idle = start("exec " + work("--queue none --exec true 2>idle"));
     ASSERT_TRUE(eventually_says("seen", 1));
-    kill_keeper_of(*busy);
+    kill_watchdog_of(*busy);
     ASSERT_TRUE(eventually_says("busy", 1)); // while the command still runs
     std::ofstream(folder / "go") << "go";
     EXPECT_EQ(busy->wait().status, 1);
     EXPECT_EQ(lines("seen").size(), 1U);
     EXPECT_EQ(session().column("SELECT attempt FROM rowq_jobs"), std::vector<std::string>{"1"});
-    kill_keeper_of(*idle);
+    kill_watchdog_of(*idle);
     ASSERT_TRUE(eventually_says("idle", 1));
     EXPECT_EQ(idle->wait().status, 1);
 }

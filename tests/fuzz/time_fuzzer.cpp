@@ -1,7 +1,8 @@
 // Timestamps and durations: parsing agrees with the C library, and formatting round-trips.
 #include "base/value_conversions.hpp"
-#include "common.hpp"
+#include "duration.hpp"
 #include "fuzz.hpp"
+#include "global_options.hpp"
 
 #include <ctime>
 #include <string>
@@ -37,13 +38,13 @@ void check_against_libc(std::string text, Timestamp parsed) {
 void check_duration(const std::string& text) {
     milliseconds parsed{};
     try {
-        parsed = cli::duration("--poll", text);
+        parsed = cli::parse_duration("--poll", text);
     } catch (const cli::UsageError&) {
         return;
     }
     require(parsed >= 0ms && parsed < years(200), "a duration fits in nanoseconds");
     require(
-        cli::duration("--poll", std::to_string(parsed.count()) + "ms") == parsed,
+        cli::parse_duration("--poll", std::to_string(parsed.count()) + "ms") == parsed,
         "a duration round-trips");
 }
 

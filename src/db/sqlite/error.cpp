@@ -85,7 +85,7 @@ std::string text_of(int code, std::string_view shown, std::chrono::milliseconds 
 }
 
 // Inspects the file system to explain why a path could not be opened. Empty if no cause is found.
-std::string path_problem(const std::string& path, int system_error) {
+std::string path_problem(const std::string& path, int system_error, ErrorCause& cause) {
     struct stat status {};
     if (::stat(path.c_str(), &status) == 0) {
         if (S_ISDIR(status.st_mode)) return "it is a folder, not a file";
@@ -95,6 +95,7 @@ std::string path_problem(const std::string& path, int system_error) {
         if (::stat(folder.c_str(), &status) != 0)
             return fmt::format("the folder {} does not exist", folder);
         if (!S_ISDIR(status.st_mode)) return fmt::format("{} is not a folder", folder);
+        cause = ErrorCause::file_not_found;
         // After failing to create a file, SQLite retries without creating it, so its errno would
         // hide a permission problem behind ENOENT.
         if (::faccessat(AT_FDCWD, folder.c_str(), W_OK | X_OK, AT_EACCESS) != 0)
@@ -132,7 +133,7 @@ Error sqlite_open_error(
     case SQLITE_READONLY:
     case SQLITE_PERM:
     case SQLITE_IOERR:
-        why = path_problem(path, db != nullptr ? sqlite3_system_errno(db) : 0);
+        why = path_problem(path, db != nullptr ? sqlite3_system_errno(db) : 0, details.cause);
         break;
     case SQLITE_NOTADB: why = "it is not an SQLite database"; break;
     default: why = text_of(code, path, waited); break;

@@ -1,5 +1,5 @@
 // Finds a session's processes by scanning /proc, since the kernel offers no direct list.
-#include "session.hpp"
+#include "exec/kill_session.hpp"
 
 #include <dirent.h>
 
@@ -46,7 +46,7 @@ bool signal_session(pid_t session, int signal) {
 }
 
 // Repeats the scan, because a process may fork between being found and being killed.
-void end_session(pid_t session) {
+void kill_session(pid_t session) {
     for (int tries = 0; tries < 20 && signal_session(session, SIGKILL); ++tries) {
     }
 }

@@ -1,7 +1,5 @@
 // Builds a command's input and environment, and maps its exit status to an outcome.
-#include "runner.hpp"
-
-#include "common.hpp"
+#include "exec/shell_handler.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -23,7 +21,7 @@ constexpr int retry_code = 75;
 
 // True if the system ran out of descriptors, memory, disk space or processes, or if the watchdog
 // was killed (broken pipe).
-bool is_no_fault_of_the_row(const std::error_code& code) {
+bool is_host_failure(const std::error_code& code) {
     return code == std::errc::too_many_files_open ||
            code == std::errc::too_many_files_open_in_system ||
            code == std::errc::not_enough_memory || code == std::errc::no_space_on_device ||
@@ -33,7 +31,7 @@ bool is_no_fault_of_the_row(const std::error_code& code) {
 // A service manager may send SIGTERM to the command and to rowq together, in either order, so this
 // waits briefly for rowq's own signal. Reading the stop token makes the broker release the job in
 // place if it is shutting down.
-bool ended_by_shutdown(const CommandEnd& end, const Delivery& delivery) {
+bool ended_by_shutdown(const CommandResult& end, const Delivery& delivery) {
     constexpr int shell_sigterm_status = 128 + SIGTERM;
     constexpr std::chrono::milliseconds max_signal_delay{500};
     const bool terminated =
@@ -48,7 +46,7 @@ bool ended_by_shutdown(const CommandEnd& end, const Delivery& delivery) {
 
 } // namespace
 
-Outcome Runner::run(const std::string& payload, const Delivery& delivery) const {
+Outcome ShellHandler::run(const std::string& payload, const Delivery& delivery) const {
     Command command = this->command(payload, delivery);
     command.environment.emplace_back("ROWQ_ID", to_string(delivery.id()));
     command.environment.emplace_back("ROWQ_ATTEMPT", std::to_string(delivery.attempt()));
@@ -56,7 +54,7 @@ Outcome Runner::run(const std::string& payload, const Delivery& delivery) const 
     return run(command, std::span(&delivery, 1));
 }
 
-Outcome Runner::run_batch(
+Outcome ShellHandler::run_batch(
     std::span<const std::string> payloads, std::span<const Delivery> deliveries) const {
     using Json = nlohmann::ordered_json;
     std::string lines;
@@ -78,36 +76,36 @@ Outcome Runner::run_batch(
     return run(command, deliveries);
 }
 
-Command Runner::command(std::string input, const Delivery& first) const {
+Command ShellHandler::command(std::string input, const Delivery& first) const {
     return {
         options_.text,
         std::move(input),
         {{"ROWQ_QUEUE", first.queue()}},
         options_.timeout,
-        options_.output_to_errors};
+        options_.stdout_to_stderr};
 }
 
 // Terminates the command if all its jobs have lost their claims or the grace period has ended.
-Outcome Runner::run(const Command& command, std::span<const Delivery> deliveries) const try {
-    std::optional<std::chrono::steady_clock::time_point> last_moment;
+Outcome ShellHandler::run(const Command& command, std::span<const Delivery> deliveries) const try {
+    std::optional<std::chrono::steady_clock::time_point> grace_deadline;
     const auto is_lost = [](const Delivery& delivery) { return delivery.lost(); };
-    const auto end = run_command(keeper_, command, [&] {
-        if (std::all_of(deliveries.begin(), deliveries.end(), is_lost)) return Urgency::end;
+    const auto end = run_command(watchdog_, command, [&] {
+        if (std::all_of(deliveries.begin(), deliveries.end(), is_lost)) return true;
         const auto now = std::chrono::steady_clock::now();
-        if (!last_moment && options_.stops()) last_moment = now + options_.grace;
-        return last_moment && now >= *last_moment ? Urgency::end : Urgency::none;
+        if (!grace_deadline && options_.is_stopping()) grace_deadline = now + options_.grace;
+        return grace_deadline && now >= *grace_deadline;
     });
     if (ended_by_shutdown(end, deliveries.front()))
         throw std::runtime_error("interrupted by shutdown");
     return outcome_of(end);
 } catch (const std::system_error& error) {
-    if (is_no_fault_of_the_row(error.code())) throw detail::NotBegun(error.what());
+    if (is_host_failure(error.code())) throw detail::NotBegun(error.what());
     throw;
 } catch (const std::bad_alloc&) {
     throw detail::NotBegun("a command cannot be started: out of memory");
 }
 
-Outcome Runner::outcome_of(const CommandEnd& end) const {
+Outcome ShellHandler::outcome_of(const CommandResult& end) const {
     if (end.timed_out)
         throw std::runtime_error(fmt::format("timed out after {} ms", options_.timeout->count()));
     if (end.terminated) throw std::runtime_error("the command was terminated before it finished");

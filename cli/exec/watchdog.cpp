@@ -1,12 +1,10 @@
 // The watchdog process that kills running commands when their worker dies.
-#include "keeper.hpp"
+#include "exec/watchdog.hpp"
 
-#include "session.hpp"
+#include "exec/kill_session.hpp"
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <poll.h>
-#include <sys/eventfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -26,7 +24,7 @@ namespace {
 
 // The watchdog's main loop. Each message is a session id: positive when a command starts, negative
 // when it ends. At EOF the worker is gone, so all remaining sessions are killed.
-[[noreturn]] void keep(int pipe) {
+[[noreturn]] void run_watchdog(int pipe) {
     for (const int signal : {SIGINT, SIGTERM, SIGHUP, SIGQUIT}) std::signal(signal, SIG_IGN);
     setpgid(0, 0);
     std::set<pid_t> sessions;
@@ -39,11 +37,11 @@ namespace {
         else
             sessions.erase(-message);
     }
-    for (const pid_t session : sessions) end_session(session);
+    for (const pid_t session : sessions) kill_session(session);
     _exit(0);
 }
 
-unsigned behind_all_files() {
+unsigned highest_descriptor_plus_one() {
     int highest = STDERR_FILENO;
     const std::unique_ptr<DIR, int (*)(DIR*)> files(opendir("/proc/self/fd"), closedir);
     while (const dirent* entry = files ? readdir(files.get()) : nullptr)
@@ -53,7 +51,7 @@ unsigned behind_all_files() {
 
 } // namespace
 
-CommandKeeper::CommandKeeper() : own_files_(behind_all_files()) {
+Watchdog::Watchdog() : first_private_fd_(highest_descriptor_plus_one()) {
     std::array<int, 2> ends{};
     if (pipe2(ends.data(), O_CLOEXEC) != 0)
         throw std::system_error(
@@ -67,33 +65,27 @@ CommandKeeper::CommandKeeper() : own_files_(behind_all_files()) {
             errno, std::generic_category(), "cannot start the watchdog process");
     if (process_ > 0) return;
     close(pipe_.get());
-    keep(read_end.get());
+    run_watchdog(read_end.get());
 }
 
-CommandKeeper::~CommandKeeper() {
+Watchdog::~Watchdog() {
     pipe_ = Descriptor();
     waitpid(process_, nullptr, 0);
 }
 
-void CommandKeeper::ended(pid_t session) const noexcept {
+void Watchdog::unregister(pid_t session) const noexcept {
     const pid_t message = -session;
-    [[maybe_unused]] const auto told = write(pipe_.get(), &message, sizeof message);
+    [[maybe_unused]] const auto written = write(pipe_.get(), &message, sizeof message);
 }
 
-KeeperWatch::KeeperWatch(const CommandKeeper& keeper, std::function<void()> action)
-    : over_(eventfd(0, EFD_CLOEXEC)) {
-    if (!over_) throw std::system_error(errno, std::generic_category(), "cannot create an eventfd");
-    thread_ = std::thread([pipe = keeper.pipe(), over = over_.get(), action = std::move(action)] {
-        std::array<pollfd, 2> either{// POLLERR on the pipe means that its reader has died.
-                                     {{pipe, 0, 0}, {over, POLLIN, 0}}};
-        while (poll(either.data(), either.size(), -1) < 0) {
-        }
-        if (either[0].revents != 0) action();
-    });
-}
+// The write end of a pipe reports an event only when its reader has died.
+WatchdogMonitor::WatchdogMonitor(const Watchdog& watchdog, std::function<void()> action)
+    : thread_([this, pipe = watchdog.pipe(), on_death = std::move(action)] {
+          if (stopped_.wait(pipe)) on_death();
+      }) {}
 
-KeeperWatch::~KeeperWatch() {
-    eventfd_write(over_.get(), 1);
+WatchdogMonitor::~WatchdogMonitor() {
+    stopped_.set();
     thread_.join();
 }
 

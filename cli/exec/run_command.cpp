@@ -1,8 +1,8 @@
 // Starts a command, waits for it, and terminates it on timeout or request.
-#include "exec.hpp"
+#include "exec/run_command.hpp"
 
-#include "session.hpp"
-#include "start.hpp"
+#include "exec/kill_session.hpp"
+#include "exec/spawn.hpp"
 
 #include <poll.h>
 #include <sys/wait.h>
@@ -15,8 +15,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr auto kill_after = 3s;       // from SIGTERM to SIGKILL
-constexpr auto between_looks = 100ms; // interval between timeout and urgency checks
+constexpr auto kill_after = 3s;        // from SIGTERM to SIGKILL
+constexpr auto check_interval = 100ms; // interval between timeout and termination checks
 
 bool has_ended(pid_t process) {
     siginfo_t info{};
@@ -26,27 +26,28 @@ bool has_ended(pid_t process) {
 
 } // namespace
 
-CommandEnd run_command(
-    const CommandKeeper& keeper, const Command& command, const std::function<Urgency()>& urgency) {
+CommandResult run_command(
+    const Watchdog& watchdog, const Command& command,
+    const std::function<bool()>& should_terminate) {
     using Clock = std::chrono::steady_clock;
-    const auto [process, ended] = start(keeper, command);
+    const auto [process, ended] = spawn(watchdog, command);
     const auto started = Clock::now();
-    CommandEnd end;
+    CommandResult end;
     std::optional<Clock::time_point> kill_at;
     while (!has_ended(process)) {
         pollfd wait{ended.get(), POLLIN, 0};
-        if (poll(&wait, 1, static_cast<int>(between_looks.count())) > 0) continue;
+        if (poll(&wait, 1, static_cast<int>(check_interval.count())) > 0) continue;
         const auto now = Clock::now();
         end.timed_out = end.timed_out || (command.timeout && now - started >= *command.timeout);
-        end.terminated = end.terminated || urgency() == Urgency::end;
+        end.terminated = end.terminated || should_terminate();
         if (!kill_at && (end.timed_out || end.terminated)) {
             signal_session(process, SIGTERM);
             kill_at = now + kill_after;
         }
-        if (kill_at && now >= *kill_at) end_session(process);
+        if (kill_at && now >= *kill_at) kill_session(process);
     }
-    if (kill_at) end_session(process); // kill any children that survived SIGTERM
-    keeper.ended(process);
+    if (kill_at) kill_session(process); // kill any children that survived SIGTERM
+    watchdog.unregister(process);
     int status = 0;
     waitpid(process, &status, 0);
     if (WIFEXITED(status)) end.exit_code = WEXITSTATUS(status);

@@ -1,8 +1,8 @@
 // Spawns commands like vfork(): the child shares our memory until exec. Forking a process with many
 // threads and buffers would cost more than most commands do.
-#include "start.hpp"
+#include "exec/spawn.hpp"
 
-#include "input_file.hpp"
+#include "exec/input_file.hpp"
 
 #include <sched.h>
 #include <sys/prctl.h>
@@ -24,9 +24,9 @@ extern char** environ; // NOLINT: POSIX declares it so
 // An alias of clone() that ThreadSanitizer does not intercept. It would treat clone() as a fork and
 // ignore this thread's synchronization from then on.
 extern "C" int __clone(int (*)(void*), void*, int, void*, ...); // NOLINT: the C library's
-constexpr auto begin_process = __clone;
+constexpr auto clone_process = __clone;
 #else
-constexpr auto begin_process = clone;
+constexpr auto clone_process = clone;
 #endif
 
 namespace rowq::cli {
@@ -36,29 +36,29 @@ namespace {
 constexpr std::size_t max_variable = 131'072; // MAX_ARG_STRLEN, including the name and NUL
 
 // Blocks all signals on this thread for the object's lifetime.
-class SignalsHeld {
+class SignalBlocker {
 public:
-    SignalsHeld() noexcept {
+    SignalBlocker() noexcept {
         sigset_t all;
         sigfillset(&all);
-        pthread_sigmask(SIG_SETMASK, &all, &former_);
+        pthread_sigmask(SIG_SETMASK, &all, &previous_);
     }
-    ~SignalsHeld() { pthread_sigmask(SIG_SETMASK, &former_, nullptr); }
-    SignalsHeld(const SignalsHeld&) = delete;
-    SignalsHeld& operator=(const SignalsHeld&) = delete;
+    ~SignalBlocker() { pthread_sigmask(SIG_SETMASK, &previous_, nullptr); }
+    SignalBlocker(const SignalBlocker&) = delete;
+    SignalBlocker& operator=(const SignalBlocker&) = delete;
 
 private:
-    sigset_t former_{};
+    sigset_t previous_{};
 };
 
 // The arguments for the child process, which writes only `error`.
-struct Plan {
+struct ChildSetup {
     char* const* arguments;
     char* const* environment;
     int input;
-    bool output_to_errors;
-    int keeper;
-    unsigned own_files; // the first descriptor to close on exec
+    bool stdout_to_stderr;
+    int watchdog;
+    unsigned first_private_fd; // the first descriptor to close on exec
     pid_t parent;
     int error = 0; // errno if the command could not be started
 };
@@ -66,29 +66,29 @@ struct Plan {
 // The child's entry point. It shares the parent's memory, so it must not allocate or lock. It uses
 // raw system calls because sanitizers would attribute libc calls to the parent. Signals stay
 // blocked until the parent's handlers have been reset.
-__attribute__((no_sanitize("address"), no_sanitize("thread"), no_sanitize("undefined"))) int become(
-    void* given) {
-    Plan& plan = *static_cast<Plan*>(given);
+__attribute__((no_sanitize("address"), no_sanitize("thread"), no_sanitize("undefined"))) int
+child_main(void* given) {
+    ChildSetup& setup = *static_cast<ChildSetup*>(given);
     const auto self = static_cast<pid_t>(syscall(SYS_getpid));
     syscall(SYS_setsid);
     syscall(SYS_prctl, PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
     // Register with the watchdog, or fail: an unregistered command could outlive its worker.
-    if (syscall(SYS_write, plan.keeper, &self, sizeof self) != sizeof self) {
-        plan.error = errno;
+    if (syscall(SYS_write, setup.watchdog, &self, sizeof self) != sizeof self) {
+        setup.error = errno;
         return 127;
     }
-    if (syscall(SYS_getppid) != plan.parent) return 127; // the worker died before PR_SET_PDEATHSIG
-    syscall(SYS_dup3, plan.input, STDIN_FILENO, 0);
-    if (plan.output_to_errors) syscall(SYS_dup3, STDERR_FILENO, STDOUT_FILENO, 0);
+    if (syscall(SYS_getppid) != setup.parent) return 127; // the worker died before PR_SET_PDEATHSIG
+    syscall(SYS_dup3, setup.input, STDIN_FILENO, 0);
+    if (setup.stdout_to_stderr) syscall(SYS_dup3, STDERR_FILENO, STDOUT_FILENO, 0);
     constexpr std::size_t mask_size = _NSIG / 8;
     const std::array<unsigned long, 8> nothing{}; // the default action, and an empty mask
     for (const int signal : {SIGPIPE, SIGXFSZ, SIGINT, SIGTERM})
         syscall(SYS_rt_sigaction, signal, nothing.data(), nullptr, mask_size);
     syscall(SYS_rt_sigprocmask, SIG_SETMASK, nothing.data(), nullptr, mask_size);
     // Not every client library sets close-on-exec on its sockets.
-    syscall(SYS_close_range, plan.own_files, ~0U, CLOSE_RANGE_CLOEXEC);
-    syscall(SYS_execve, "/bin/sh", plan.arguments, plan.environment);
-    plan.error = errno;
+    syscall(SYS_close_range, setup.first_private_fd, ~0U, CLOSE_RANGE_CLOEXEC);
+    syscall(SYS_execve, "/bin/sh", setup.arguments, setup.environment);
+    setup.error = errno;
     return 127;
 }
 
@@ -121,28 +121,29 @@ std::vector<char*> pointers(std::vector<std::string>& texts) {
 
 } // namespace
 
-Started start(const CommandKeeper& keeper, const Command& command) {
+ChildProcess spawn(const Watchdog& watchdog, const Command& command) {
     const Descriptor input = input_file(command.input);
     std::vector<std::string> words{"sh", "-c", command.shell_text};
     auto variables = merged_environment(command);
     const auto arguments = pointers(words);
     const auto environment = pointers(variables);
-    Plan plan{arguments.data(), environment.data(), input.get(), command.output_to_errors,
-              keeper.pipe(),    keeper.own_files(), getpid()};
-    alignas(std::max_align_t) std::array<std::byte, 32'768> stack; // NOLINT: the child's to fill
+    ChildSetup setup{
+        arguments.data(), environment.data(),          input.get(), command.stdout_to_stderr,
+        watchdog.pipe(),  watchdog.first_private_fd(), getpid()};
+    alignas(std::max_align_t) std::array<std::byte, 32'768> stack; // NOLINT: written by the child
     int ended = -1;
-    const SignalsHeld held; // keeps our signal handlers from running in the child before exec
-    const pid_t process = begin_process(
-        become, stack.data() + stack.size(), CLONE_VM | CLONE_VFORK | CLONE_PIDFD | SIGCHLD, &plan,
-        &ended);
-    if (process < 0) plan.error = errno;
-    Started started{process, Descriptor(ended)};
-    if (plan.error == 0) return started;
+    const SignalBlocker held; // keeps our signal handlers from running in the child before exec
+    const pid_t process = clone_process(
+        child_main, stack.data() + stack.size(), CLONE_VM | CLONE_VFORK | CLONE_PIDFD | SIGCHLD,
+        &setup, &ended);
+    if (process < 0) setup.error = errno;
+    ChildProcess started{process, Descriptor(ended)};
+    if (setup.error == 0) return started;
     if (process > 0) {
-        keeper.ended(process);
+        watchdog.unregister(process);
         waitpid(process, nullptr, 0);
     }
-    throw std::system_error(plan.error, std::generic_category(), "a command cannot be started");
+    throw std::system_error(setup.error, std::generic_category(), "a command cannot be started");
 }
 
 } // namespace rowq::cli

@@ -16,10 +16,10 @@ namespace rowq::cli {
 
 class WorkObserver final : public Observer {
 public:
-    enum class Detail { errors_only, usual, everything };
+    enum class Verbosity { errors_only, normal, everything };
 
     // With `json`, job events are also printed as JSON lines on standard output.
-    WorkObserver(Detail detail, bool json);
+    WorkObserver(Verbosity verbosity, bool json);
     void on(const Event& event) noexcept override;
 
     // Sets a callback that runs once if writing to standard output fails. Call before any event.
@@ -39,7 +39,7 @@ private:
     void print(const Event& event) const;
     void print_json(const Event& event);
 
-    Detail detail_;
+    Verbosity verbosity_;
     bool json_;
     bool progress_; // standard error is a terminal
     std::shared_ptr<Observer> log_ = log_observer();

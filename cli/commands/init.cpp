@@ -1,6 +1,6 @@
 // rowq init: creates the recommended table or prints its DDL.
 #include "admin/inspect.hpp"
-#include "commands.hpp"
+#include "commands/commands.hpp"
 
 #include <rowq/error.hpp>
 
@@ -21,7 +21,7 @@ struct InitCommand {
     bool print = false;
 };
 
-detail::sql::InitOptions init_options(const Globals& globals, const InitCommand& command) {
+detail::sql::InitOptions init_options(const GlobalOptions& globals, const InitCommand& command) {
     detail::sql::InitOptions options;
     options.table = globals.table;
     if (command.strategy == "row-lock") options.strategy = detail::ClaimStrategy::row_lock;
@@ -61,7 +61,7 @@ void check_created(detail::db::Database& database, const detail::sql::InitOption
                 options.table, difference));
 }
 
-void run(const Globals& globals, const InitCommand& command) {
+void run(const GlobalOptions& globals, const InitCommand& command) {
     if (!globals.config.empty())
         throw UsageError("init creates the recommended table and takes no --config");
     const auto options = init_options(globals, command);
@@ -87,7 +87,7 @@ void run(const Globals& globals, const InitCommand& command) {
 
 } // namespace
 
-void add_init(CLI::App& app, const Globals& globals) {
+void add_init(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<InitCommand>();
     auto* init = app.add_subcommand(
         "init", "Create the recommended table and its claim index; safe to repeat");

@@ -2,7 +2,7 @@
 #include "admin/inspect.hpp"
 #include "base/one_line.hpp"
 #include "base/value_conversions.hpp"
-#include "commands.hpp"
+#include "commands/commands.hpp"
 
 #include <rowq/clock.hpp>
 #include <rowq/table.hpp>
@@ -42,7 +42,7 @@ void print_rows(
         cells.push_back(
             {row.id ? to_string(*row.id) : "?", row.queue, row.state,
              row.attempt ? std::to_string(*row.attempt) : "-",
-             row.due ? distance(*row.due - now) : "-"});
+             row.due ? format_relative_time(*row.due - now) : "-"});
         if (command.payload)
             cells.back().push_back(detail::shortened(row.payload.value_or(""), max_preview));
     }
@@ -52,7 +52,7 @@ void print_rows(
     print_table(head, std::move(cells));
 }
 
-void run(const Globals& globals, const LsCommand& command) {
+void run(const GlobalOptions& globals, const LsCommand& command) {
     if ((command.state == "dead") == command.dead_letter.empty())
         throw UsageError(
             "--state dead and --dead-letter must be used together; pass the same --dead-letter as to \"rowq work\"");
@@ -60,8 +60,8 @@ void run(const Globals& globals, const LsCommand& command) {
     if (!command.dead_letter.empty() && !detail::Table(description).has(detail::Role::queue))
         detail::set_table(description, command.dead_letter);
     const detail::Table table(description);
-    const auto database = open(globals);
-    const auto now = cli::now(database);
+    const auto database = open_database(globals);
+    const auto now = database_time(database);
     const detail::admin::Selection selection{command.state, command.dead_letter, command.limit};
     print_rows(detail::admin::list(*database, table, selection, now), command, globals.json, now);
     flush_output();
@@ -69,7 +69,7 @@ void run(const Globals& globals, const LsCommand& command) {
 
 } // namespace
 
-void add_ls(CLI::App& app, const Globals& globals) {
+void add_ls(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<LsCommand>();
     auto* ls =
         app.add_subcommand("ls", "List jobs with state, attempt and due time, in claim order");

@@ -1,5 +1,7 @@
 // Shows progress on one terminal line and erases it before any other output.
-#include "bulk.hpp"
+#include "progress.hpp"
+
+#include "output.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -18,22 +20,22 @@ struct ProgressLine {
 
 } // namespace
 
-std::int64_t count_rows(
-    const Globals& globals, const std::string& word,
+std::int64_t run_with_progress(
+    const GlobalOptions& globals, const std::string& label,
     const std::function<std::int64_t(const detail::admin::Progress&)>& work) {
-    const bool shows = !globals.quiet && isatty(STDERR_FILENO) != 0;
+    const bool show_progress = !globals.quiet && isatty(STDERR_FILENO) != 0;
     const auto count = [&] {
         ProgressLine line;
         return work([&](std::int64_t so_far) {
-            if (!shows) return;
+            if (!show_progress) return;
             line.shown = true;
-            print_error(fmt::format("\r{} {}", so_far, word));
+            print_error(fmt::format("\r{} {}", so_far, label));
         });
     }();
     if (globals.json)
-        print_json({{word, count}});
+        print_json({{label, count}});
     else if (!globals.quiet)
-        print_line(fmt::format("{} {}", count, word));
+        print_line(fmt::format("{} {}", count, label));
     flush_output();
     return count;
 }

@@ -1,7 +1,7 @@
 // Adapts a shell command as a handler for single jobs or batches.
 #pragma once
 
-#include "exec.hpp"
+#include "exec/run_command.hpp"
 
 #include <rowq/delivery.hpp>
 #include <rowq/outcome.hpp>
@@ -16,18 +16,18 @@
 namespace rowq::cli {
 
 // Runs the command for each delivery; shared by the workers.
-class Runner {
+class ShellHandler {
 public:
     struct Options {
-        std::string text;                // for sh -c
-        std::chrono::milliseconds grace; // time from the start of shutdown to SIGTERM
-        std::function<bool()> stops;     // whether the broker is shutting down
+        std::string text;                  // for sh -c
+        std::chrono::milliseconds grace;   // time from the start of shutdown to SIGTERM
+        std::function<bool()> is_stopping; // whether the broker is shutting down
         std::optional<std::chrono::milliseconds> timeout;
-        bool output_to_errors = false;
+        bool stdout_to_stderr = false;
     };
 
-    Runner(const CommandKeeper& keeper, Options options)
-        : keeper_(keeper), options_(std::move(options)) {}
+    ShellHandler(const Watchdog& watchdog, Options options)
+        : watchdog_(watchdog), options_(std::move(options)) {}
 
     // Passes the payload on standard input and the metadata in the environment. Throws if the
     // command times out, is killed, or exits with a code that maps to no outcome.
@@ -40,9 +40,9 @@ public:
 private:
     [[nodiscard]] Command command(std::string input, const Delivery& first) const;
     [[nodiscard]] Outcome run(const Command& command, std::span<const Delivery> deliveries) const;
-    [[nodiscard]] Outcome outcome_of(const CommandEnd& end) const;
+    [[nodiscard]] Outcome outcome_of(const CommandResult& end) const;
 
-    const CommandKeeper& keeper_;
+    const Watchdog& watchdog_;
     Options options_;
 };
 

@@ -9,6 +9,6 @@ namespace rowq::cli {
 bool signal_session(pid_t session, int signal);
 
 // Sends SIGKILL to every process in the session, including those forked meanwhile.
-void end_session(pid_t session);
+void kill_session(pid_t session);
 
 } // namespace rowq::cli

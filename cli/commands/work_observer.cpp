@@ -1,8 +1,8 @@
 // Counts broker events and prints them as text or JSON.
-#include "work_observer.hpp"
+#include "commands/work_observer.hpp"
 
 #include "base/one_line.hpp"
-#include "common.hpp"
+#include "output.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -33,11 +33,11 @@ bool concerns_a_delivery(Event::Kind kind) {
 
 } // namespace
 
-WorkObserver::WorkObserver(Detail detail, bool json)
-    : detail_(detail),
+WorkObserver::WorkObserver(Verbosity verbosity, bool json)
+    : verbosity_(verbosity),
       json_(json),
-      progress_(detail == Detail::usual && isatty(STDERR_FILENO) != 0) {
-    if (detail != Detail::everything) return;
+      progress_(verbosity == Verbosity::normal && isatty(STDERR_FILENO) != 0) {
+    if (verbosity != Verbosity::everything) return;
     spdlog::drop("rowq");
     spdlog::stderr_logger_mt("rowq")->set_level(spdlog::level::debug);
 }
@@ -63,7 +63,7 @@ void WorkObserver::count(const Event& event) noexcept {
 }
 
 void WorkObserver::print(const Event& event) const {
-    if (detail_ == Detail::everything) {
+    if (verbosity_ == Verbosity::everything) {
         auto text = fmt::format("{} {}", event.subscription, to_string(event.kind));
         if (event.row != nullptr)
             text += fmt::format(" row {} attempt {}", to_string(*event.row), event.attempt);
@@ -71,7 +71,7 @@ void WorkObserver::print(const Event& event) const {
         if (event.outcome) text += fmt::format(" {}", outcome_name(*event.outcome));
         if (!event.text.empty()) text += fmt::format(": {}", event.text);
         spdlog::get("rowq")->info(detail::on_one_line(std::move(text)));
-    } else if (detail_ == Detail::usual || event.kind == Event::Kind::error) {
+    } else if (verbosity_ == Verbosity::normal || event.kind == Event::Kind::error) {
         if (event.kind != Event::Kind::opened) log_->on(event);
     }
     if (progress_ && event.kind == Event::Kind::settled) fmt::print(stderr, "\r{}   ", summary());

@@ -1,5 +1,5 @@
 // A minimal init process, like `docker run --init`: forwards signals and reaps orphans.
-#include "first_process.hpp"
+#include "container_init.hpp"
 
 #include <sys/wait.h>
 #include <unistd.h>
@@ -23,7 +23,7 @@ std::optional<int> reap(pid_t child) {
 
 } // namespace
 
-std::optional<int> run_beneath_first_process() {
+std::optional<int> act_as_container_init() {
     if (getpid() != 1) return std::nullopt;
     sigset_t all, before;
     sigfillset(&all);

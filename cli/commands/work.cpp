@@ -1,8 +1,8 @@
 // rowq work: runs a shell command for each job.
-#include "commands.hpp"
+#include "commands/commands.hpp"
+#include "commands/work_observer.hpp"
 #include "config.hpp"
-#include "runner.hpp"
-#include "work_observer.hpp"
+#include "exec/shell_handler.hpp"
 
 #include <rowq/broker.hpp>
 
@@ -32,12 +32,12 @@ struct WorkCommand {
 };
 
 // A queue and the options for consuming it.
-struct Service {
+struct WorkSubscription {
     Route route;
     WorkOptions options;
 };
 
-void in_order(detail::Description& description) {
+void enable_fifo(detail::Description& description) {
     try {
         detail::set_fifo(description);
     } catch (const Error& error) {
@@ -45,7 +45,7 @@ void in_order(detail::Description& description) {
     }
 }
 
-Service from_command_line(const Globals& globals, const WorkCommand& command) {
+WorkSubscription from_command_line(const GlobalOptions& globals, const WorkCommand& command) {
     const auto& options = command.options;
     if (options.exec.find_first_not_of(" \t\n") == std::string::npos)
         throw UsageError("--exec: the command is empty");
@@ -55,68 +55,70 @@ Service from_command_line(const Globals& globals, const WorkCommand& command) {
     if (options.fifo_all && options.queue)
         throw UsageError("--fifo-all reads every queue: leave --queue out, or use --fifo");
     auto description = describe(globals, command.key.value_or(""));
-    if (command.fifo || options.fifo_all) in_order(description);
-    auto queue = options.fifo_all ? "" : queue_to_use(description, options.queue);
+    if (command.fifo || options.fifo_all) enable_fifo(description);
+    auto queue = options.fifo_all ? "" : resolve_queue(description, options.queue);
     return {{Table<void>(description, {}), std::move(queue)}, options};
 }
 
-std::vector<Service> from_file(const Globals& globals) {
+std::vector<WorkSubscription> from_file(const GlobalOptions& globals) {
     if (globals.config.empty())
         throw UsageError("nothing to run: pass --exec, or --config with a [[subscription]]");
     if (globals.table_given)
         throw UsageError("--table requires --exec: each [[subscription]] names its own table");
-    std::vector<Service> services;
-    for (const auto& one : configured(globals).subscriptions) {
-        Globals of_table = globals;
-        of_table.table = one.table;
+    std::vector<WorkSubscription> subscriptions;
+    for (const auto& one : load_config(globals).subscriptions) {
+        GlobalOptions with_table = globals;
+        with_table.table = one.table;
         if (one.options.fifo_all) {
-            auto description = describe(of_table);
-            in_order(description);
-            services.push_back({{Table<void>(description, {}), {}}, one.options});
+            auto description = describe(with_table);
+            enable_fifo(description);
+            subscriptions.push_back({{Table<void>(description, {}), {}}, one.options});
         } else {
-            services.push_back({route_to_use(of_table, one.route, one.options.queue), one.options});
+            subscriptions.push_back(
+                {resolve_route(with_table, one.route, one.options.queue), one.options});
         }
     }
-    if (services.empty())
+    if (subscriptions.empty())
         throw UsageError(fmt::format(
             "{} has no [[subscription]] to serve: add one, or pass --exec", globals.config));
-    return services;
+    return subscriptions;
 }
 
 template <class Handler, class Codec>
 Subscription subscribe(
-    Broker& broker, const Service& service, const Handler& handler, const Codec& codec) {
-    const auto& route = service.route;
-    return service.options.fifo_all ? broker.subscribe(route.table, fifo_all, handler, codec)
-                                    : broker.subscribe(route, handler, codec);
+    Broker& broker, const WorkSubscription& work, const Handler& handler, const Codec& codec) {
+    const auto& route = work.route;
+    return work.options.fifo_all ? broker.subscribe(route.table, fifo_all, handler, codec)
+                                 : broker.subscribe(route, handler, codec);
 }
 
-Subscription subscribe(Broker& broker, const Service& service, const Runner& runner) {
-    if (!service.options.batch)
+Subscription subscribe(Broker& broker, const WorkSubscription& work, const ShellHandler& shell) {
+    if (!work.options.batch)
         return subscribe(
-            broker, service,
-            [runner](const std::string& payload, const Delivery& delivery) {
-                return runner.run(payload, delivery);
+            broker, work,
+            [shell](const std::string& payload, const Delivery& delivery) {
+                return shell.run(payload, delivery);
             },
             nullptr);
     const auto run_batch =
-        [runner](std::span<const std::string> payloads, std::span<const Delivery> deliveries) {
-            return runner.run_batch(payloads, deliveries);
+        [shell](std::span<const std::string> payloads, std::span<const Delivery> deliveries) {
+            return shell.run_batch(payloads, deliveries);
         };
-    return subscribe(broker, service, run_batch, Utf8Text{}).batch(*service.options.batch);
+    return subscribe(broker, work, run_batch, Utf8Text{}).batch(*work.options.batch);
 }
 
-void serve(
-    Broker& broker, const Service& service, const WorkCommand& command, const Globals& globals,
-    const CommandKeeper& keeper, const std::shared_ptr<WorkObserver>& observer) {
-    const auto& options = service.options;
-    const Runner runner(
-        keeper, {.text = options.exec,
-                 .grace = command.grace,
-                 .stops = [observer] { return observer->stopping(); },
-                 .timeout = options.timeout,
-                 .output_to_errors = globals.json});
-    auto subscription = subscribe(broker, service, runner);
+void add_subscription(
+    Broker& broker, const WorkSubscription& work, const WorkCommand& command,
+    const GlobalOptions& globals, const Watchdog& watchdog,
+    const std::shared_ptr<WorkObserver>& observer) {
+    const auto& options = work.options;
+    const ShellHandler shell(
+        watchdog, {.text = options.exec,
+                   .grace = command.grace,
+                   .is_stopping = [observer] { return observer->stopping(); },
+                   .timeout = options.timeout,
+                   .stdout_to_stderr = globals.json});
+    auto subscription = subscribe(broker, work, shell);
     subscription.workers(options.workers).drain(command.drain);
     if (options.lease) subscription.lease(*options.lease);
     if (options.poll) subscription.poll_interval(*options.poll);
@@ -124,26 +126,27 @@ void serve(
     if (!options.dead_letter.empty()) subscription.dead_letter(options.dead_letter);
 }
 
-void run(const Globals& globals, const WorkCommand& command) {
-    using Detail = WorkObserver::Detail;
-    const CommandKeeper keeper;
-    const auto services =
+void run(const GlobalOptions& globals, const WorkCommand& command) {
+    using Verbosity = WorkObserver::Verbosity;
+    const Watchdog watchdog;
+    const auto subscriptions =
         command.has_exec ? std::vector{from_command_line(globals, command)} : from_file(globals);
-    const auto detail = globals.quiet     ? Detail::errors_only
-                        : globals.verbose ? Detail::everything
-                                          : Detail::usual;
-    const auto observer = std::make_shared<WorkObserver>(detail, globals.json);
-    // The runner terminates commands when the grace period ends. Give it time to reach SIGKILL.
+    const auto verbosity = globals.quiet     ? Verbosity::errors_only
+                           : globals.verbose ? Verbosity::everything
+                                             : Verbosity::normal;
+    const auto observer = std::make_shared<WorkObserver>(verbosity, globals.json);
+    // ShellHandler terminates commands when the grace period ends. Give it time to reach SIGKILL.
     const auto grace = command.grace + 3'500ms;
     Broker broker(
-        existing(globals.db),
+        without_file_creation(globals.db),
         BrokerOptions().clock(database_clock).observer(observer).grace(grace));
-    for (const auto& service : services) serve(broker, service, command, globals, keeper, observer);
+    for (const auto& work : subscriptions)
+        add_subscription(broker, work, command, globals, watchdog, observer);
     observer->when_output_fails([&broker] { broker.request_stop(); });
-    std::atomic<bool> keeper_died = false;
+    std::atomic<bool> watchdog_died = false;
     {
-        const KeeperWatch watch(keeper, [&] {
-            keeper_died = true;
+        const WatchdogMonitor watch(watchdog, [&] {
+            watchdog_died = true;
             print_error(
                 "rowq: the watchdog process that cleans up commands was killed: stopping\n");
             broker.request_stop();
@@ -154,13 +157,13 @@ void run(const Globals& globals, const WorkCommand& command) {
     if (!globals.quiet)
         print_error(fmt::format(
             "{}rowq: {}\n", isatty(STDERR_FILENO) != 0 ? "\r" : "", observer->summary()));
-    if (keeper_died)
+    if (watchdog_died)
         throw std::runtime_error("stopped because the watchdog process died; restart rowq work");
 }
 
 } // namespace
 
-void add_work(CLI::App& app, const Globals& globals) {
+void add_work(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<WorkCommand>();
     auto* work = app.add_subcommand("work", "Run a command for each job, until stopped");
     work->footer(
@@ -175,9 +178,9 @@ void add_work(CLI::App& app, const Globals& globals) {
     const auto add = [work, exec](const char* name, auto& value, const char* text) {
         return work->add_option(name, value, text)->needs(exec);
     };
-    const auto add_span = [work](const char* name, auto& value, const char* text) {
+    const auto add_duration = [work](const char* name, auto& value, const char* text) {
         return work->add_option_function<std::string>(
-            name, [name, &value](const std::string& given) { value = duration(name, given); },
+            name, [name, &value](const std::string& given) { value = parse_duration(name, given); },
             text);
     };
     add("--queue", options.queue, "The queue to consume. Default: default");
@@ -189,15 +192,15 @@ void add_work(CLI::App& app, const Globals& globals) {
         ->check(CLI::Range(1, 1'000'000));
     add("--dead-letter", options.dead_letter,
         "The dead-letter queue (a table if there is no queue column)");
-    add_span(
+    add_duration(
         "--lease", options.lease,
         "Lease length: time until a crashed worker's jobs are redelivered. Default: 30s")
         ->needs(exec);
-    add_span("--timeout", options.timeout, "Terminate a command that runs longer than this")
+    add_duration("--timeout", options.timeout, "Terminate a command that runs longer than this")
         ->needs(exec);
-    add_span("--poll", options.poll, "Poll interval while the queue is idle. Default: 1s")
+    add_duration("--poll", options.poll, "Poll interval while the queue is idle. Default: 1s")
         ->needs(exec);
-    add_span(
+    add_duration(
         "--grace", command->grace,
         "How long running commands may continue after SIGINT or SIGTERM. Default: 30s");
     add("--key", command->key,

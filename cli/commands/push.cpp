@@ -1,6 +1,6 @@
 // rowq push: enqueues jobs from an argument or standard input.
 #include "base/value_conversions.hpp"
-#include "commands.hpp"
+#include "commands/commands.hpp"
 #include "db/database.hpp"
 #include "line_spool.hpp"
 
@@ -72,7 +72,7 @@ LineSpool spool_standard_input(const PushCommand& command) {
     return lines;
 }
 
-std::string id_line(const Globals& globals, const Id& id) {
+std::string id_line(const GlobalOptions& globals, const Id& id) {
     if (!globals.json) return to_string(id) + '\n';
     const auto object = std::visit([](const auto& key) { return nlohmann::json{{"id", key}}; }, id);
     return object.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + '\n';
@@ -81,7 +81,7 @@ std::string id_line(const Globals& globals, const Id& id) {
 PushOptions push_options(const PushCommand& command) {
     PushOptions options;
     options.priority = command.priority;
-    if (!command.delay.empty()) options.delay = duration("--delay", command.delay);
+    if (!command.delay.empty()) options.delay = parse_duration("--delay", command.delay);
     if (command.headers.empty()) return options;
     nlohmann::json headers = nlohmann::json::object();
     for (const auto& header : command.headers) {
@@ -98,12 +98,12 @@ PushOptions push_options(const PushCommand& command) {
     }
 }
 
-void run(const Globals& globals, const PushCommand& command) {
+void run(const GlobalOptions& globals, const PushCommand& command) {
     const auto options = push_options(command);
-    const auto route = route_to_use(globals, command.route, command.queue);
+    const auto route = resolve_route(globals, command.route, command.queue);
     auto lines = command.lines ? spool_standard_input(command) : LineSpool();
     const auto payload = command.lines ? std::string() : single_payload(command);
-    Broker broker(existing(globals.db), BrokerOptions().clock(database_clock));
+    Broker broker(without_file_creation(globals.db), BrokerOptions().clock(database_clock));
     detail::PublisherCore publisher(broker, route.table.description(), route.queue, false);
     if (command.lines) std::shared_ptr(detail::database_of(broker))->shrink_cache();
     LineSpool output; // printed only after the commit
@@ -123,7 +123,7 @@ void run(const Globals& globals, const PushCommand& command) {
 
 } // namespace
 
-void add_push(CLI::App& app, const Globals& globals) {
+void add_push(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<PushCommand>();
     auto* push = app.add_subcommand("push", "Enqueue a payload, or standard input; prints the ids");
     push->footer(

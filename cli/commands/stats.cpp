@@ -1,6 +1,6 @@
 // rowq stats: shows the size and age of each queue's backlog.
 #include "admin/inspect.hpp"
-#include "commands.hpp"
+#include "commands/commands.hpp"
 
 #include <rowq/clock.hpp>
 
@@ -48,7 +48,7 @@ void print_queues(
         cells.push_back(
             {queue.queue.empty() ? "-" : queue.queue, std::to_string(queue.due),
              std::to_string(queue.delayed), running, std::to_string(queue.done),
-             queue.oldest_due ? distance(-age) : "-"});
+             queue.oldest_due ? format_relative_time(-age) : "-"});
         if (before != nullptr) cells.back().push_back(rate);
     }
     if (json) return;
@@ -57,13 +57,13 @@ void print_queues(
     print_table(head, std::move(cells));
 }
 
-void run(const Globals& globals, bool watch) {
+void run(const GlobalOptions& globals, bool watch) {
     const detail::Table table(describe(globals));
-    const auto database = open(globals);
+    const auto database = open_database(globals);
     detail::admin::StatsReader reader(*database, table);
     std::map<std::string, std::int64_t> before;
     for (bool first = true;; first = false) {
-        const auto now = cli::now(database);
+        const auto now = database_time(database);
         const auto queues = reader.read(now);
         print_queues(queues, watch && !first ? &before : nullptr, globals.json, now);
         flush_output();
@@ -76,7 +76,7 @@ void run(const Globals& globals, bool watch) {
 
 } // namespace
 
-void add_stats(CLI::App& app, const Globals& globals) {
+void add_stats(CLI::App& app, const GlobalOptions& globals) {
     const auto watch = std::make_shared<bool>(false);
     auto* stats = app.add_subcommand(
         "stats",

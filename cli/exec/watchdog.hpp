@@ -1,6 +1,7 @@
 // Kills running commands when their worker dies.
 #pragma once
 
+#include "base/event_fd.hpp"
 #include "descriptor.hpp"
 
 #include <sys/types.h>
@@ -13,37 +14,37 @@ namespace rowq::cli {
 // A watchdog process that kills a dead worker's commands, so that they cannot overlap with the
 // redelivery of their jobs. It detects the death as EOF on a pipe. Create one per process, before
 // starting any thread.
-class CommandKeeper {
+class Watchdog {
 public:
-    CommandKeeper();
-    ~CommandKeeper();
-    CommandKeeper(const CommandKeeper&) = delete;
-    CommandKeeper& operator=(const CommandKeeper&) = delete;
+    Watchdog();
+    ~Watchdog();
+    Watchdog(const Watchdog&) = delete;
+    Watchdog& operator=(const Watchdog&) = delete;
 
     // The pipe to which each command's process writes its PID before exec.
     [[nodiscard]] int pipe() const noexcept { return pipe_.get(); }
-    void ended(pid_t session) const noexcept;
+    void unregister(pid_t session) const noexcept;
 
     // File descriptors from this number upwards were opened by this process, not inherited.
-    [[nodiscard]] unsigned own_files() const noexcept { return own_files_; }
+    [[nodiscard]] unsigned first_private_fd() const noexcept { return first_private_fd_; }
 
 private:
-    unsigned own_files_;
+    unsigned first_private_fd_;
     Descriptor pipe_;
     pid_t process_ = -1;
 };
 
 // Calls `action` on a background thread if the watchdog dies, because commands could then outlive
 // their worker.
-class KeeperWatch {
+class WatchdogMonitor {
 public:
-    KeeperWatch(const CommandKeeper& keeper, std::function<void()> action);
-    ~KeeperWatch();
-    KeeperWatch(const KeeperWatch&) = delete;
-    KeeperWatch& operator=(const KeeperWatch&) = delete;
+    WatchdogMonitor(const Watchdog& watchdog, std::function<void()> action);
+    ~WatchdogMonitor();
+    WatchdogMonitor(const WatchdogMonitor&) = delete;
+    WatchdogMonitor& operator=(const WatchdogMonitor&) = delete;
 
 private:
-    Descriptor over_; // eventfd that tells the thread to exit
+    detail::EventFd stopped_;
     std::thread thread_;
 };
 

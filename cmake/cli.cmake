@@ -1,6 +1,6 @@
 # The rowq program, at <build>/bin/rowq.
 
-file(GLOB rowq_cli_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/cli/*.cpp)
+file(GLOB_RECURSE rowq_cli_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/cli/*.cpp)
 if(NOT rowq_cli_sources)
     return()
 endif()

@@ -1,5 +1,5 @@
 // Stores a command's input in a sealed memfd, falling back to an unlinked temporary file.
-#include "input_file.hpp"
+#include "exec/input_file.hpp"
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -18,7 +18,7 @@ namespace {
         errno, std::generic_category(), "cannot write the payload to the command's input file");
 }
 
-bool has_no_memory_files(int error) {
+bool memfd_unsupported(int error) {
     return error == ENOSYS || error == EPERM || error == EACCES || error == EINVAL;
 }
 
@@ -56,7 +56,7 @@ Descriptor unlinked_file() {
 Descriptor input_file(std::string_view content) {
     Descriptor file(memfd_create("payload", MFD_CLOEXEC | MFD_ALLOW_SEALING));
     const bool in_memory = static_cast<bool>(file);
-    if (!in_memory && has_no_memory_files(errno)) file = unlinked_file();
+    if (!in_memory && memfd_unsupported(errno)) file = unlinked_file();
     if (!file) fail();
     fill(file, content);
     if (in_memory)

@@ -8,6 +8,6 @@ namespace rowq::cli {
 
 // If this is PID 1, forks, forwards signals to the child and returns its exit status. Returns
 // std::nullopt in the process that should run the CLI. Call before starting any thread.
-[[nodiscard]] std::optional<int> run_beneath_first_process();
+[[nodiscard]] std::optional<int> act_as_container_init();
 
 } // namespace rowq::cli

@@ -2,17 +2,17 @@
 #pragma once
 
 #include "descriptor.hpp"
-#include "exec.hpp"
+#include "exec/run_command.hpp"
 
 namespace rowq::cli {
 
-struct Started {
+struct ChildProcess {
     pid_t process = -1; // also the session id
     Descriptor ended;   // a pidfd that becomes readable when the process exits
 };
 
 // Starts the command, which is killed if the calling thread exits. Throws std::system_error, or
 // std::runtime_error if an environment variable is too long.
-[[nodiscard]] Started start(const CommandKeeper& keeper, const Command& command);
+[[nodiscard]] ChildProcess spawn(const Watchdog& watchdog, const Command& command);
 
 } // namespace rowq::cli

@@ -1,6 +1,6 @@
 // rowq purge: deletes old finished jobs.
-#include "bulk.hpp"
-#include "commands.hpp"
+#include "commands/commands.hpp"
+#include "progress.hpp"
 
 #include <rowq/clock.hpp>
 
@@ -18,8 +18,8 @@ struct PurgeCommand {
     std::int64_t limit = detail::admin::no_limit;
 };
 
-void run(const Globals& globals, const PurgeCommand& command) {
-    const auto age = duration("--older-than", command.older_than);
+void run(const GlobalOptions& globals, const PurgeCommand& command) {
+    const auto age = parse_duration("--older-than", command.older_than);
     const auto description = describe(globals);
     const detail::Table table(description);
     if (!table.has(detail::Role::processed_at))
@@ -27,17 +27,18 @@ void run(const Globals& globals, const PurgeCommand& command) {
             "{} keeps no finished rows to purge: without processed_at they are deleted at once; if it has such a "
             "column, declare it in the --config file",
             globals.table));
-    if (command.queue) static_cast<void>(queue_to_use(description, command.queue));
-    const auto database = open(globals);
-    count_rows(globals, "deleted", [&](const auto& progress) {
+    if (command.queue) static_cast<void>(resolve_queue(description, command.queue));
+    const auto database = open_database(globals);
+    run_with_progress(globals, "deleted", [&](const auto& progress) {
         return detail::admin::purge(
-            *database, table, {now(database) - age, command.queue, command.limit}, progress);
+            *database, table, {database_time(database) - age, command.queue, command.limit},
+            progress);
     });
 }
 
 } // namespace
 
-void add_purge(CLI::App& app, const Globals& globals) {
+void add_purge(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<PurgeCommand>();
     auto* purge = app.add_subcommand(
         "purge", "Delete old finished jobs from a table with a processed_at column");

@@ -1,6 +1,6 @@
 // rowq redrive: moves dead letters back to a queue.
-#include "bulk.hpp"
-#include "commands.hpp"
+#include "commands/commands.hpp"
+#include "progress.hpp"
 
 #include <rowq/clock.hpp>
 
@@ -19,7 +19,8 @@ struct RedriveCommand {
     std::int64_t limit = detail::admin::no_limit;
 };
 
-void check_places(const Globals& globals, const RedriveCommand& command, bool has_queues) {
+void check_source_and_destination(
+    const GlobalOptions& globals, const RedriveCommand& command, bool has_queues) {
     if (has_queues && command.to.empty())
         throw UsageError("--to is required: dead letters do not record their original queue");
     if (!has_queues && !command.to.empty())
@@ -32,14 +33,14 @@ void check_places(const Globals& globals, const RedriveCommand& command, bool ha
             command.from));
 }
 
-void run(const Globals& globals, const RedriveCommand& command) {
+void run(const GlobalOptions& globals, const RedriveCommand& command) {
     const detail::Table table(describe(globals));
-    check_places(globals, command, table.has(detail::Role::queue));
+    check_source_and_destination(globals, command, table.has(detail::Role::queue));
     const detail::admin::Redrive redrive{
         command.from, command.to, {command.ids.begin(), command.ids.end()}, command.limit};
-    const auto database = open(globals);
-    const auto moved = count_rows(globals, "moved", [&](const auto& progress) {
-        return detail::admin::redrive(*database, table, redrive, now(database), progress);
+    const auto database = open_database(globals);
+    const auto moved = run_with_progress(globals, "moved", [&](const auto& progress) {
+        return detail::admin::redrive(*database, table, redrive, database_time(database), progress);
     });
     const auto named = static_cast<std::int64_t>(redrive.ids.size());
     if (moved < named)
@@ -50,7 +51,7 @@ void run(const Globals& globals, const RedriveCommand& command) {
 
 } // namespace
 
-void add_redrive(CLI::App& app, const Globals& globals) {
+void add_redrive(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<RedriveCommand>();
     auto* redrive = app.add_subcommand(
         "redrive", "Move dead letters back to a queue, due now and reset to attempt 1");

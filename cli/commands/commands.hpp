@@ -1,0 +1,20 @@
+// Functions that register each subcommand with the command-line parser.
+#pragma once
+
+#include "duration.hpp"
+#include "output.hpp"
+#include "table_lookup.hpp"
+
+#include <CLI/CLI.hpp>
+
+namespace rowq::cli {
+
+void add_init(CLI::App& app, const GlobalOptions& globals);
+void add_push(CLI::App& app, const GlobalOptions& globals);
+void add_work(CLI::App& app, const GlobalOptions& globals);
+void add_ls(CLI::App& app, const GlobalOptions& globals);
+void add_stats(CLI::App& app, const GlobalOptions& globals);
+void add_redrive(CLI::App& app, const GlobalOptions& globals);
+void add_purge(CLI::App& app, const GlobalOptions& globals);
+
+} // namespace rowq::cli

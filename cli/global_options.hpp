@@ -1,0 +1,29 @@
+// The options that all commands share, and the error for an invalid command line.
+#pragma once
+
+#include <memory>
+#include <stdexcept>
+#include <string>
+
+namespace rowq::cli {
+
+struct Config;
+
+struct GlobalOptions {
+    std::string db = "sqlite:rowq.db";
+    std::string table = "rowq_jobs";
+    bool table_given = false;
+    std::string config;
+    bool json = false;
+    bool quiet = false;
+    bool verbose = false;
+    mutable std::shared_ptr<const Config> loaded_config; // see load_config()
+};
+
+// An invalid command line. The CLI exits with code 2.
+class UsageError : public std::runtime_error {
+public:
+    using std::runtime_error::runtime_error;
+};
+
+} // namespace rowq::cli

@@ -1,0 +1,55 @@
+// Prints lines, JSON and tables.
+#include "output.hpp"
+
+#include "base/one_line.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <cstdio>
+#include <stdexcept>
+
+namespace rowq::cli {
+
+void print_line(std::string_view line) {
+    if (std::fwrite(line.data(), 1, line.size(), stdout) != line.size() ||
+        std::fputc('\n', stdout) == EOF)
+        throw std::runtime_error("standard output cannot be written: is it closed or full?");
+}
+
+void print_json(const nlohmann::json& object) {
+    print_line(object.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+}
+
+void flush_output() {
+    if (std::fflush(stdout) != 0)
+        throw std::runtime_error("standard output cannot be written: is it closed or full?");
+}
+
+void print_error(const std::string& text) noexcept {
+    static_cast<void>(std::fwrite(text.data(), 1, text.size(), stderr));
+}
+
+void print_table(
+    const std::vector<std::string>& head, std::vector<std::vector<std::string>> cells) {
+    for (auto& row : cells) { // control characters in names and ids could break the layout
+        for (auto& cell : row) cell = detail::on_one_line(std::move(cell));
+    }
+    std::vector<std::size_t> widths;
+    for (const auto& cell : head) widths.push_back(cell.size());
+    for (const auto& row : cells) {
+        for (std::size_t i = 0; i < row.size(); ++i)
+            widths.at(i) = std::max(widths.at(i), row[i].size());
+    }
+    const auto print_row = [&](const std::vector<std::string>& row) {
+        std::string line;
+        for (std::size_t i = 0; i < row.size(); ++i)
+            line += i + 1 == row.size() ? row[i] : fmt::format("{:<{}}  ", row[i], widths[i]);
+        print_line(line);
+    };
+    print_row(head);
+    for (const auto& row : cells) print_row(row);
+}
+
+} // namespace rowq::cli

@@ -1,0 +1,121 @@
+// Resolves --db, --table, --queue and --route, using --config or the catalog.
+#include "table_lookup.hpp"
+
+#include "admin/inspect.hpp"
+#include "config.hpp"
+#include "query/server_clock.hpp"
+#include "sql/dialect.hpp"
+
+#include <rowq/error.hpp>
+
+#include <fmt/format.h>
+
+namespace rowq::cli {
+
+std::string without_file_creation(const std::string& url) {
+    const auto query = url.find('?');
+    const bool is_file = url.starts_with("sqlite:") && url.substr(0, query) != "sqlite::memory:";
+    const bool has_mode =
+        query != std::string::npos && (url.find("?mode=", query) != std::string::npos ||
+                                       url.find("&mode=", query) != std::string::npos);
+    if (!is_file || has_mode) return url;
+    return url + (query == std::string::npos ? "?mode=rw" : "&mode=rw");
+}
+
+std::shared_ptr<detail::db::Database> open_database(const GlobalOptions& globals) {
+    return detail::db::open_database(without_file_creation(globals.db), {});
+}
+
+Timestamp database_time(const std::shared_ptr<detail::db::Database>& database) {
+    return detail::query::server_clock(database)->now();
+}
+
+const Config& load_config(const GlobalOptions& globals) {
+    if (!globals.loaded_config)
+        globals.loaded_config = std::make_shared<const Config>(read_config(globals.config));
+    return *globals.loaded_config;
+}
+
+detail::Description describe(const GlobalOptions& globals, const std::string& key) {
+    if (!globals.config.empty()) {
+        const auto& tables = load_config(globals).tables;
+        const auto found = tables.find(globals.table);
+        if (found != tables.end() && !key.empty())
+            throw UsageError(
+                "--key: this table is described by --config; set lock_key there instead");
+        if (found != tables.end()) return found->second;
+    }
+    detail::sql::InitOptions options;
+    options.table = globals.table;
+    options.strategy = detail::ClaimStrategy::row_lock;
+    const auto database = open_database(globals);
+    const auto catalog = [&] {
+        try {
+            return detail::admin::read_columns(
+                *database, detail::Table(detail::sql::init_description(options)));
+        } catch (const Error& error) {
+            if (error.cause() != ErrorCause::file_not_found) throw;
+            throw Error(
+                error.code(),
+                fmt::format(
+                    "{}; choose another file with --db, or create it with \"rowq init\"",
+                    error.text()),
+                error.details());
+        }
+    }();
+    if (catalog.columns.empty())
+        throw Error(
+            ErrorCode::schema,
+            fmt::format(
+                "there is no table {} in {}: create it with \"rowq init\", or name another with --table",
+                globals.table, database->name()));
+    const bool has_lease = catalog.find("locked_until") != nullptr;
+    if (!key.empty() && has_lease)
+        throw UsageError(fmt::format(
+            "--key: {} uses the lease strategy, which has no lock key; leave --key out, or create the "
+            "table with rowq init --claim advisory",
+            globals.table));
+    if (!key.empty()) {
+        options.strategy = detail::ClaimStrategy::advisory;
+        options.lock_key = key;
+    } else if (has_lease) {
+        options.strategy = detail::ClaimStrategy::lease;
+    }
+    return detail::sql::init_description(options);
+}
+
+std::string resolve_queue(
+    const detail::Description& description, const std::optional<std::string>& given) {
+    if (detail::Table(description).has(detail::Role::queue)) return given.value_or("default");
+    if (given) throw UsageError("--queue: the table has no queue column; leave --queue out");
+    return {};
+}
+
+Route resolve_route(
+    const GlobalOptions& globals, const std::optional<std::string>& route,
+    const std::optional<std::string>& queue) {
+    if (!route) {
+        const auto description = describe(globals);
+        return {Table<void>(description, {}), resolve_queue(description, queue)};
+    }
+    if (globals.config.empty())
+        throw UsageError("--route requires --config, the file that defines the routes");
+    if (globals.table_given) throw UsageError("--route already selects a table: leave --table out");
+    // Resolve the route with placeholder descriptions, so that only the selected table must exist.
+    Routes routes;
+    for (const auto& known : load_config(globals).routes) {
+        const auto table = rowq::table(known.table).id("id").queue("queue");
+        if (known.is_prefix)
+            routes.add_prefix(known.name, table);
+        else
+            routes.add(known.name, table, known.queue);
+    }
+    const auto found = routes.find(*route);
+    GlobalOptions with_table = globals;
+    with_table.table = found.table.description().table.view();
+    const auto description = describe(with_table);
+    const bool has_queues = detail::Table(description).has(detail::Role::queue);
+    return {Table<void>(description, {}), has_queues ? found.queue : ""};
+}
+
+} // namespace rowq::cli

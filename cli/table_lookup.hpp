@@ -1,0 +1,44 @@
+// Finds the database, table and queue that the command line selects.
+#pragma once
+
+#include "db/database.hpp"
+#include "global_options.hpp"
+#include "table/description.hpp"
+
+#include <rowq/routes.hpp>
+
+#include <memory>
+#include <optional>
+#include <string>
+
+namespace rowq::cli {
+
+// Adjusts a connection URL so that a missing SQLite file is an error instead of being created. Used
+// by every command except init.
+[[nodiscard]] std::string without_file_creation(const std::string& url);
+
+[[nodiscard]] std::shared_ptr<detail::db::Database> open_database(const GlobalOptions& globals);
+
+// Returns the database's current time, because host clocks may be skewed.
+[[nodiscard]] Timestamp database_time(const std::shared_ptr<detail::db::Database>& database);
+
+// Returns the parsed --config file. The result is cached, because a pipe can be read only once.
+[[nodiscard]] const Config& load_config(const GlobalOptions& globals);
+
+// Returns the table's description from --config if it is there. Otherwise assumes the recommended
+// schema, infers the claim strategy from the columns and `key`, and throws Error `schema` if the
+// table does not exist.
+[[nodiscard]] detail::Description describe(
+    const GlobalOptions& globals, const std::string& key = {});
+
+// Returns the given queue name or "default". For a table without a queue column, returns an empty
+// string, or throws UsageError if a name was given.
+[[nodiscard]] std::string resolve_queue(
+    const detail::Description& description, const std::optional<std::string>& given);
+
+// Resolves `route` using --config. Without a route, uses --table and `queue`.
+[[nodiscard]] Route resolve_route(
+    const GlobalOptions& globals, const std::optional<std::string>& route,
+    const std::optional<std::string>& queue);
+
+} // namespace rowq::cli

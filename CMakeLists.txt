@@ -1,11 +1,11 @@
 cmake_minimum_required(VERSION 3.25)
 project(rowq VERSION 0.1.0 LANGUAGES CXX
-    DESCRIPTION "Durable task queues out of SQL tables")
+    DESCRIPTION "Durable job queues in SQL tables")
 
 option(ROWQ_POSTGRES "Build the PostgreSQL driver" ON)
 option(ROWQ_MYSQL "Build the MySQL and MariaDB driver" ON)
 option(ROWQ_SQLITE "Build the SQLite driver" ON)
-option(ROWQ_CLI "Build the rowq program" ${PROJECT_IS_TOP_LEVEL})
+option(ROWQ_CLI "Build the CLI" ${PROJECT_IS_TOP_LEVEL})
 option(ROWQ_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(ROWQ_EXAMPLES "Build the examples" ${PROJECT_IS_TOP_LEVEL})
 option(ROWQ_WERROR "Treat warnings as errors" ${PROJECT_IS_TOP_LEVEL})
@@ -22,7 +22,7 @@ if(ROWQ_CLI)
 endif()
 if(ROWQ_TESTS OR ROWQ_EXAMPLES)
     enable_testing()
-    include(cmake/bridges.cmake)    # what is there of other libraries
+    include(cmake/bridges.cmake)    # optional integrations
 endif()
 if(ROWQ_TESTS)
     include(cmake/tests.cmake)

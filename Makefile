@@ -1,4 +1,4 @@
-# The commands a developer needs; `make help` lists them. CMake builds, this only says in which order.
+# Developer commands that wrap CMake and tools/. `make help` lists them.
 MAKEFLAGS += --no-print-directory
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
@@ -93,7 +93,7 @@ docs:  ## check the links and examples in the documentation
 	@tools/setup docs
 	@tools/docs
 
-format:  ## rewrite the sources as clang-format writes them
+format:  ## format the sources with clang-format
 	@tools/check-format --fix
 
 clean:  ## delete everything that was built

@@ -1,5 +1,5 @@
-# Other libraries that rowq works with: those through whose sessions it publishes (include/rowq/bridges/), and Asio (include/rowq/asio.hpp). Nothing needs
-# them: the examples and tests of a bridge are built where its library is installed, and a user of the bridge links that library himself.
+# Optional integrations: the database libraries of include/rowq/bridges, and Asio. Their examples
+# and tests are built only if the library is installed. Users link the library themselves.
 
 pkg_check_modules(libpqxx QUIET IMPORTED_TARGET libpqxx)
 find_package(SQLiteCpp QUIET)
@@ -35,6 +35,6 @@ if(ROWQ_POSTGRES AND ROWQ_MYSQL AND ROWQ_SQLITE AND SOCI_INCLUDE AND SOCI_CORE A
     rowq_bridge(soci ${SOCI_CORE} soci_postgresql soci_mysql soci_sqlite3
         PkgConfig::libpq PkgConfig::libmariadb PkgConfig::sqlite3)
     target_include_directories(rowq_bridge_soci SYSTEM INTERFACE ${SOCI_INCLUDE})
-    # SOCI's libraries keep to themselves the types that UBSan would compare its objects with.
+    # SOCI's libraries do not export the type information that UBSan's vptr check needs.
     target_compile_options(rowq_bridge_soci INTERFACE -fno-sanitize=vptr)
 endif()

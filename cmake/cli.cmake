@@ -1,4 +1,4 @@
-# The rowq program, at <build>/bin/rowq.
+# The CLI, built as <build>/bin/rowq.
 
 file(GLOB_RECURSE rowq_cli_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/cli/*.cpp)
 if(NOT rowq_cli_sources)

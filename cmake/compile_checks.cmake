@@ -1,5 +1,6 @@
-# What the compiler alone can test: wrong descriptions are refused with a good text, and every public header stands alone.
-if(ROWQ_SANITIZE)   # makes no difference to it
+# Compile-time tests: invalid code fails with the expected message, and every public header is
+# self-contained.
+if(ROWQ_SANITIZE)   # sanitizers do not affect these checks
     return()
 endif()
 
@@ -28,7 +29,7 @@ list(FILTER headers EXCLUDE REGEX "/native/")   # each needs its client library;
 set(units "")
 foreach(header ${headers})
     cmake_path(RELATIVE_PATH header BASE_DIRECTORY ${PROJECT_SOURCE_DIR}/include OUTPUT_VARIABLE name)
-    # Twice: alone, and once more, which a header without a guard does not survive.
+    # The second include detects a missing include guard.
     file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/headers/${name}.cpp
         CONTENT "#include <${name}>\n#include <${name}> // NOLINT\n")
     list(APPEND units ${PROJECT_BINARY_DIR}/headers/${name}.cpp)

@@ -1,7 +1,7 @@
 # cmake -DCOMPILER=.. -DSOURCE=.. -DINCLUDE=.. -DPRELUDE=.. -P compile_one.cmake
-# A source whose first line is `// expect: TEXT` must not compile, and the compiler must say TEXT, in its one error. TEXT may be
-# `A ... B`: A and, further on in the same line, B.
-# A source named ok_*.cpp must compile: it shows that its neighbours fail for the reason they give.
+# A source whose first line is `// expect: TEXT` must fail with exactly one error that contains
+# TEXT. `A ... B` matches A followed by B on the same line. A source named ok_*.cpp must compile,
+# which shows that the others do not fail for an unrelated reason.
 
 cmake_path(GET SOURCE FILENAME name)
 execute_process(COMMAND ${COMPILER} -std=c++20 -fsyntax-only -include ${PRELUDE} -I${INCLUDE} ${SOURCE}
@@ -20,15 +20,15 @@ if(NOT first MATCHES "^// expect: (.+)$")
 endif()
 set(expected "${CMAKE_MATCH_1}")
 if(status EQUAL 0)
-    message(FATAL_ERROR "${name} compiles, but must be refused with: ${expected}")
+    message(FATAL_ERROR "${name} compiles, but must fail with: ${expected}")
 endif()
 string(REGEX REPLACE "([][+.*()^$?|\\])" "\\\\\\1" pattern "${expected}")
 string(REPLACE " \\.\\.\\. " "[^\n]*" pattern "${pattern}")
 if(NOT output MATCHES "${pattern}")
-    message(FATAL_ERROR "${name} is refused, but not with: ${expected}\n${output}")
+    message(FATAL_ERROR "${name} fails, but not with: ${expected}\n${output}")
 endif()
 string(REGEX MATCHALL " error: " errors "${output}")
 list(LENGTH errors count)
 if(NOT count EQUAL 1)
-    message(FATAL_ERROR "${name}: one mistake, but the compiler names ${count}\n${output}")
+    message(FATAL_ERROR "${name}: expected one error, got ${count}\n${output}")
 endif()

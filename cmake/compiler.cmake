@@ -1,4 +1,4 @@
-# What every target of ours is compiled with. Users of rowq::rowq inherit only the language level.
+# Compiler settings for all targets. Users of rowq::rowq inherit only the language level.
 
 if(PROJECT_IS_TOP_LEVEL)
     set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -23,12 +23,12 @@ target_compile_options(rowq_warnings INTERFACE
     -Wnon-virtual-dtor -Woverloaded-virtual
     # Clang reports many more clashes between the unrelated files of a unity build.
     $<$<CXX_COMPILER_ID:Clang>:-Wno-shadow>
-    # GCC 12 takes `"text" + string` for an overlapping copy (its bug 105651).
+    # GCC 12 misreports `"text" + string` as an overlapping copy (GCC bug 105651).
     $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>
     $<$<BOOL:${ROWQ_WERROR}>:-Werror>)
 
 if(ROWQ_SANITIZE)
-    # GCC's flow warnings see the sanitizers' own instrumentation and guess wrong; the plain builds keep them.
+    # Sanitizer instrumentation causes false positives in GCC's data flow warnings.
     target_compile_options(rowq_warnings INTERFACE
         $<$<CXX_COMPILER_ID:GNU>:-Wno-error=maybe-uninitialized;-Wno-error=stringop-overflow>
         $<$<CXX_COMPILER_ID:GNU>:-Wno-error=null-dereference>)
@@ -66,7 +66,7 @@ function(rowq_unity target count)
     endforeach()
 endfunction()
 
-# The two answers that code and tests ask for: which drivers this build has.
+# Defines ROWQ_WITH_<DRIVER> as 0 or 1 for each driver.
 function(rowq_define_drivers target)
     foreach(driver POSTGRES MYSQL SQLITE)
         target_compile_definitions(${target} PRIVATE ROWQ_WITH_${driver}=$<BOOL:${ROWQ_${driver}}>)

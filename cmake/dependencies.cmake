@@ -1,4 +1,4 @@
-# Everything rowq is built on, all from Debian packages. A missing client library only switches its driver off.
+# Finds the library's dependencies. A missing client library only disables its driver.
 
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
@@ -17,7 +17,7 @@ foreach(driver "POSTGRES libpq libpq-dev" "MYSQL libmariadb libmariadb-dev" "SQL
     endif()
 endforeach()
 
-# A package that a part of the build cannot do without; the error names what to install.
+# Finds a required package, or fails with the name of the Debian package to install.
 macro(rowq_need package debian)
     find_package(${package} QUIET ${ARGN})
     if(NOT ${package}_FOUND)

@@ -1,8 +1,8 @@
-# Each example is a program and a test: it runs in an empty folder of its own and must exit with 0. They work on SQLite.
-# An example beside which a script of its name stands is run by that script, which gets the program as its argument; 77: it cannot run here.
+# Each example is also a test: it runs on SQLite in an empty folder and must exit with 0. If NAME.sh
+# exists, it runs instead, with the executable as its argument. Exit status 77 skips the test.
 
 if(NOT ROWQ_SQLITE)
-    message(STATUS "The examples work on SQLite, whose driver is off: they are left out")
+    message(STATUS "Skipping the examples, which need the SQLite driver")
     return()
 endif()
 
@@ -25,7 +25,7 @@ function(rowq_example source)   # rowq_example(source libraries..)
         TIMEOUT 300 LABELS examples SKIP_RETURN_CODE 77)
 endfunction()
 
-# rowq has no call that creates a table, since tables are their user's: examples use SQLite's own library for it.
+# The examples create their tables with the SQLite library.
 file(GLOB examples CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/examples/*.cpp)
 foreach(source ${examples})
     rowq_example(${source} PkgConfig::sqlite3)

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# in_empty_folder.sh PROGRAM [ARGUMENT..]: runs it in a new temporary folder, which is removed afterwards.
+# in_empty_folder.sh COMMAND..: runs COMMAND in a temporary folder, which is removed afterwards.
 set -euo pipefail
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT

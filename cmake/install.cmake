@@ -1,4 +1,4 @@
-# `cmake --install` puts headers, library and a package config, so that find_package(rowq) works elsewhere.
+# Installs the headers, the library and the package configuration for find_package(rowq).
 
 include(CMakePackageConfigHelpers)
 set(rowq_config_dir ${CMAKE_INSTALL_LIBDIR}/cmake/rowq)

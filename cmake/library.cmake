@@ -1,4 +1,4 @@
-# The library. Each room of src/ is a folder; drivers are the only files that see a client library, and each has a folder to leave out.
+# The library. Each driver has its own folder, which is left out if the driver is disabled.
 
 file(GLOB rowq_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/*/*.cpp ${PROJECT_SOURCE_DIR}/src/*/*/*.cpp)
 if(NOT ROWQ_POSTGRES)
@@ -10,7 +10,7 @@ endif()
 if(NOT ROWQ_SQLITE)
     list(FILTER rowq_sources EXCLUDE REGEX "/src/db/sqlite/")
 endif()
-if(NOT rowq_sources)   # CMake refuses a library without a source
+if(NOT rowq_sources)   # CMake requires at least one source
     file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/empty.cpp CONTENT "")
     set(rowq_sources ${PROJECT_BINARY_DIR}/empty.cpp)
 endif()
@@ -20,12 +20,12 @@ add_library(rowq::rowq ALIAS rowq)
 rowq_target(rowq)
 rowq_define_drivers(rowq)
 set_target_properties(rowq PROPERTIES POSITION_INDEPENDENT_CODE ON UNITY_BUILD_MODE GROUP)
-foreach(source ${rowq_sources})   # a unity build joins a room's files, so that names of one room never meet another's
-    cmake_path(GET source PARENT_PATH room)
-    cmake_path(RELATIVE_PATH room BASE_DIRECTORY ${PROJECT_SOURCE_DIR}/src)
-    string(REGEX REPLACE "^claim/.*" "claim" room ${room})   # too small for a unit each
-    string(MAKE_C_IDENTIFIER ${room} room)
-    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${room})
+foreach(source ${rowq_sources})   # one unity unit per folder, so that file-local names cannot clash
+    cmake_path(GET source PARENT_PATH folder)
+    cmake_path(RELATIVE_PATH folder BASE_DIRECTORY ${PROJECT_SOURCE_DIR}/src)
+    string(REGEX REPLACE "^claim/.*" "claim" folder ${folder})   # too small for a unit each
+    string(MAKE_C_IDENTIFIER ${folder} folder)
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${folder})
 endforeach()
 target_include_directories(rowq
     PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include> $<INSTALL_INTERFACE:include>
@@ -43,7 +43,7 @@ if(ROWQ_SQLITE)
     target_link_libraries(rowq PRIVATE PkgConfig::sqlite3)
 endif()
 
-# The program and the tests see the rooms too; a user of the library does not.
+# Gives the CLI and the tests access to the internal headers in src/.
 add_library(rowq_internal INTERFACE)
 target_link_libraries(rowq_internal INTERFACE rowq::rowq fmt::fmt Threads::Threads)
 target_include_directories(rowq_internal INTERFACE ${PROJECT_SOURCE_DIR}/src)

@@ -1,4 +1,4 @@
-# Tests, one binary a folder, so that a change in one folder relinks one binary.
+# One test executable per folder, so that a change relinks only that executable.
 
 rowq_need(GTest libgtest-dev)
 find_path(ROWQ_RAPIDCHECK_INCLUDE rapidcheck.h)
@@ -6,7 +6,7 @@ find_library(ROWQ_RAPIDCHECK rapidcheck)
 
 set(ROWQ_TEST_BIN_DIR ${PROJECT_BINARY_DIR}/tests/bin)
 
-# What every test source sees: the rooms, the test folder, the drivers of this build.
+# Include paths and driver definitions for all test sources.
 add_library(rowq_test_common INTERFACE)
 target_link_libraries(rowq_test_common INTERFACE rowq_internal GTest::gtest)
 target_include_directories(rowq_test_common INTERFACE
@@ -15,7 +15,7 @@ target_compile_definitions(rowq_test_common INTERFACE
     ROWQ_WITH_POSTGRES=$<BOOL:${ROWQ_POSTGRES}>
     ROWQ_WITH_MYSQL=$<BOOL:${ROWQ_MYSQL}>
     ROWQ_WITH_SQLITE=$<BOOL:${ROWQ_SQLITE}>)
-# Fixtures talk to the servers themselves, past the library, to check what it did.
+# Fixtures use the client libraries directly to verify what rowq did.
 if(ROWQ_POSTGRES)
     target_link_libraries(rowq_test_common INTERFACE PkgConfig::libpq)
 endif()
@@ -41,7 +41,7 @@ else()
     target_link_libraries(rowq_test_support INTERFACE rowq_test_common)
 endif()
 
-# Helper processes that tests start and kill: each file is a program of its own.
+# Processes that tests start and kill, one executable per file.
 file(GLOB processes CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/processes/*.cpp)
 set(helpers "")
 foreach(source ${processes})
@@ -70,8 +70,8 @@ function(rowq_test_folder folder target units)
         target_link_libraries(${target} PRIVATE rowq_test_support GTest::gtest_main)
     endif()
     rowq_target(${target})
-    # Tests wait for databases, not for themselves: optimising them would only make them slow to build. What measures is linked with none of this, since the
-    # linker keeps one copy of each template, the first.
+    # Tests mostly wait for databases, so optimization would only slow the build. Benchmarks must
+    # not link these objects, because the linker could pick their unoptimized templates.
     target_compile_options(${target} PRIVATE -O0)
     rowq_unity(${target} ${units})
     if(ROWQ_RAPIDCHECK AND ROWQ_RAPIDCHECK_INCLUDE)
@@ -102,7 +102,7 @@ if(TARGET rowq_cli)
 endif()
 
 # Benchmarks share the tests' fixtures. The target `benchmarks` builds them; the default does not.
-if(ROWQ_SANITIZE)   # measures nothing of worth
+if(ROWQ_SANITIZE)   # timings under a sanitizer are meaningless
     return()
 endif()
 file(GLOB bench CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/bench/*.cpp)

@@ -21,7 +21,7 @@ using SteadyClock = std::chrono::steady_clock;
 // Maximum time to wait for the probe notification that the listener sends to itself.
 constexpr auto probe_timeout = 5'000ms;
 
-// How often to check whether the pool has seen a demotion, and the backoff limit during one.
+// How often to check whether the pool has seen a demotion.
 constexpr auto failover_check_interval = 1'000ms;
 
 Error listener_on_read_only_server() {
@@ -75,8 +75,8 @@ std::unique_ptr<db::Connection> Listener::listen() const {
 
 void Listener::run(std::unique_ptr<db::Connection> session, const std::stop_token& stop) {
     const std::stop_callback end(stop, [this] { stopped_.set(); });
+    constexpr Backoff backoff{100ms, 5s};
     while (!stop.stop_requested()) {
-        Backoff backoff{100ms, 5s};
         try {
             if (!session) {
                 session = listen();
@@ -88,7 +88,8 @@ void Listener::run(std::unique_ptr<db::Connection> session, const std::stop_toke
         } catch (const Error& error) {
             // Report once per outage, and only if reconnecting immediately has failed too.
             if (reconnects_ == 1) callbacks_.lost(error);
-            if (error.cause() == ErrorCause::read_only) backoff.max = failover_check_interval;
+            // During a failover, keep the delay below one second.
+            if (error.cause() == ErrorCause::read_only) reconnects_ = std::min(reconnects_, 4);
         }
         session.reset();
         if (reconnects_ > 0) stopped_.wait(-1, SteadyClock::now() + backoff.delay(reconnects_));

@@ -11,7 +11,7 @@ namespace rowq::test {
 
 namespace {
 
-using namespace detail::db;
+using namespace detail;
 using namespace std::chrono;
 
 void check_round_trip(Timestamp instant) {

@@ -96,7 +96,7 @@ Route resolve_route(
     const std::optional<std::string>& queue) {
     if (!route) {
         const auto description = describe(globals);
-        return {Table<void>(description, {}), resolve_queue(description, queue)};
+        return {detail::Access::make<Table<void>>(description), resolve_queue(description, queue)};
     }
     if (globals.config.empty())
         throw UsageError("--route requires --config, the file that defines the routes");
@@ -112,10 +112,10 @@ Route resolve_route(
     }
     const auto found = routes.find(*route);
     GlobalOptions with_table = globals;
-    with_table.table = found.table.description().table.view();
+    with_table.table = found.table.name();
     const auto description = describe(with_table);
     const bool has_queues = detail::Table(description).has(detail::Role::queue);
-    return {Table<void>(description, {}), has_queues ? found.queue : ""};
+    return {detail::Access::make<Table<void>>(description), has_queues ? found.queue : ""};
 }
 
 } // namespace rowq::cli

@@ -23,7 +23,7 @@ int main() {
     support::sql("CREATE TABLE payments (id INTEGER PRIMARY KEY, account TEXT NOT NULL)");
 
     std::mutex mutex;
-    std::map<std::string, int> in_work;
+    std::map<std::string, int> in_flight;
     bool collided = false;
     int done = 0;
 
@@ -34,11 +34,11 @@ int main() {
             [&](const Payment& payment) {
                 {
                     const std::lock_guard lock(mutex);
-                    collided = ++in_work[payment.account] > 1 || collided;
+                    collided = ++in_flight[payment.account] > 1 || collided;
                 }
                 std::this_thread::sleep_for(5ms); // the work
                 const std::lock_guard lock(mutex);
-                --in_work[payment.account];
+                --in_flight[payment.account];
                 ++done;
             })
         .workers(4)

@@ -14,14 +14,14 @@ int main() {
     rowq::Broker broker{support::url};
     broker.subscribe(jobs, [](const std::string&) {}).drain();
 
-    bool refused = false;
+    bool rejected = false;
     try {
         broker.start();
     } catch (const rowq::Error& error) {
         std::cout << to_string(error.code()) << ": " << error.what() << '\n';
-        refused = error.code() == rowq::ErrorCode::schema && error.table() == "jobs";
+        rejected = error.code() == rowq::ErrorCode::schema && error.table() == "jobs";
     }
-    support::expect(refused, "the missing column is found before anything runs");
+    support::expect(rejected, "the missing column is found before anything runs");
 
     support::sql("ALTER TABLE jobs ADD COLUMN attempt INTEGER NOT NULL DEFAULT 1");
     broker.run(); // a broker can be started again after a failed start

@@ -31,9 +31,11 @@ int main() {
             jobs, "transfers",
             [&](const Transfer& transfer, const rowq::Delivery& delivery, rowq::Tx& tx) {
                 tx.run(
-                    "UPDATE accounts SET cents = cents + ?1 WHERE owner = ?2", transfer.cents,
+                    "UPDATE accounts SET cents = cents + $1 WHERE owner = $2", transfer.cents,
                     transfer.to);
-                receipts.push(tx, transfer.to); // commits together with the update
+                for (const auto& row : tx.run("SELECT * FROM accounts WHERE cents > $1", 0))
+                    receipts.push(tx, row.get<std::string>("owner")); // commits with the update
+                receipts.push_many(tx, {"audit", "archive"});
                 if (delivery.attempt() == 1) throw std::runtime_error("the power went out");
             })
         .drain();

@@ -104,10 +104,11 @@ void run(const GlobalOptions& globals, const PushCommand& command) {
     auto lines = command.lines ? spool_standard_input(command) : LineSpool();
     const auto payload = command.lines ? std::string() : single_payload(command);
     Broker broker(without_file_creation(globals.db), BrokerOptions().clock(database_clock));
-    detail::PublisherCore publisher(broker, route.table.description(), route.queue, false);
+    detail::PublisherCore publisher(
+        broker, detail::Access::description(route.table), route.queue, false);
     if (command.lines) std::shared_ptr(detail::database_of(broker))->shrink_cache();
     LineSpool output; // printed only after the commit
-    publisher.push_streamed(
+    publisher.push(
         command.lines ? lines.size() : 1,
         [&](std::size_t row) {
             return encode_payload(command.lines ? lines.line(row) : std::string(payload));

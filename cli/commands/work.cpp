@@ -57,7 +57,7 @@ WorkSubscription from_command_line(const GlobalOptions& globals, const WorkComma
     auto description = describe(globals, command.key.value_or(""));
     if (command.fifo || options.fifo_all) enable_fifo(description);
     auto queue = options.fifo_all ? "" : resolve_queue(description, options.queue);
-    return {{Table<void>(description, {}), std::move(queue)}, options};
+    return {{detail::Access::make<Table<void>>(description), std::move(queue)}, options};
 }
 
 std::vector<WorkSubscription> from_file(const GlobalOptions& globals) {
@@ -72,7 +72,8 @@ std::vector<WorkSubscription> from_file(const GlobalOptions& globals) {
         if (one.options.fifo_all) {
             auto description = describe(with_table);
             enable_fifo(description);
-            subscriptions.push_back({{Table<void>(description, {}), {}}, one.options});
+            subscriptions.push_back(
+                {{detail::Access::make<Table<void>>(description), {}}, one.options});
         } else {
             subscriptions.push_back(
                 {resolve_route(with_table, one.route, one.options.queue), one.options});

@@ -32,8 +32,8 @@ int main(int, char** arguments) {
         sign_up.commit(); // wakes the workers, too
     }
     {
-        pqxx::work given_up(connection);
-        welcome.push(given_up, "bob");
+        pqxx::work rolled_back(connection);
+        welcome.push(rolled_back, "bob");
     }
     std::string greeted;
     broker.subscribe(jobs, "welcome", [&](const std::string& name) { greeted += name; }).drain();

@@ -23,7 +23,7 @@ int main() {
         sign_up.commit();
     }
     {
-        soci::transaction given_up(db);
+        soci::transaction rolled_back(db);
         welcome.push(db, "bob");
     }
     std::string greeted;

@@ -25,7 +25,7 @@ int main() {
         sign_up.commit();
     }
     {
-        SQLite::Transaction given_up(db, SQLite::TransactionBehavior::IMMEDIATE);
+        SQLite::Transaction rolled_back(db, SQLite::TransactionBehavior::IMMEDIATE);
         welcome.push(db, "bob");
     }
     std::string greeted;

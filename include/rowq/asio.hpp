@@ -63,12 +63,12 @@ template <class F, class Job>
     F& handler, Job& job, const Delivery& delivery) {
     using Result = typename Signature<F>::result;
     constexpr bool acks = std::is_same_v<Result, asio::awaitable<void>>;
-    constexpr bool reads_delivery = takes_behind_first<F, const Delivery&>;
+    constexpr bool reads_delivery = takes_after_job<F, const Delivery&>;
     static_assert(
         acks || std::is_same_v<Result, asio::awaitable<Outcome>>,
         "a coroutine handler must return asio::awaitable<rowq::Outcome> or asio::awaitable<void>");
     static_assert(
-        reads_delivery || takes_behind_first<F>,
+        reads_delivery || takes_after_job<F>,
         "a coroutine handler must take (T) or (T, const rowq::Delivery&)");
     const auto call = [&] {
         if constexpr (reads_delivery)
@@ -96,11 +96,12 @@ template <class F, class Job>
 ///   asio::awaitable<void> to ack.
 template <class F>
 [[nodiscard]] auto on_executor(asio::any_io_executor executor, F handler) {
-    using Job = detail::TakenBy<F>;
+    using Job = detail::JobTypeOf<F>;
     return [executor = std::move(executor),
             handler = std::make_shared<F>(std::move(handler))](Job job, Delivery delivery) {
-        auto begin = [handler, kept = std::make_shared<Job>(std::move(job))](const Delivery& row) {
-            return detail::begin_coroutine(*handler, *kept, row);
+        auto begin = [handler,
+                      kept = std::make_shared<Job>(std::move(job))](const Delivery& owned) {
+            return detail::begin_coroutine(*handler, *kept, owned);
         };
         asio::co_spawn(
             executor, detail::run_coroutine(std::move(begin), std::move(delivery)), asio::detached);

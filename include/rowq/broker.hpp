@@ -16,14 +16,34 @@
 
 namespace rowq {
 
-/// Configures a Broker. Every option has a default.
+namespace detail {
+struct BrokerConfig {
+    std::chrono::milliseconds lease{30'000};
+    std::chrono::milliseconds grace{30'000};
+    std::size_t pool_size = 0;
+    std::chrono::milliseconds connect_timeout{10'000};
+    std::chrono::milliseconds statement_timeout{30'000};
+    std::shared_ptr<Observer> observer;
+    std::shared_ptr<const Clock> clock;
+    bool uses_database_clock = false;
+    std::shared_ptr<const PostgresDialect> dialect;
+};
+} // namespace detail
+
+/// Configures a Broker, which copies the options. Every option has a default.
 class BrokerOptions {
 public:
     /// Sets the default for Subscription::lease().
     /// @param length At least 1 s. Default: 30 s.
-    BrokerOptions& lease(std::chrono::milliseconds length) { return lease_ = length, *this; }
+    BrokerOptions& lease(std::chrono::milliseconds length) {
+        config_.lease = length;
+        return *this;
+    }
     /// Sets how long running handlers may continue after shutdown begins. Default: 30 s.
-    BrokerOptions& grace(std::chrono::milliseconds period) { return grace_ = period, *this; }
+    BrokerOptions& grace(std::chrono::milliseconds period) {
+        config_.grace = period;
+        return *this;
+    }
     /// Sets the maximum number of connections (on SQLite, read connections).
     ///
     /// Row-lock and advisory claims never take the last connection.
@@ -31,12 +51,16 @@ public:
     /// @param connections At least 2. Default: 0, which sizes the pool automatically: one for each
     ///   job that may be in flight under a row or advisory lock, two for each lease subscription
     ///   (at most eight in total), plus two.
-    BrokerOptions& pool_size(std::size_t connections) { return pool_size_ = connections, *this; }
+    BrokerOptions& pool_size(std::size_t connections) {
+        config_.pool_size = connections;
+        return *this;
+    }
     /// Sets the timeout for connecting, across all hosts in the connection URL. Default: 10 s.
     ///
     /// A `connect_timeout` in a PostgreSQL URL (seconds per host) takes precedence.
     BrokerOptions& connect_timeout(std::chrono::milliseconds limit) {
-        return connect_timeout_ = limit, *this;
+        config_.connect_timeout = limit;
+        return *this;
     }
     /// Sets the timeout for one database operation: a claim, a settlement or a whole push. Default:
     /// 30 s.
@@ -45,36 +69,37 @@ public:
     /// waits this long for another process's lock, unless the URL sets `busy_timeout`. A settlement
     /// that is blocked by a lock keeps waiting beyond this limit.
     BrokerOptions& statement_timeout(std::chrono::milliseconds limit) {
-        return statement_timeout_ = limit, *this;
+        config_.statement_timeout = limit;
+        return *this;
     }
     /// Sets the observer that receives the broker's events. Default: log_observer().
     BrokerOptions& observer(std::shared_ptr<Observer> observer) {
-        return observer_ = std::move(observer), *this;
+        config_.observer = std::move(observer);
+        return *this;
     }
     /// Sets the wall clock for leases and due times. Default: the host's system clock.
     BrokerOptions& clock(std::shared_ptr<const Clock> clock) {
-        follows_database_ = false;
-        return clock_ = std::move(clock), *this;
+        config_.uses_database_clock = false;
+        config_.clock = std::move(clock);
+        return *this;
     }
     /// Uses the database server's clock, so that a host with a skewed clock neither runs jobs nor
     /// takes over leases early. See docs/leases.md for the accuracy. SQLite uses the host's clock.
-    BrokerOptions& clock(DatabaseClock) { return follows_database_ = true, *this; }
+    BrokerOptions& clock(DatabaseClock) {
+        config_.uses_database_clock = true;
+        return *this;
+    }
 
     /// Adapts rowq to a PostgreSQL-compatible server such as CockroachDB. Default: none.
     BrokerOptions& dialect(std::shared_ptr<const PostgresDialect> dialect) {
-        return dialect_ = std::move(dialect), *this;
+        config_.dialect = std::move(dialect);
+        return *this;
     }
 
-    /// @internal
-    std::chrono::milliseconds lease_{30'000};
-    std::chrono::milliseconds grace_{30'000};
-    std::size_t pool_size_ = 0;
-    std::chrono::milliseconds connect_timeout_{10'000};
-    std::chrono::milliseconds statement_timeout_{30'000};
-    std::shared_ptr<Observer> observer_;
-    std::shared_ptr<const Clock> clock_;
-    bool follows_database_ = false;
-    std::shared_ptr<const PostgresDialect> dialect_;
+private:
+    friend struct detail::Access;
+
+    detail::BrokerConfig config_;
 };
 
 class Broker;
@@ -114,7 +139,9 @@ public:
     /// @throws Error `connect` for a malformed URL, `dialect` if this build lacks the driver,
     ///   `invalid_config` for invalid options.
     explicit Broker(std::string_view url, const BrokerOptions& options = {});
+    /// Moves a broker, even a running one. The source can then only be destroyed or assigned to.
     Broker(Broker&&) noexcept;
+    /// Shuts this broker down as the destructor does, then takes over the other.
     Broker& operator=(Broker&&) noexcept;
     /// Stops the broker like stop(), then waits until every handler has returned.
     ~Broker();
@@ -138,11 +165,11 @@ public:
     /// @throws Error `invalid_config` if `queue` is missing, is given for a table without a queue
     ///   column, or the payload column is missing; `already_subscribed` for a second subscription
     ///   to the queue; `closed` if the broker has started.
-    template <class Row, class... Members, class F, class C = std::nullptr_t>
+    template <TableDescription TableType, class F, class C = std::nullptr_t>
     Subscription subscribe(
-        const Table<Row, Members...>& table, std::string queue, F handler, C codec = {}) {
+        const TableType& table, std::string_view queue, F handler, C codec = {}) {
         return add(
-            table.description(), std::move(queue), table.row_mode,
+            detail::Access::description(table), std::string(queue), detail::is_row_mode(table),
             detail::make_handler(table, std::move(handler), std::move(codec)));
     }
 
@@ -152,28 +179,28 @@ public:
     /// dead-letter queue is skipped. Delivery::queue() returns a job's group.
     ///
     /// @throws Error `invalid_config` if the table lacks fifo(); otherwise as for a single queue.
-    template <class Row, class... Members, class F, class C = std::nullptr_t>
-    Subscription subscribe(const Table<Row, Members...>& table, FifoAll, F handler, C codec = {}) {
+    template <TableDescription TableType, class F, class C = std::nullptr_t>
+    Subscription subscribe(const TableType& table, FifoAll, F handler, C codec = {}) {
         return add_all_groups(
-            table.description(), table.row_mode,
+            detail::Access::description(table), detail::is_row_mode(table),
             detail::make_handler(table, std::move(handler), std::move(codec)));
     }
 
     /// Subscribes to a table without a queue column. The whole table is one queue.
-    template <class Row, class... Members, class F, class C = std::nullptr_t>
-    requires(!std::convertible_to<F, std::string>) Subscription
-        subscribe(const Table<Row, Members...>& table, F handler, C codec = {}) {
+    template <TableDescription TableType, class F, class C = std::nullptr_t>
+    requires(!std::convertible_to<F, std::string_view>) Subscription
+        subscribe(const TableType& table, F handler, C codec = {}) {
         return add(
-            table.description(), {}, table.row_mode,
+            detail::Access::description(table), {}, detail::is_row_mode(table),
             detail::make_handler(table, std::move(handler), std::move(codec)));
     }
 
     /// Subscribes to a route's queue: `broker.subscribe(routes.find("orders.created"), handler)`.
+    /// @throws Error `invalid_config` if the job type does not fit the route's table (see
+    ///   AnyTable); otherwise as for a table and queue.
     template <class F, class C = std::nullptr_t>
     Subscription subscribe(const Route& route, F handler, C codec = {}) {
-        return add(
-            route.table.description(), route.queue, false,
-            detail::make_handler(route.table, std::move(handler), std::move(codec)));
+        return subscribe(route.table, route.queue, std::move(handler), std::move(codec));
     }
 
     /// Validates every subscription (see docs/errors.md) and starts the workers in the background.
@@ -213,10 +240,9 @@ public:
     /// rows in a different order, or lower the isolation level.
     [[nodiscard]] std::uint64_t conflicts() const noexcept;
 
-    /// @internal
-    [[nodiscard]] detail::BrokerCore& core() noexcept { return *core_; }
-
 private:
+    friend struct detail::Access;
+
     Subscription add(
         const detail::Description& table, std::string queue, bool row_mode,
         detail::Handler handler);

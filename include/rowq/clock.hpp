@@ -12,6 +12,7 @@ namespace rowq {
 class Clock {
 public:
     virtual ~Clock() = default;
+    /// Returns the current time. Default: the system clock.
     [[nodiscard]] virtual Timestamp now() const {
         return std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now());
     }
@@ -21,6 +22,7 @@ public:
 struct DatabaseClock {
     explicit DatabaseClock() = default;
 };
+/// The DatabaseClock tag.
 inline constexpr DatabaseClock database_clock{};
 
 } // namespace rowq

@@ -25,6 +25,10 @@ concept Codec = requires(const C& codec, std::string_view bytes, const T& value)
     { codec.encode(value) } -> Encoded;
 };
 
+namespace detail {
+struct MissingCodec {}; // the base of DefaultCodec<T> if T has no codec
+} // namespace detail
+
 /// The codec used when none is passed. Specialise it for your own types.
 ///
 /// Supports std::string, Bytes, std::string_view and std::span<const std::byte> without conversion.
@@ -34,21 +38,25 @@ concept Codec = requires(const C& codec, std::string_view bytes, const T& value)
 /// The bytes passed to decode() stay valid until the handler returns. If the handler takes its
 /// Delivery by value, they stay valid until that is settled or destroyed.
 template <class T>
-struct DefaultCodec {
-    static_assert(
-        sizeof(T) == 0,
-        "no codec for this type: include <rowq/json.hpp>, specialise rowq::DefaultCodec, or pass a codec");
+struct DefaultCodec : detail::MissingCodec {
+    DefaultCodec() {
+        static_assert(
+            sizeof(T) == 0,
+            "no codec for this type: include <rowq/json.hpp>, specialise rowq::DefaultCodec, or pass a codec");
+    }
     // Declared only to prevent follow-up compiler errors after the static_assert.
     [[nodiscard]] T decode(std::string_view bytes) const;
     [[nodiscard]] std::string encode(const T& value) const;
 };
 
+/// Stores text unchanged.
 template <>
 struct DefaultCodec<std::string> {
     [[nodiscard]] std::string decode(std::string_view bytes) const { return std::string(bytes); }
     [[nodiscard]] std::string encode(const std::string& text) const { return text; }
 };
 
+/// Stores bytes unchanged.
 template <>
 struct DefaultCodec<Bytes> {
     [[nodiscard]] Bytes decode(std::string_view bytes) const {
@@ -58,12 +66,14 @@ struct DefaultCodec<Bytes> {
     [[nodiscard]] Bytes encode(const Bytes& bytes) const { return bytes; }
 };
 
+/// Stores text unchanged, and decodes without copying.
 template <>
 struct DefaultCodec<std::string_view> {
     [[nodiscard]] std::string_view decode(std::string_view bytes) const { return bytes; }
     [[nodiscard]] std::string encode(std::string_view text) const { return std::string(text); }
 };
 
+/// Stores bytes unchanged, and decodes without copying.
 template <>
 struct DefaultCodec<std::span<const std::byte>> {
     [[nodiscard]] std::span<const std::byte> decode(std::string_view bytes) const {

@@ -1,7 +1,7 @@
 // User-supplied SQL that replaces rowq's generated statements.
 #pragma once
 
-#include <string>
+#include <rowq/string_field.hpp>
 
 namespace rowq {
 
@@ -18,7 +18,7 @@ namespace rowq {
 struct CustomSql {
     /// An extra condition that a job must meet to be claimed or counted as unfinished, such as
     /// `status = 'new'`. Takes no parameters. Do not qualify columns with the table name.
-    std::string where = {};
+    StringField where = {};
 
     /// Loads the handler's data for the claimed `{ids}`, in a separate query after the claim:
     /// `SELECT o.id, c.name, .. FROM orders o JOIN customers c .. WHERE o.id IN ({ids})`.
@@ -26,31 +26,32 @@ struct CustomSql {
     /// Must return the id and the payload or bound columns, named as in the table description. The
     /// data columns then need not exist in the table. Rows may come in any order. A claimed job
     /// that is missing from the result is a decode error.
-    std::string fetch = {};
+    StringField fetch = {};
 
     /// Handles ack(). Must make the row unclaimable, by deleting, marking or archiving it.
-    std::string ack = {};
+    StringField ack = {};
     /// Handles drop(). Default: the same as `ack`.
-    std::string drop = {};
+    StringField drop = {};
     /// Makes the job due immediately. With row locks, it must also increment the attempt.
-    std::string retry = {};
+    StringField retry = {};
     /// Makes the job due at `{due_at}`. With row locks, it must also increment the attempt.
-    std::string retry_after = {};
+    StringField retry_after = {};
     /// Moves the job to `{destination}`, the argument of Subscription::dead_letter(), which then
     /// need not name a queue or table.
-    std::string dead_letter = {};
+    StringField dead_letter = {};
 
     /// Lease strategy: sets the lease to `{expiry}` if it still equals `{token}`. Runs every half
     /// lease for each job in flight. rowq reads the row afterwards to see whether it was renewed.
-    std::string renew = {};
+    StringField renew = {};
 
     /// Advisory strategy, except on SQLite: two boolean SQL expressions; set both or neither.
     /// `lock` is true if it acquired `{lock}` without waiting, and `unlock` if it released it.
     ///
     /// `{lock}` is derived from the lock key: a bigint on PostgreSQL, a name of up to 64 characters
     /// on MySQL and MariaDB. The lock must belong to the session and end with it.
-    std::string lock = {};
-    std::string unlock = {};
+    StringField lock = {};
+    /// Releases what `lock` acquired.
+    StringField unlock = {};
 };
 
 } // namespace rowq

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <rowq/codec.hpp>
+#include <rowq/detail/access.hpp>
 #include <rowq/detail/delivery_state.hpp>
 #include <rowq/outcome.hpp>
 #include <rowq/value.hpp>
@@ -27,22 +28,24 @@ namespace rowq {
 /// Use from one thread at a time. stop_token() may be called from any thread.
 class Delivery {
 public:
-    /// @internal
-    explicit Delivery(std::shared_ptr<detail::DeliveryState> state) noexcept
-        : state_(std::move(state)) {}
+    /// Creates an empty delivery, to be assigned later.
+    Delivery() noexcept = default;
 
+    /// Takes over the job and leaves the source empty.
     Delivery(Delivery&&) noexcept = default;
+    /// Releases this delivery's job if it is unsettled, then takes over the other.
     Delivery& operator=(Delivery&& other) noexcept {
         if (this != &other) {
-            drop_unsettled();
+            release_if_unsettled();
             state_ = std::move(other.state_);
         }
         return *this;
     }
 
     /// Releases the job if it is unsettled. It is due again immediately and keeps its position.
-    ~Delivery() { drop_unsettled(); }
+    ~Delivery() { release_if_unsettled(); }
 
+    /// Returns the value of the job's id column.
     [[nodiscard]] const Id& id() const noexcept { return state_->content.id; }
 
     /// Returns the attempt number, starting at 1, or 0 if the table has no `attempt` column.
@@ -115,11 +118,15 @@ public:
     /// False once settled or moved from; then only destruction and assignment are allowed.
     [[nodiscard]] explicit operator bool() const noexcept { return state_ != nullptr; }
 
-    /// @internal
+private:
+    friend struct detail::Access;
+
+    explicit Delivery(std::shared_ptr<detail::DeliveryState> state) noexcept
+        : state_(std::move(state)) {}
+
     [[nodiscard]] detail::DeliveryState& state() const noexcept { return *state_; }
 
-private:
-    void drop_unsettled() noexcept {
+    void release_if_unsettled() noexcept {
         if (state_) state_->give_up();
         state_.reset();
     }

@@ -61,24 +61,32 @@ public:
         std::optional<Id> row = {};    ///< the id of the job being settled
         /// The five-character SQLSTATE, or SQLite's numeric result code.
         std::string sqlstate;
-        std::string server_text = {}; ///< the server's original message
-        bool retryable = false;       ///< the same statement may succeed if sent again
-        bool connection_lost = false;
-        bool outcome_unknown = false;
-        ErrorCause cause = ErrorCause::other;
+        std::string server_text = {};         ///< the server's original message
+        bool retryable = false;               ///< the same statement may succeed if sent again
+        bool connection_lost = false;         ///< see Error::connection_lost()
+        bool outcome_unknown = false;         ///< see Error::outcome_unknown()
+        ErrorCause cause = ErrorCause::other; ///< see Error::cause()
     };
 
+    /// Creates an error without context.
     /// @param text A one-line message. what() adds the table, subscription, row and server message.
     Error(ErrorCode code, std::string_view text);
+    /// Creates an error with context.
     Error(ErrorCode code, std::string_view text, Details details);
 
+    /// Returns the error's category.
     [[nodiscard]] ErrorCode code() const noexcept { return code_; }
+    /// Returns the queue name, or the table name if there is none. Empty if unknown.
     [[nodiscard]] const std::string& subscription() const noexcept {
         return details_->subscription;
     }
+    /// Returns the table name as written in its description. Empty if unknown.
     [[nodiscard]] const std::string& table() const noexcept { return details_->table; }
+    /// Returns the id of the affected job, if known.
     [[nodiscard]] const std::optional<Id>& row() const noexcept { return details_->row; }
+    /// Returns the SQLSTATE or SQLite's result code. Empty if the database reported none.
     [[nodiscard]] const std::string& sqlstate() const noexcept { return details_->sqlstate; }
+    /// Returns the server's original message, if any.
     [[nodiscard]] const std::string& server_text() const noexcept { return details_->server_text; }
 
     /// Returns the database-independent cause.
@@ -94,6 +102,7 @@ public:
     /// True if the reply to a commit was lost, so the commit may or may not have taken effect.
     [[nodiscard]] bool outcome_unknown() const noexcept { return details_->outcome_unknown; }
 
+    /// Returns the whole context.
     [[nodiscard]] const Details& details() const noexcept { return *details_; }
 
     /// Returns the message passed to the constructor, without the context that what() adds.

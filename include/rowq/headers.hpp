@@ -13,10 +13,12 @@ namespace rowq {
 /// <rowq/json.hpp>, that includes nlohmann::json and your own structs.
 class Headers {
 public:
+    /// Copies JSON text or encodes a value. Publisher::push() checks that it is a JSON object.
     template <class T>
     requires(!std::same_as<T, Headers>) Headers(const T& headers)
         : text_(text_of(headers)) {} // NOLINT(google-explicit-constructor)
 
+    /// Returns the JSON text.
     [[nodiscard]] const std::string& text() const noexcept { return text_; }
 
 private:

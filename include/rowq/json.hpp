@@ -28,14 +28,14 @@ concept JsonConvertible = std::is_same_v<T, nlohmann::json> ||
 
 // Returns whether `json` is a whole number that fits in T. A value such as 5.0 counts as whole.
 template <class T>
-[[nodiscard]] bool holds_number(const nlohmann::json& json) {
-    if (json.is_number_unsigned()) return holds<T>(json.get<std::uint64_t>());
-    if (json.is_number_integer()) return holds<T>(json.get<std::int64_t>());
+[[nodiscard]] bool is_integer_in_range(const nlohmann::json& json) {
+    if (json.is_number_unsigned()) return fits_in<T>(json.get<std::uint64_t>());
+    if (json.is_number_integer()) return fits_in<T>(json.get<std::int64_t>());
     if (!json.is_number_float()) return false;
     const auto number = json.get<double>();
-    constexpr double beyond = 9223372036854775808.0; // 2^63, just above the std::int64_t range
-    return number >= -beyond && number < beyond && std::trunc(number) == number &&
-           holds<T>(static_cast<std::int64_t>(number));
+    constexpr double limit = 9223372036854775808.0; // 2^63, just above the std::int64_t range
+    return number >= -limit && number < limit && std::trunc(number) == number &&
+           fits_in<T>(static_cast<std::int64_t>(number));
 }
 } // namespace detail
 
@@ -50,7 +50,7 @@ struct DefaultCodec<T> {
         const auto json = nlohmann::json::parse(text);
         if constexpr (std::integral<T> && !std::is_same_v<T, bool>) {
             // nlohmann-json would silently truncate fractions and out-of-range values.
-            if (!detail::holds_number<T>(json))
+            if (!detail::is_integer_in_range<T>(json))
                 throw std::range_error(
                     "the payload is not an integer that fits the handler's type");
         }

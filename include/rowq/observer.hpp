@@ -14,12 +14,11 @@
 
 namespace rowq {
 
-namespace detail {
-struct Content;
-}
+class Delivery;
 
 /// A broker event. Its views and pointers are valid only during Observer::on().
 struct Event {
+    /// What happened. Each kind names the fields that it sets.
     enum class Kind {
         opened,  ///< a subscription passed its startup checks
         warning, ///< a non-fatal problem; `text` describes it and the fix
@@ -43,17 +42,17 @@ struct Event {
         stopped, ///< shutdown finished; `count` unfinished deliveries were released
     };
 
-    Kind kind = Kind::opened;
-    std::string_view subscription = {};
-    std::string_view table = {};
-    const Id* row = nullptr;
-    int attempt = 0;
-    std::size_t count = 0;
+    Kind kind = Kind::opened;           ///< what happened
+    std::string_view subscription = {}; ///< the queue name, or the table name if there is none
+    std::string_view table = {};        ///< empty for events of the whole broker
+    const Id* row = nullptr;            ///< the job's id; null unless the event is about one job
+    int attempt = 0;                    ///< the job's attempt number, or 0 if unknown
+    std::size_t count = 0;              ///< the number of jobs or leases; see Kind
     /// Empty in a `failed` event if the handler settled or moved its delivery before throwing.
     std::optional<Outcome> outcome = {};
-    std::string_view text = {};
-    const Error* error = nullptr;
-    const detail::Content* content = nullptr; ///< @internal
+    std::string_view text = {};         ///< a description or reason; see Kind
+    const Error* error = nullptr;       ///< the error behind the event, if any
+    const Delivery* delivery = nullptr; ///< the job of a `started` event; otherwise null
 };
 
 /// Returns the enumerator's name, such as "settled".
@@ -67,6 +66,7 @@ struct Event {
 class Observer {
 public:
     virtual ~Observer() = default;
+    /// Handles one event.
     virtual void on(const Event& event) noexcept = 0;
 };
 

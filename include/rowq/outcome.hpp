@@ -9,16 +9,20 @@ namespace rowq {
 /// A handler's decision about its job. Cheap to copy.
 class Outcome {
 public:
+    /// The possible decisions. See the functions of the same names.
     enum class Kind : std::uint8_t { ack, drop, retry, retry_after, dead_letter };
 
+    /// Creates an outcome. Prefer ack(), drop(), retry(), retry_after() and dead_letter().
     constexpr explicit Outcome(Kind kind, std::chrono::microseconds delay = {}) noexcept
         : kind_(kind), delay_(delay) {}
 
+    /// Returns the decision.
     [[nodiscard]] constexpr Kind kind() const noexcept { return kind_; }
 
     /// Returns the retry delay, which is zero unless the kind is retry_after.
     [[nodiscard]] constexpr std::chrono::microseconds delay() const noexcept { return delay_; }
 
+    /// Compares kind and delay.
     friend constexpr bool operator==(const Outcome&, const Outcome&) = default;
 
 private:
@@ -42,9 +46,9 @@ private:
 template <class Rep, class Period>
 [[nodiscard]] constexpr Outcome retry_after(std::chrono::duration<Rep, Period> delay) noexcept {
     using seconds = std::chrono::duration<double>;
-    constexpr std::chrono::hours longest{24 * 36'525};
+    constexpr std::chrono::hours max_delay{24 * 36'525};
     if (!(seconds(delay) > seconds::zero())) return Outcome{Outcome::Kind::retry_after};
-    if (seconds(delay) > seconds(longest)) return Outcome{Outcome::Kind::retry_after, longest};
+    if (seconds(delay) > seconds(max_delay)) return Outcome{Outcome::Kind::retry_after, max_delay};
     return Outcome{
         Outcome::Kind::retry_after, std::chrono::duration_cast<std::chrono::microseconds>(delay)};
 }

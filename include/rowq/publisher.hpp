@@ -3,6 +3,7 @@
 
 #include <rowq/broker.hpp>
 #include <rowq/codec.hpp>
+#include <rowq/detail/job_codec.hpp>
 #include <rowq/detail/session_of.hpp>
 #include <rowq/headers.hpp>
 #include <rowq/routes.hpp>
@@ -19,6 +20,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -46,7 +48,7 @@ struct PushOptions {
 };
 
 /// The statement that a publisher uses to insert one job.
-struct InsertText {
+struct InsertStatement {
     /// Uses the database's native placeholders, and returns the id if the database supports that.
     std::string sql;
     /// The column for each parameter, in parameter order.
@@ -57,32 +59,32 @@ namespace detail {
 
 class PublisherCore {
 public:
-    PublisherCore(Broker& broker, const Description& table, std::string queue, bool row_mode);
+    PublisherCore(Broker& broker, const Description& table, std::string_view queue, bool row_mode);
     PublisherCore(PublisherCore&&) noexcept;
     PublisherCore& operator=(PublisherCore&&) noexcept;
     ~PublisherCore();
     // Returns the payload or bound column values of the job at an index. May be called more than
     // once for an index, on any thread.
-    using Row = std::function<std::vector<Value>(std::size_t)>;
+    using EncodeJob = std::function<std::vector<Value>(std::size_t)>;
+    // Receives each id, which push() then does not return. A retried transaction starts again at
+    // index 0. The ids are valid only once push() has returned.
+    using IdSink = std::function<void(std::size_t index, const Id& id)>;
     // Inserts all jobs or none. The overloads use a new transaction, a handler's transaction and
     // the user's own session, respectively.
+    std::vector<Id> push(
+        std::size_t count, const EncodeJob& encode, const PushOptions& options,
+        const IdSink& sink = {});
     [[nodiscard]] std::vector<Id> push(
-        std::size_t count, const Row& row, const PushOptions& options);
+        TxState& tx, std::size_t count, const EncodeJob& encode, const PushOptions& options);
     [[nodiscard]] std::vector<Id> push(
-        TxState& tx, std::size_t count, const Row& row, const PushOptions& options);
-    [[nodiscard]] std::vector<Id> push(
-        NativeSession session, std::size_t count, const Row& row, const PushOptions& options);
-    // Like push(), but passes each id to `sink` instead of collecting them. A retried transaction
-    // starts again at row 0. The ids are valid only once the call has returned.
-    using IdSink = std::function<void(std::size_t row, const Id& id)>;
-    void push_streamed(
-        std::size_t count, const Row& row, const PushOptions& options, const IdSink& sink);
+        NativeSession session, std::size_t count, const EncodeJob& encode,
+        const PushOptions& options);
     void wake() const;
-    [[nodiscard]] InsertText insert_text(const PushOptions& options) const;
+    [[nodiscard]] InsertStatement insert_statement(const PushOptions& options) const;
 
 private:
     struct State;
-    struct Rows;
+    struct Request;
     class Push;
     std::unique_ptr<State> state_;
 };
@@ -101,30 +103,18 @@ private:
 template <class T, class C = std::nullptr_t>
 class Publisher {
 public:
+    /// Creates a publisher without connecting. Copies the table description and the queue name.
     /// @param queue Required if the table has a queue column; otherwise it must be empty.
     /// @param codec Encodes the payload. Default: DefaultCodec<T>.
     /// @throws Error `invalid_config` if `queue` breaks that rule, the payload column is missing,
     ///   or the id is neither `generated` nor bound to a member.
-    template <class Row, class... Members>
-    Publisher(
-        Broker& broker, const Table<Row, Members...>& table, std::string queue = {}, C codec = {})
-        : core_(broker, table.description(), std::move(queue), table.row_mode) {
-        constexpr bool row_fits = std::is_void_v<Row> || std::is_same_v<T, Row>;
-        static_assert(row_fits, "a publisher for a row-mode table must use its row type");
-        if constexpr (!row_fits) {
-            return;
-        } else if constexpr (!std::is_void_v<Row>) {
-            encode_ = [members = table.members()](const T& row) {
-                return detail::write_row(members, row);
-            };
-        } else if constexpr (std::is_null_pointer_v<C>) {
-            encode_ = [](const T& job) { return one_value(DefaultCodec<T>{}.encode(job)); };
-        } else {
-            encode_ = [codec](const T& job) { return one_value(codec.encode(job)); };
-        }
-    }
+    template <TableDescription TableType>
+    Publisher(Broker& broker, const TableType& table, std::string_view queue = {}, C codec = {})
+        : core_(broker, detail::Access::description(table), queue, detail::is_row_mode(table)),
+          encode_(detail::make_encoder<T>(table, std::move(codec))) {}
 
     /// Publishes to a route's queue: `Publisher<Order>{broker, routes.find("orders.created")}`.
+    /// @throws Error `invalid_config` if T does not fit the route's table; see AnyTable.
     Publisher(Broker& broker, const Route& route, C codec = {})
         : Publisher(broker, route.table, route.queue, std::move(codec)) {}
 
@@ -145,7 +135,7 @@ public:
     std::vector<Id> push_many(std::span<const T> jobs, const PushOptions& options = {}) {
         return core_.push(jobs.size(), encoded(jobs), options);
     }
-    /// @copydoc push_many
+    /// Enqueues a braced list of jobs: `push_many({"a", "b"})`.
     std::vector<Id> push_many(std::initializer_list<T> jobs, const PushOptions& options = {}) {
         return push_many(std::span(jobs.begin(), jobs.size()), options);
     }
@@ -156,9 +146,14 @@ public:
     Id push(Tx& tx, const T& job, const PushOptions& options = {}) {
         return std::move(push_many(tx, std::span(&job, 1), options).front());
     }
-    /// @copydoc push
+    /// Enqueues several jobs in a handler's transaction and returns their ids in order.
     std::vector<Id> push_many(Tx& tx, std::span<const T> jobs, const PushOptions& options = {}) {
-        return core_.push(tx.state(), jobs.size(), encoded(jobs), options);
+        return core_.push(detail::Access::state(tx), jobs.size(), encoded(jobs), options);
+    }
+    /// Enqueues a braced list of jobs in a handler's transaction: `push_many(tx, {"a", "b"})`.
+    std::vector<Id> push_many(
+        Tx& tx, std::initializer_list<T> jobs, const PushOptions& options = {}) {
+        return push_many(tx, std::span(jobs.begin(), jobs.size()), options);
     }
 
     /// Enqueues on your own connection (the outbox pattern).
@@ -172,17 +167,23 @@ public:
     /// @throws Error `invalid_config` if the session is busy or is for a different kind of database
     ///   than the broker; otherwise as push(job). On MySQL and MariaDB, ErrorCause::conflict means
     ///   that the server has rolled your transaction back.
-    template <detail::OwnSession Session>
+    template <detail::SupportedSession Session>
     Id push(Session&& session, const T& job, const PushOptions& options = {}) {
         return std::move(push_many(session, std::span(&job, 1), options).front());
     }
-    /// @copydoc push
-    template <detail::OwnSession Session>
+    /// Enqueues all jobs or none on your own connection and returns their ids in order.
+    template <detail::SupportedSession Session>
     std::vector<Id> push_many(
         Session&& session, std::span<const T> jobs, const PushOptions& options = {}) {
         return core_.push(
             detail::SessionOf<std::remove_cvref_t<Session>>::of(session), jobs.size(),
             encoded(jobs), options);
+    }
+    /// Enqueues a braced list of jobs on your own connection: `push_many(session, {"a", "b"})`.
+    template <detail::SupportedSession Session>
+    std::vector<Id> push_many(
+        Session&& session, std::initializer_list<T> jobs, const PushOptions& options = {}) {
+        return push_many(session, std::span(jobs.begin(), jobs.size()), options);
     }
 
     /// Makes this queue's subscriptions poll immediately, as push() does. Does not block.
@@ -199,24 +200,17 @@ public:
     ///
     /// @param options Set an option to any value to include its column.
     /// @throws Error as push().
-    [[nodiscard]] InsertText insert_text(const PushOptions& options = {}) const {
-        return core_.insert_text(options);
+    [[nodiscard]] InsertStatement insert_statement(const PushOptions& options = {}) const {
+        return core_.insert_statement(options);
     }
 
 private:
-    [[nodiscard]] detail::PublisherCore::Row encoded(std::span<const T> jobs) const {
+    [[nodiscard]] detail::PublisherCore::EncodeJob encoded(std::span<const T> jobs) const {
         return [this, jobs](std::size_t i) { return encode_(jobs[i]); };
     }
 
-    // Avoids an initializer list, which would copy the value.
-    [[nodiscard]] static std::vector<Value> one_value(Value value) {
-        std::vector<Value> values;
-        values.push_back(std::move(value));
-        return values;
-    }
-
     detail::PublisherCore core_;
-    std::function<std::vector<Value>(const T&)> encode_;
+    detail::Encoder<T> encode_;
 };
 
 } // namespace rowq

@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
 namespace rowq {
@@ -42,14 +43,13 @@ struct SubscriptionOptions {
 /// Not thread safe. Use only before Broker::start().
 class Subscription {
 public:
-    /// @internal
-    explicit Subscription(std::shared_ptr<detail::SubscriptionOptions> options) noexcept
-        : options_(std::move(options)) {}
-
     /// Sets how many handlers run concurrently. Each worker has its own thread, which starts on
     /// demand and exits after one idle second.
     /// @param count At least 1. Default: 1.
-    Subscription& workers(std::size_t count) { return options_->workers = count, *this; }
+    Subscription& workers(std::size_t count) {
+        options_->workers = count;
+        return *this;
+    }
 
     /// Limits how many jobs are claimed but not yet settled or released.
     ///
@@ -59,7 +59,8 @@ public:
     /// @param count At least workers(). Default: workers(), plus prefetched jobs if handlers are
     ///   fast (up to 1,000 with leases, up to 100 with the other strategies on SQLite).
     Subscription& max_in_flight(std::size_t count) {
-        return options_->max_in_flight = count, *this;
+        options_->max_in_flight = count;
+        return *this;
     }
 
     /// Sets the maximum number of jobs per call of a batch handler. One claim yields one batch.
@@ -68,15 +69,21 @@ public:
     /// locks on a database server each job needs a connection, so a batch holds up to 10 jobs, or
     /// as many as BrokerOptions::pool_size() allows.
     ///
-    /// @param rows At least 1. Default: 100.
-    Subscription& batch(std::size_t rows) { return options_->batch = rows, *this; }
+    /// @param size At least 1. Default: 100.
+    Subscription& batch(std::size_t size) {
+        options_->batch = size;
+        return *this;
+    }
 
     /// Makes each worker wait for its outcome to commit before starting the next job.
     ///
     /// A crash then repeats at most one finished job per worker, at the cost of one commit's
     /// latency per job. Default: off; strategies that prefetch commit outcomes in batches while the
     /// workers continue.
-    Subscription& sync_settle(bool on = true) { return options_->sync_settle = on, *this; }
+    Subscription& sync_settle(bool on = true) {
+        options_->sync_settle = on;
+        return *this;
+    }
 
     /// Sets how long a claim stays valid without renewal (the visibility timeout).
     ///
@@ -85,18 +92,23 @@ public:
     ///
     /// @param length At least 1 s. Default: BrokerOptions::lease (30 s).
     Subscription& lease(std::chrono::milliseconds length) {
-        return options_->lease = length, *this;
+        options_->lease = length;
+        return *this;
     }
 
     /// Dead-letters a job instead of retrying it after attempt `n`. Requires an `attempt` column
     /// and dead_letter().
     /// @param n At least 1. Default: unlimited.
-    Subscription& max_attempts(int n) { return options_->max_attempts = n, *this; }
+    Subscription& max_attempts(int n) {
+        options_->max_attempts = n;
+        return *this;
+    }
 
     /// Sets where dead letters go. Requires max_attempts().
     /// @param destination A queue name, or a table name if there is no queue column. Default: none.
-    Subscription& dead_letter(std::string destination) {
-        return options_->dead_letter = std::move(destination), *this;
+    Subscription& dead_letter(std::string_view destination) {
+        options_->dead_letter = destination;
+        return *this;
     }
 
     /// Sets the maximum wait after a claim that found fewer jobs than it asked for.
@@ -106,16 +118,18 @@ public:
     ///
     /// @param interval At least 1 ms. Default: 1 s.
     Subscription& poll_interval(std::chrono::milliseconds interval) {
-        return options_->poll_interval = interval, *this;
+        options_->poll_interval = interval;
+        return *this;
     }
 
     /// Sets the exponential backoff of the default failure policy. The delay doubles with each
     /// attempt, and jitter shortens it by up to 50%.
-    /// @param first The delay after attempt 1. Default: 1 s.
-    /// @param longest The maximum delay. Default: 5 min.
-    Subscription& backoff(std::chrono::milliseconds first, std::chrono::milliseconds longest) {
-        options_->first_backoff = first;
-        options_->max_backoff = longest;
+    /// @param first_delay The delay after attempt 1. Default: 1 s.
+    /// @param max_delay The maximum delay. Default: 5 min.
+    Subscription& backoff(
+        std::chrono::milliseconds first_delay, std::chrono::milliseconds max_delay) {
+        options_->first_backoff = first_delay;
+        options_->max_backoff = max_delay;
         return *this;
     }
 
@@ -129,7 +143,8 @@ public:
     ///   handler has settled or moved its delivery. If it throws, the default applies.
     Subscription& on_failure(
         std::function<Outcome(const std::exception&, const Delivery&)> policy) {
-        return options_->on_failure = std::move(policy), *this;
+        options_->on_failure = std::move(policy);
+        return *this;
     }
 
     /// Sets the outcome for a job that cannot be decoded.
@@ -138,24 +153,39 @@ public:
     /// table has `retry_after`, or else reported and skipped for the longest backoff(). The default
     /// never deletes it.
     Subscription& on_decode_error(Outcome outcome) {
-        return options_->on_decode_error = outcome, *this;
+        options_->on_decode_error = outcome;
+        return *this;
     }
 
     /// Makes Broker::run() return once the queue has no unfinished jobs, including delayed jobs and
     /// jobs running elsewhere. If several subscriptions drain, run() waits for all. Default: off.
-    Subscription& drain(bool on = true) { return options_->drain = on, *this; }
+    Subscription& drain(bool on = true) {
+        options_->drain = on;
+        return *this;
+    }
 
     /// Runs each partition key's jobs in order across all brokers that enable this option, on any
     /// host. A key's next job is claimed only after the previous one has finished.
     ///
     /// Requires a NOT NULL `partition_key` column and does not work with advisory locks. Default:
     /// off; order is kept only within this broker.
-    Subscription& ordered_by_key(bool on = true) { return options_->ordered_by_key = on, *this; }
+    Subscription& ordered_by_key(bool on = true) {
+        options_->ordered_by_key = on;
+        return *this;
+    }
 
     /// Replaces some of rowq's statements with your own. Default: none.
-    Subscription& sql(CustomSql custom) { return options_->custom = std::move(custom), *this; }
+    Subscription& sql(CustomSql custom) {
+        options_->custom = std::move(custom);
+        return *this;
+    }
 
 private:
+    friend struct detail::Access;
+
+    explicit Subscription(std::shared_ptr<detail::SubscriptionOptions> options) noexcept
+        : options_(std::move(options)) {}
+
     std::shared_ptr<detail::SubscriptionOptions> options_;
 };
 

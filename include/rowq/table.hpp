@@ -1,6 +1,7 @@
 // Describes a table that the user owns: which column plays which role.
 #pragma once
 
+#include <rowq/detail/access.hpp>
 #include <rowq/detail/description.hpp>
 #include <rowq/error.hpp>
 #include <rowq/isolation.hpp>
@@ -16,17 +17,19 @@ namespace rowq {
 struct Generated {
     explicit Generated() = default;
 };
+/// The Generated tag.
 inline constexpr Generated generated{};
 
 /// Tag passed to Broker::subscribe() instead of a queue name to consume every FIFO group.
 struct FifoAll {
     explicit FifoAll() = default;
 };
+/// The FifoAll tag.
 inline constexpr FifoAll fifo_all{};
 
 namespace detail {
 
-[[noreturn]] inline void throw_refusal(
+[[noreturn]] inline void throw_invalid_table(
     std::string_view table, std::string_view column, const char* rule) {
     std::string text;
     if (!column.empty()) text.append("column \"").append(column).append("\": ");
@@ -36,58 +39,62 @@ namespace detail {
 // Throws `invalid_config`. During constant evaluation, the comparison of unrelated pointers
 // deliberately fails to compile. The diagnostic prints both operands, which shows the user the
 // invalid value and the rule that it breaks.
-constexpr void refuse(
-    std::string_view table, std::string_view column, std::string_view given, const char* rule) {
-    if (!std::is_constant_evaluated() || given.data() < rule) throw_refusal(table, column, rule);
+constexpr void reject_table(
+    std::string_view table, std::string_view column, std::string_view value, const char* rule) {
+    if (!std::is_constant_evaluated() || value.data() < rule)
+        throw_invalid_table(table, column, rule);
 }
-constexpr void refuse_column(std::string_view table, std::string_view column, const char* rule) {
-    refuse(table, column, column, rule);
+constexpr void reject_column(std::string_view table, std::string_view column, const char* rule) {
+    reject_table(table, column, column, rule);
 }
 
 constexpr void set_table(Description& d, std::string_view name) {
-    if (name.empty()) refuse(name, "", name, "a table needs a name");
+    if (name.empty()) reject_table(name, "", name, "a table needs a name");
     if (!d.table.fits(name))
-        refuse(name.substr(0, 64), "", name, "the name of the table is too long for any database");
+        reject_table(
+            name.substr(0, 64), "", name, "the name of the table is too long for any database");
     std::size_t dots = 0;
     bool empty_part = name.front() == '.' || name.back() == '.';
     for (std::size_t i = 0; i < name.size(); ++i) {
-        if (name[i] == '\0') refuse(name.substr(0, i), "", name, "a name cannot hold a zero byte");
+        if (name[i] == '\0')
+            reject_table(name.substr(0, i), "", name, "a name cannot hold a zero byte");
         if (name[i] != '.') continue;
         ++dots;
         if (i > 0 && name[i - 1] == '.') empty_part = true;
     }
-    if (dots > 1) refuse(name, "", name, "the name of a table has at most two parts: schema.table");
-    if (empty_part) refuse(name, "", name, "a part of the name of the table is empty");
+    if (dots > 1)
+        reject_table(name, "", name, "the name of a table has at most two parts: schema.table");
+    if (empty_part) reject_table(name, "", name, "a part of the name of the table is empty");
     d.table.assign(name);
 }
 
 inline constexpr const char* fifo_with_partition_key =
     "a partition key and fifo exclude each other: a FIFO group already runs one job at a time";
 
-constexpr void add_column(Description& d, Role role, std::string_view name, bool by_database) {
+constexpr void add_column(Description& d, Role role, std::string_view name, bool is_generated) {
     const std::string_view table = d.table.view();
-    if (name.empty()) refuse_column(table, name, "a column needs a name");
+    if (name.empty()) reject_column(table, name, "a column needs a name");
     if (!Column{}.name.fits(name))
-        refuse_column(
+        reject_column(
             table, name.substr(0, 64), "the name of the column is too long for any database");
     for (const char c : name) {
-        if (c == '\0') refuse(table, "", name, "a name cannot hold a zero byte");
+        if (c == '\0') reject_table(table, "", name, "a name cannot hold a zero byte");
     }
     for (std::size_t i = 0; i < d.count; ++i) {
         if (d.columns[i].name.view() == name)
-            refuse_column(table, name, "the column is named twice");
+            reject_column(table, name, "the column is named twice");
         if (role != Role::data && d.columns[i].role == role)
-            refuse_column(table, name, "the role is given twice");
+            reject_column(table, name, "the role is given twice");
     }
-    if (role == Role::partition_key && d.fifo) refuse_column(table, name, fifo_with_partition_key);
+    if (role == Role::partition_key && d.fifo) reject_column(table, name, fifo_with_partition_key);
     if (role == Role::locked_until && d.lock_key.size > 0)
-        refuse_column(table, name, "choose one claim strategy: locked_until or lock_key");
+        reject_column(table, name, "choose one claim strategy: locked_until or lock_key");
     if (d.count == Description::max_columns)
-        refuse_column(table, name, "a description holds at most 48 columns");
+        reject_column(table, name, "a description holds at most 48 columns");
     Column& column = d.columns[d.count++];
     column.name.assign(name);
     column.role = role;
-    column.generated = by_database;
+    column.generated = is_generated;
 }
 
 // A lock key that includes the queue column also runs a queue's jobs one at a time.
@@ -98,7 +105,7 @@ inline constexpr const char* fifo_with_key =
 inline constexpr const char* fifo_isolation =
     "FIFO claims must see exactly the latest committed rows: fifo requires isolation level read_committed";
 
-constexpr bool keeps_order(const Description& d) {
+constexpr bool isolation_allows_fifo(const Description& d) {
     return !d.isolation || *d.isolation == Isolation::read_committed;
 }
 
@@ -108,44 +115,47 @@ constexpr void set_fifo(Description& d) {
     for (std::size_t i = 0; i < d.count; ++i) {
         has_queues |= d.columns[i].role == Role::queue;
         if (d.columns[i].role == Role::partition_key)
-            refuse(table, "", "fifo", fifo_with_partition_key);
+            reject_table(table, "", "fifo", fifo_with_partition_key);
     }
-    if (!has_queues) refuse(table, "", "fifo", "fifo requires a queue column: declare it first");
-    if (d.lock_key.size > 0) refuse(table, "", "fifo", fifo_with_key);
-    if (!keeps_order(d)) refuse(table, "", "fifo", fifo_isolation);
+    if (!has_queues)
+        reject_table(table, "", "fifo", "fifo requires a queue column: declare it first");
+    if (d.lock_key.size > 0) reject_table(table, "", "fifo", fifo_with_key);
+    if (!isolation_allows_fifo(d)) reject_table(table, "", "fifo", fifo_isolation);
     d.fifo = true;
 }
 
 constexpr void set_isolation(Description& d, Isolation level) {
-    if (d.isolation) refuse(d.table.view(), "", "isolation", "the isolation level is given twice");
+    if (d.isolation)
+        reject_table(d.table.view(), "", "isolation", "the isolation level is given twice");
     d.isolation = level;
-    if (d.fifo && !keeps_order(d)) refuse(d.table.view(), "", "isolation", fifo_isolation);
+    if (d.fifo && !isolation_allows_fifo(d))
+        reject_table(d.table.view(), "", "isolation", fifo_isolation);
 }
 
 constexpr void set_lock_key(Description& d, std::string_view text) {
     const std::string_view table = d.table.view();
-    if (d.fifo) refuse(table, "", text, fifo_with_key);
-    if (text.empty()) refuse(table, "", text, "a lock key cannot be empty");
-    if (d.lock_key.size > 0) refuse(table, "", text, "the lock key is given twice");
+    if (d.fifo) reject_table(table, "", text, fifo_with_key);
+    if (text.empty()) reject_table(table, "", text, "a lock key cannot be empty");
+    if (d.lock_key.size > 0) reject_table(table, "", text, "the lock key is given twice");
     if (!d.lock_key.fits(text))
-        refuse(table, "", text, "the text of a lock key holds at most 512 bytes");
+        reject_table(table, "", text, "the text of a lock key holds at most 512 bytes");
     for (std::size_t i = 0; i < d.count; ++i) {
         if (d.columns[i].role == Role::locked_until)
-            refuse(table, "", text, "choose one claim strategy: locked_until or lock_key");
+            reject_table(table, "", text, "choose one claim strategy: locked_until or lock_key");
     }
     bool open = false;
     for (std::size_t i = 0; i < text.size(); ++i) {
-        if (text[i] == '\0') refuse(table, "", text, "a lock key cannot hold a zero byte");
+        if (text[i] == '\0') reject_table(table, "", text, "a lock key cannot hold a zero byte");
         if (text[i] == '{' && open)
-            refuse(table, "", text, "the lock key opens a brace inside braces");
+            reject_table(table, "", text, "the lock key opens a brace inside braces");
         if (text[i] == '}' && !open)
-            refuse(table, "", text, "the lock key closes a brace that is not open");
+            reject_table(table, "", text, "the lock key closes a brace that is not open");
         if (text[i] == '}' && text[i - 1] == '{')
-            refuse(table, "", text, "the lock key has braces without a column");
+            reject_table(table, "", text, "the lock key has braces without a column");
         if (text[i] == '{') open = true;
         if (text[i] == '}') open = false;
     }
-    if (open) refuse(table, "", text, "the lock key leaves a brace open");
+    if (open) reject_table(table, "", text, "the lock key leaves a brace open");
     d.lock_key.assign(text);
 }
 
@@ -177,12 +187,10 @@ constexpr void check_member() {
 template <class Row, class... Members>
 class Table {
 public:
+    /// The struct that handlers take in row mode; void in payload mode.
     using row_type = Row;
+    /// True in row mode, false in payload mode.
     static constexpr bool row_mode = !std::is_void_v<Row>;
-
-    /// @internal
-    constexpr Table(detail::Description description, std::tuple<Members...> members)
-        : description_(description), members_(members) {}
 
     /// Sets the column that holds each job's queue name. Without it, the table is a single queue.
     [[nodiscard]] constexpr Table queue(std::string_view column) const {
@@ -327,29 +335,27 @@ public:
         return next;
     }
 
-    /// @internal
-    [[nodiscard]] constexpr const detail::Description& description() const noexcept {
-        return description_;
-    }
-    /// @internal
-    [[nodiscard]] constexpr const std::tuple<Members...>& members() const noexcept {
-        return members_;
-    }
-
 private:
+    friend struct detail::Access;
+
+    constexpr explicit Table(
+        const detail::Description& description, std::tuple<Members...> members = {})
+        : description_(description), members_(members) {}
+
     [[nodiscard]] constexpr Table with(
-        detail::Role role, std::string_view column, bool by_database) const {
+        detail::Role role, std::string_view column, bool is_generated) const {
         Table next = *this;
-        detail::add_column(next.description_, role, column, by_database);
+        detail::add_column(next.description_, role, column, is_generated);
         return next;
     }
 
     template <class Member>
     [[nodiscard]] constexpr auto bind(
-        detail::Role role, std::string_view name, Member member, bool by_database) const {
+        detail::Role role, std::string_view name, Member member, bool is_generated) const {
         detail::Description next = description_;
-        detail::add_column(next, role, name, by_database);
-        return Table<Row, Members..., Member>(next, std::tuple_cat(members_, std::tuple(member)));
+        detail::add_column(next, role, name, is_generated);
+        return detail::Access::make<Table<Row, Members..., Member>>(
+            next, std::tuple_cat(members_, std::tuple(member)));
     }
 
     detail::Description description_;
@@ -360,46 +366,49 @@ private:
 template <class Row>
 class TableWithoutId {
 public:
-    /// @internal
+    /// Equivalent to rowq::table<Row>(name).
     constexpr explicit TableWithoutId(std::string_view name) {
         detail::set_table(description_, name);
     }
 
     /// Sets the id column: a unique, non-null integer, text or UUID.
-    [[nodiscard]] constexpr auto id(std::string_view column) const { return plain(column, false); }
+    [[nodiscard]] constexpr auto id(std::string_view column) const {
+        return unbound_id(column, false);
+    }
     /// @copydoc id
     [[nodiscard]] constexpr auto id(std::string_view column, Generated) const {
-        return plain(column, true);
+        return unbound_id(column, true);
     }
     /// Sets the id column and binds it to a member of Row.
     template <class M, class R>
     [[nodiscard]] constexpr auto id(std::string_view column, M R::*member) const {
-        return bound(column, member, false);
+        return bound_id(column, member, false);
     }
     /// @copydoc id
     template <class M, class R>
     [[nodiscard]] constexpr auto id(std::string_view column, M R::*member, Generated) const {
-        return bound(column, member, true);
+        return bound_id(column, member, true);
     }
 
 private:
     [[nodiscard]] constexpr detail::Description with_id(
-        std::string_view column, bool by_database) const {
+        std::string_view column, bool is_generated) const {
         detail::Description next = description_;
-        detail::add_column(next, detail::Role::id, column, by_database);
+        detail::add_column(next, detail::Role::id, column, is_generated);
         return next;
     }
-    [[nodiscard]] constexpr auto plain(std::string_view column, bool by_database) const {
+    [[nodiscard]] constexpr auto unbound_id(std::string_view column, bool is_generated) const {
         static_assert(
             std::is_void_v<Row>,
             "in row mode the id must be bound to a member of the row: .id(\"id\", &Row::id)");
-        return Table<Row>(with_id(column, by_database), {});
+        return detail::Access::make<Table<Row>>(with_id(column, is_generated));
     }
     template <class M, class R>
-    [[nodiscard]] constexpr auto bound(
-        std::string_view column, M R::*member, bool by_database) const {
+    [[nodiscard]] constexpr auto bound_id(
+        std::string_view column, M R::*member, bool is_generated) const {
         detail::check_member<Row, R>();
-        return Table<Row, M R::*>(with_id(column, by_database), std::tuple(member));
+        return detail::Access::make<Table<Row, M R::*>>(
+            with_id(column, is_generated), std::tuple(member));
     }
 
     detail::Description description_;

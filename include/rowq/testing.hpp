@@ -32,8 +32,11 @@ public:
     ///   behaves like the default constructor.
     /// @throws Error `connect`, `dialect` or `database`.
     explicit TestDatabase(std::string_view url);
+    /// Deletes the database and everything in it.
     ~TestDatabase();
+    /// Transfers ownership of the database.
     TestDatabase(TestDatabase&&) noexcept;
+    /// Deletes this database, then takes over the other.
     TestDatabase& operator=(TestDatabase&&) noexcept;
 
     /// Returns the connection URL, for a Broker or your own migration tool.
@@ -41,12 +44,13 @@ public:
 
     /// Runs and commits one statement. See Tx::run() for parameters, results and errors.
     template <class... Values>
-    Rows run(std::string sql, const Values&... values) {
-        return Rows(run_with(std::move(sql), detail::parameters(values...)));
+    Rows run(std::string_view sql, const Values&... values) {
+        return detail::Access::make<Rows>(
+            run_with(std::string(sql), detail::parameters(values...)));
     }
 
 private:
-    [[nodiscard]] detail::Answer run_with(std::string sql, std::vector<Value> parameters);
+    [[nodiscard]] detail::StatementResult run_with(std::string sql, std::vector<Value> parameters);
 
     struct State;
     std::unique_ptr<State> state_;
@@ -55,11 +59,11 @@ private:
 /// A recorded handler call for one job. A batch produces one record per job.
 struct HandlerCall {
     std::string subscription; ///< the queue name, or the table name if there is none
-    std::string table;
-    Id id;
-    int attempt = 0;
-    std::string headers;
-    Value payload; ///< payload mode: the stored value, before decoding
+    std::string table;        ///< as written in the table description
+    Id id;                    ///< the job's id
+    int attempt = 0;          ///< see Delivery::attempt()
+    std::string headers;      ///< as JSON text
+    Value payload;            ///< payload mode: the stored value, before decoding
     /// Row mode: the values of the bound columns, in description order.
     std::vector<Value> columns;
     std::optional<Outcome> outcome; ///< empty if the job is still unsettled or was released
@@ -75,13 +79,14 @@ struct HandlerCall {
     template <class Row, class... Members>
     [[nodiscard]] Row row(const Table<Row, Members...>& description) const {
         auto values = columns;
-        return detail::read_row<Row>(description.members(), values);
+        return detail::read_row<Row>(detail::Access::members(description), values);
     }
 };
 
 /// A Broker that lets a test inspect handler calls, advance time and wait for jobs to finish.
 class TestBroker : public Broker {
 public:
+    /// Creates a broker on `database`, which must outlive it.
     /// @param options Its clock is offset by advance(). Its observer still receives every event.
     /// @throws Error `invalid_config` if the options use `database_clock`.
     explicit TestBroker(const TestDatabase& database, BrokerOptions options = {});

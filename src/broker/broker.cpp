@@ -17,7 +17,7 @@ detail::BrokerCore& owned_core(detail::BrokerCore& core) {
 } // namespace
 
 Broker::Broker(std::string_view url, const BrokerOptions& options)
-    : core_(std::make_unique<detail::BrokerCore>(url, options)) {}
+    : core_(std::make_unique<detail::BrokerCore>(url, detail::Access::config(options))) {}
 Broker::Broker(Broker&&) noexcept = default;
 Broker& Broker::operator=(Broker&& other) noexcept {
     Broker previous(std::move(other));
@@ -46,7 +46,7 @@ Subscription Broker::add(
     auto options = std::make_shared<detail::SubscriptionOptions>();
     owned_core(*core_).add(
         {detail::Table(table), std::move(queue), row_mode, std::move(handler), options});
-    return Subscription(std::move(options));
+    return detail::Access::make<Subscription>(std::move(options));
 }
 
 Subscription Broker::add_all_groups(
@@ -55,15 +55,19 @@ Subscription Broker::add_all_groups(
     detail::Table table(description);
     table.read_all_groups();
     owned_core(*core_).add({std::move(table), {}, row_mode, std::move(handler), options});
-    return Subscription(std::move(options));
+    return detail::Access::make<Subscription>(std::move(options));
 }
 
 namespace detail {
 std::weak_ptr<db::Database> database_of(Broker& broker) {
-    return owned_core(broker.core()).database();
+    return owned_core(detail::Access::core(broker)).database();
 }
-std::shared_ptr<const Clock> clock_of(Broker& broker) { return broker.core().clock(); }
-std::weak_ptr<notify::Notifier> notifier_of(Broker& broker) { return broker.core().notifier(); }
+std::shared_ptr<const Clock> clock_of(Broker& broker) {
+    return detail::Access::core(broker).clock();
+}
+std::weak_ptr<notify::Notifier> notifier_of(Broker& broker) {
+    return detail::Access::core(broker).notifier();
+}
 } // namespace detail
 
 } // namespace rowq

@@ -44,41 +44,41 @@ private:
     std::shared_ptr<Observer> observer_;
 };
 
-BrokerOptions checked(BrokerOptions options) {
+BrokerConfig checked(BrokerConfig options) {
     using namespace std::chrono_literals;
-    if (options.pool_size_ == 1)
+    if (options.pool_size == 1)
         throw Error(
             ErrorCode::invalid_config,
             "the pool needs at least 2 connections: one for claims, one for settlements");
-    if (options.connect_timeout_ < 1ms || options.statement_timeout_ < 1ms)
+    if (options.connect_timeout < 1ms || options.statement_timeout < 1ms)
         throw Error(
             ErrorCode::invalid_config,
             "connect_timeout and statement_timeout must be at least 1 ms");
-    if (options.grace_ < 0ms)
+    if (options.grace < 0ms)
         throw Error(ErrorCode::invalid_config, "a grace period cannot be negative");
-    options.observer(
-        options.observer_ ? std::make_shared<ScopedObserver>(options.observer_) : log_observer());
-    if (!options.clock_) options.clock_ = std::make_shared<const Clock>();
+    options.observer =
+        options.observer ? std::make_shared<ScopedObserver>(options.observer) : log_observer();
+    if (!options.clock) options.clock = std::make_shared<const Clock>();
     return options;
 }
 
-db::Options database_options(const BrokerOptions& options) {
+db::Options database_options(const BrokerConfig& options) {
     db::Options result;
-    result.pool_size = options.pool_size_ == 0 ? spare_connections : options.pool_size_;
-    result.connect_timeout = options.connect_timeout_;
-    result.statement_timeout = options.statement_timeout_;
-    result.dialect = options.dialect_;
+    result.pool_size = options.pool_size == 0 ? spare_connections : options.pool_size;
+    result.connect_timeout = options.connect_timeout;
+    result.statement_timeout = options.statement_timeout;
+    result.dialect = options.dialect;
     return result;
 }
 
 } // namespace
 
-BrokerCore::BrokerCore(std::string_view url, const BrokerOptions& options)
+BrokerCore::BrokerCore(std::string_view url, const BrokerConfig& options)
     : options_(checked(options)),
       database_(db::open_database(url, database_options(options_))),
       notifier_(std::make_shared<notify::Notifier>(
-          *database_, !options.dialect_ || options.dialect_->has_notifications())) {
-    if (options_.follows_database_) options_.clock_ = query::server_clock(database_);
+          *database_, !options.dialect || options.dialect->has_notifications())) {
+    if (options_.uses_database_clock) options_.clock = query::server_clock(database_);
 }
 
 BrokerCore::~BrokerCore() {
@@ -119,7 +119,7 @@ void BrokerCore::add(consume::SubscriptionConfig config) {
             ErrorCode::already_subscribed);
     if (!monitor_) monitor_ = std::make_unique<claim::DisconnectMonitor>();
     if (!settler_) settler_ = std::make_unique<claim::Settler>(*database_);
-    if (!renewer_) renewer_ = std::make_unique<claim::LeaseRenewer>(*options_.clock_);
+    if (!renewer_) renewer_ = std::make_unique<claim::LeaseRenewer>(*options_.clock);
     const auto& added = subscriptions_.emplace_back(std::move(config));
     queues_.emplace(added.table.name(), added.queue);
 }
@@ -150,18 +150,18 @@ std::size_t BrokerCore::needed_connections() const noexcept {
 // Runs the startup checks of a subscription, throws their errors and reports their warnings.
 std::unique_ptr<consume::Consumer> BrokerCore::open(const consume::SubscriptionConfig& config) try {
     auto opened = claim::open_queue(
-        *database_, *options_.clock_, sql::dialect_for(database_->kind()),
+        *database_, *options_.clock, sql::dialect_for(database_->kind()),
         {.table = config.table,
          .queue = config.queue,
          .writes = config.handler.writes,
          .batches = bool(config.handler.call_batch),
          .options = *config.options,
-         .lease = config.options->lease.value_or(options_.lease_)});
+         .lease = config.options->lease.value_or(options_.lease)});
     opened.queue.gate = gates_.try_emplace(config.table.name(), opened.queue.gate).first->second;
     auto consumer = std::make_unique<consume::Consumer>(
         config, std::move(opened.queue),
         consume::BrokerContext{
-            *options_.observer_, *monitor_, *settler_, *renewer_, threads_, idle_workers_,
+            *options_.observer, *monitor_, *settler_, *renewer_, threads_, idle_workers_,
             [this] { stop_if_drained(); },
             [this](std::string_view table, std::string_view queue) { wake(table, queue); }});
     consumer->reporter().report({.kind = Event::Kind::opened});
@@ -177,11 +177,11 @@ void BrokerCore::start() {
         throw Error(
             ErrorCode::closed, state_ == State::started ? "the broker is already running"
                                                         : "the broker has stopped: make a new one");
-    if (options_.pool_size_ == 0) database_->reserve(needed_connections());
+    if (options_.pool_size == 0) database_->reserve(needed_connections());
     broker::Consumers opened;
     for (const auto& config : subscriptions_) opened.push_back(open(config));
     consumers_ = std::move(opened);
-    router_.emplace(*database_, *options_.observer_, consumers_);
+    router_.emplace(*database_, *options_.observer, consumers_);
     started_ = true;
     try {
         router_->listen();
@@ -194,7 +194,7 @@ void BrokerCore::start() {
         state_ = State::stopped;
         router_->stop();
         for (const auto& consumer : consumers_) consumer->stop_scheduling();
-        options_.observer_->on({.kind = Event::Kind::stopping});
+        options_.observer->on({.kind = Event::Kind::stopping});
         for (const auto& consumer : consumers_) consumer->interrupt_handlers();
         throw;
     }
@@ -228,8 +228,8 @@ void BrokerCore::stop_and_wait() {
     }
     request_stop();
     for (const auto& consumer : consumers_) consumer->stop_scheduling();
-    options_.observer_->on({.kind = Event::Kind::stopping});
-    const auto deadline = std::chrono::steady_clock::now() + std::min(options_.grace_, max_grace);
+    options_.observer->on({.kind = Event::Kind::stopping});
+    const auto deadline = std::chrono::steady_clock::now() + std::min(options_.grace, max_grace);
     database_->end_waits_at(deadline + release_timeout);
     for (const auto& consumer : consumers_) consumer->interrupt_handlers();
     for (const auto& consumer : consumers_) consumer->release_unstarted();
@@ -247,7 +247,7 @@ void BrokerCore::stop_and_wait() {
     router_->stop();
     notifier_->finish();
     database_->close();
-    options_.observer_->on({.kind = Event::Kind::stopped, .count = released});
+    options_.observer->on({.kind = Event::Kind::stopped, .count = released});
 }
 
 void BrokerCore::wake(std::string_view table, std::string_view queue) {

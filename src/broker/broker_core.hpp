@@ -28,7 +28,7 @@ namespace rowq::detail {
 
 class BrokerCore {
 public:
-    BrokerCore(std::string_view url, const BrokerOptions& options);
+    BrokerCore(std::string_view url, const BrokerConfig& options);
     ~BrokerCore();
     BrokerCore(const BrokerCore&) = delete;
     BrokerCore& operator=(const BrokerCore&) = delete;
@@ -49,7 +49,7 @@ public:
     // Resources that publishers share with the broker.
     [[nodiscard]] const std::shared_ptr<db::Database>& database() noexcept { return database_; }
     [[nodiscard]] const std::shared_ptr<const Clock>& clock() const noexcept {
-        return options_.clock_;
+        return options_.clock;
     }
     [[nodiscard]] const std::shared_ptr<notify::Notifier>& notifier() const noexcept {
         return notifier_;
@@ -65,7 +65,7 @@ private:
     [[nodiscard]] std::size_t needed_connections() const noexcept;
 
     db::OwningProcess process_;
-    BrokerOptions options_;
+    BrokerConfig options_;
     std::shared_ptr<db::Database> database_; // shared with pushes in progress
     std::shared_ptr<notify::Notifier> notifier_;
     EventFd stop_requested_; // also set by the signal handler

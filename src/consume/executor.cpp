@@ -14,8 +14,8 @@ std::optional<std::chrono::nanoseconds> Executor::run(std::span<Execution> execu
         if (execution.decision) continue;
         Job& job = *execution.job;
         runnable.push_back(&execution);
-        reporter_.report({.kind = Event::Kind::started, .content = &job.content}, &job);
-        execution.delivery = Delivery(job.shared_from_this());
+        execution.delivery = Access::make<Delivery>(job.shared_from_this());
+        reporter_.report({.kind = Event::Kind::started, .delivery = &execution.delivery}, &job);
         job.begin_call();
     }
     if (runnable.empty()) return std::nullopt;
@@ -41,7 +41,7 @@ std::optional<std::chrono::nanoseconds> Executor::run(std::span<Execution> execu
             execution->error_is_shared = bool(handler_.call_batch);
         }
         if (execution->job->end_call())
-            execution->delivery = Delivery(execution->job->shared_from_this());
+            execution->delivery = Access::make<Delivery>(execution->job->shared_from_this());
     }
     return std::chrono::steady_clock::now() - start;
 }
@@ -60,7 +60,7 @@ void Executor::call_batch(std::span<Execution* const> executions) const {
     auto undecodable = executions.begin();
     const auto outcomes =
         handler_.call_batch(deliveries, [&](Delivery delivery, const Undecodable& error) {
-            while ((*undecodable)->job != &delivery.state()) ++undecodable;
+            while ((*undecodable)->job != &Access::state(delivery)) ++undecodable;
             (*undecodable)->delivery = std::move(delivery);
             (*undecodable)->error = std::make_exception_ptr(error);
         });

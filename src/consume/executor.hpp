@@ -22,7 +22,7 @@ struct Execution {
     std::exception_ptr error = {}; // thrown by the handler or the codec
     bool error_is_shared = false;  // the error belongs to the whole batch, not to this job
     // Empty if the handler has settled or kept the delivery. Destroying it drops an unsettled job.
-    Delivery delivery{nullptr};
+    Delivery delivery = {};
 };
 
 // Turns jobs into results. A single job is a span of one. Thread safe.

@@ -209,7 +209,8 @@ Decision OutcomePolicy::after_handler_failure(
 Outcome OutcomePolicy::ask_failure_policy(const Job& job, const std::exception& error) const {
     try {
         if (options_.on_failure)
-            return options_.on_failure(error, Delivery(std::make_shared<DeliveryView>(job)));
+            return options_.on_failure(
+                error, Access::make<Delivery>(std::make_shared<DeliveryView>(job)));
     } catch (const std::exception& second) {
         reporter_.warn("on_failure() threw, so the default applies: " + log_text(second), &job);
     } catch (...) {

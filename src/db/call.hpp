@@ -50,6 +50,8 @@ struct Call {
     // MySQL only: the statement takes named locks that the driver must release when the transaction
     // ends. Other servers have transaction-scoped locks.
     bool locks_names = false;
+    // The user wrote the statement: it may use $1 on every database, and gets column names.
+    bool from_user = false;
 };
 
 // The result of one Call: values in row-major order, and the number of rows changed or returned.
@@ -57,6 +59,7 @@ struct Result {
     std::size_t columns = 0;
     std::int64_t affected = 0;
     std::vector<Value> values;
+    std::vector<std::string> column_names = {}; // see Call::from_user
 
     [[nodiscard]] std::size_t rows() const noexcept {
         return columns == 0 ? 0 : values.size() / columns;
@@ -74,5 +77,8 @@ struct Result {
 
 // One Result per Call, in call order.
 using Results = SmallVector<Result, 2>;
+
+// Throws `database` unless a statement with `expected` parameters was given that many values.
+void check_parameter_count(std::size_t expected, std::size_t given);
 
 } // namespace rowq::detail::db

@@ -1,6 +1,8 @@
 // Default implementations and errors shared by all Connection classes.
 #include "db/connection.hpp"
 
+#include <fmt/format.h>
+
 namespace rowq::detail::db {
 
 Ran Connection::try_run(const Run& one) {
@@ -24,6 +26,16 @@ Error shadowed_table_error() {
         ErrorCode::database,
         "push() dropped a temporary table, view or trigger that interfered with the job table; "
         "rename it, or push after the handler's last statement"};
+}
+
+void check_parameter_count(std::size_t expected, std::size_t given) {
+    if (given == expected) return;
+    throw Error(
+        ErrorCode::database,
+        fmt::format(
+            "a statement with {} parameters was called with {}; number the placeholders $1, $2, ... "
+            "without gaps and pass one value for each number",
+            expected, given));
 }
 
 void check_moves(std::span<const Call> calls, const Results& results) {

@@ -4,13 +4,12 @@
 #include "db/user_session.hpp"
 
 #include <exception>
-#include <span>
 #include <utility>
 
 namespace rowq::detail::db {
 
-template <class Act>
-auto OpenTransaction::within(const Act& act) {
+template <class Action>
+auto OpenTransaction::with_connection(const Action& action) {
     process_.check("transaction");
     const std::lock_guard lock(mutex_);
     if (closed_)
@@ -26,7 +25,7 @@ auto OpenTransaction::within(const Act& act) {
     try {
         if (session_ == nullptr) session_ = &begin_();
         if (!session_->keeps_writes()) throw transaction_ended_error();
-        return act(*session_);
+        return action(*session_);
     } catch (const Error& error) {
         failure_ = error;
         throw;
@@ -37,31 +36,30 @@ auto OpenTransaction::within(const Act& act) {
 }
 
 Results OpenTransaction::run(std::string_view library, const Work& work) {
-    return within([&](Connection& session) {
+    return with_connection([&](Connection& session) {
         check_library(session.library(), library);
         Transaction transaction(session, {});
         auto results = work(transaction);
         // The handler may have kept the native handle, and expects its own settings there.
-        if (lent_) static_cast<void>(session.native());
+        if (native_in_use_) static_cast<void>(session.native());
         return results;
     });
 }
 
-Answer OpenTransaction::run(std::string sql, std::vector<Value> parameters) {
+StatementResult OpenTransaction::run(std::string sql, std::vector<Value> parameters) {
     const Query query(std::move(sql));
-    Call call{&query, {}};
-    for (auto& value : parameters) call.parameters.push_back(std::move(value));
-    auto result = within([&](Connection& session) {
+    Call call{.query = &query, .parameters = std::move(parameters), .from_user = true};
+    auto result = with_connection([&](Connection& session) {
         auto calls = plan_as_usual(session);
         calls.push_back(std::move(call));
         return session.run_user(calls);
     });
-    return {result.columns, result.affected, std::move(result.values)};
+    return {std::move(result.column_names), result.affected, std::move(result.values)};
 }
 
 NativeSession OpenTransaction::native() {
-    return within([&](Connection& session) {
-        lent_ = true;
+    return with_connection([&](Connection& session) {
+        native_in_use_ = true;
         const auto calls = plan_as_usual(session);
         if (!calls.empty()) static_cast<void>(session.run_user(calls));
         return session.native();
@@ -72,18 +70,18 @@ NativeSession OpenTransaction::native() {
 // none after that.
 std::vector<Call> OpenTransaction::plan_as_usual(const Connection& session) {
     std::vector<Call> calls;
-    if (std::exchange(plans_as_usual_, true)) return calls;
+    if (std::exchange(planner_restored_, true)) return calls;
     for (const auto& query : session.plan_as_usual()) calls.push_back({&query, {}});
     return calls;
 }
 
-void OpenTransaction::after_commit(std::function<void()> act) {
+void OpenTransaction::after_commit(std::function<void()> action) {
     const std::lock_guard lock(mutex_);
-    after_commit_.push_back(std::move(act));
+    after_commit_.push_back(std::move(action));
 }
 
 void OpenTransaction::committed() {
-    for (const auto& act : std::exchange(after_commit_, {})) act();
+    for (const auto& action : std::exchange(after_commit_, {})) action();
 }
 
 bool OpenTransaction::begun() {

@@ -27,7 +27,7 @@ public:
 
     explicit OpenTransaction(Begin begin) : begin_(std::move(begin)) {}
 
-    [[nodiscard]] Answer run(std::string sql, std::vector<Value> parameters) override;
+    [[nodiscard]] StatementResult run(std::string sql, std::vector<Value> parameters) override;
     [[nodiscard]] NativeSession native() override;
 
     // Runs rowq's own statements. Throws `invalid_config` unless the connection uses the client
@@ -36,14 +36,14 @@ public:
     Results run(std::string_view library, const Work& work);
 
     // after_commit() registers a callback. The owner runs the callbacks by calling committed().
-    void after_commit(std::function<void()> act);
+    void after_commit(std::function<void()> action);
     void committed();
 
     // Rejects all further statements.
     void close() noexcept { closed_ = true; }
 
     // True if native() has handed out the connection's handle.
-    [[nodiscard]] bool lent() const noexcept { return lent_; }
+    [[nodiscard]] bool lent() const noexcept { return native_in_use_; }
 
     // True while a statement is running or waiting for the connection.
     [[nodiscard]] bool busy() {
@@ -59,17 +59,17 @@ public:
     void check_committable();
 
 private:
-    template <class Act>
-    auto within(const Act& act);
+    template <class Action>
+    auto with_connection(const Action& action);
     [[nodiscard]] std::vector<Call> plan_as_usual(const Connection& session);
 
     OwningProcess process_;
     Begin begin_;
     std::mutex mutex_;
     std::atomic<bool> closed_{false};
-    std::atomic<bool> lent_{false};
+    std::atomic<bool> native_in_use_{false};
     Connection* session_ = nullptr;
-    bool plans_as_usual_ = false;
+    bool planner_restored_ = false;
     std::optional<Error> failure_;
     std::vector<std::function<void()>> after_commit_;
 };

@@ -292,7 +292,7 @@ Description init_description(const InitOptions& options) {
                      .payload("payload");
     if (options.strategy == ClaimStrategy::lease) table = table.locked_until("locked_until");
     if (options.strategy == ClaimStrategy::advisory) table = table.lock_key(options.lock_key);
-    return table.description();
+    return Access::description(table);
 }
 
 namespace {

@@ -3,17 +3,14 @@
 
 #include <rowq/error.hpp>
 
+#include <algorithm>
 #include <array>
 
 namespace rowq::detail {
 
 std::string_view to_string(ClaimStrategy strategy) noexcept {
-    switch (strategy) {
-    case ClaimStrategy::row_lock: return "row lock";
-    case ClaimStrategy::lease: return "lease";
-    case ClaimStrategy::advisory: return "advisory lock";
-    }
-    return "";
+    static constexpr std::array names{"row lock", "lease", "advisory lock"};
+    return names.at(static_cast<std::size_t>(strategy));
 }
 
 std::string_view to_string(Role role) noexcept {
@@ -53,9 +50,7 @@ std::string_view Table::schema() const noexcept {
 }
 
 std::string_view Table::relation() const noexcept {
-    const auto dot = name_.find('.');
-    return dot == std::string::npos ? std::string_view(name_)
-                                    : std::string_view(name_).substr(dot + 1);
+    return std::string_view(name_).substr(schema().empty() ? 0 : schema().size() + 1);
 }
 
 ClaimStrategy Table::strategy() const noexcept {
@@ -64,20 +59,14 @@ ClaimStrategy Table::strategy() const noexcept {
 }
 
 const TableColumn* Table::find(Role role) const noexcept {
-    for (const auto& column : columns_) {
-        if (column.role == role) return &column;
-    }
-    return nullptr;
+    const auto found = std::ranges::find(columns_, role, &TableColumn::role);
+    return found == columns_.end() ? nullptr : &*found;
 }
 
 const std::string& Table::column(Role role) const {
-    const auto* found = find(role);
-    if (found == nullptr)
-        throw Error(
-            ErrorCode::invalid_config,
-            std::string("no column has the role ").append(to_string(role)))
-            .at(name_, "");
-    return found->name;
+    if (const auto* found = find(role)) return found->name;
+    throw Error(ErrorCode::invalid_config, "no column has the role " + std::string(to_string(role)))
+        .at(name_, "");
 }
 
 void Table::use_custom_fetch() {

@@ -101,7 +101,7 @@ public:
         std::string unlock;
     };
     [[nodiscard]] const KeyLock& key_lock() const noexcept { return key_lock_; }
-    void lock_by(KeyLock own) { key_lock_ = std::move(own); }
+    void lock_by(KeyLock custom) { key_lock_ = std::move(custom); }
 
     // Declares that the handler's data comes from a custom `fetch` statement instead of this table.
     // fetched() then lists the columns expected from that statement.

@@ -4,52 +4,44 @@
 #include <rowq/error.hpp>
 #include <rowq/routes.hpp>
 
-#include <algorithm>
-#include <utility>
+#include <fmt/format.h>
 
 namespace rowq {
 
 namespace {
 
-Route queue_of(const Table<void>& table, std::string_view queue) {
-    const bool has_queues = detail::Table(table.description()).has(detail::Role::queue);
-    return {table, has_queues ? std::string(queue) : std::string()};
-}
-
-[[noreturn]] void refuse_second(const char* what, std::string_view name) {
-    throw Error(
-        ErrorCode::invalid_config,
-        std::string("the ").append(what).append(" \"").append(name).append(
-            "\" has a route already"));
+// Uses the name as the queue, if the table has queues.
+Route default_route(const AnyTable& table, std::string_view name) {
+    const detail::Table described(detail::Access::description(table));
+    return {table, described.has(detail::Role::queue) ? name : ""};
 }
 
 } // namespace
 
-Routes& Routes::add(std::string name, const Table<void>& table, std::string queue) {
-    auto route = queue.empty() ? queue_of(table, name) : Route{table, std::move(queue)};
-    const auto [entry, is_new] = names_.try_emplace(std::move(name), std::move(route));
-    if (!is_new) refuse_second("name", entry->first);
-    return *this;
+Routes& Routes::add(std::string_view name, const AnyTable& table, std::string_view queue) {
+    const auto route = queue.empty() ? default_route(table, name) : Route{table, queue};
+    if (names_.emplace(name, route).second) return *this;
+    throw Error(ErrorCode::invalid_config, fmt::format("name \"{}\" already has a route", name));
 }
 
-Routes& Routes::add_prefix(std::string prefix, const Table<void>& table) {
-    const auto [route, is_new] = prefixes_.try_emplace(std::move(prefix), table);
-    if (!is_new) refuse_second("prefix", route->first);
-    return *this;
+Routes& Routes::add_prefix(std::string_view prefix, const AnyTable& table) {
+    if (prefixes_.emplace(prefix, table).second) return *this;
+    throw Error(
+        ErrorCode::invalid_config, fmt::format("prefix \"{}\" already has a route", prefix));
 }
 
 // An exact match wins, then the longest prefix. Prefixes of the same name sort by length, so the
 // first match in reverse order is the longest.
 Route Routes::find(std::string_view name) const {
     if (const auto route = names_.find(name); route != names_.end()) return route->second;
-    const auto fits = [&](const auto& route) { return name.starts_with(route.first); };
-    const auto longest = std::find_if(prefixes_.rbegin(), prefixes_.rend(), fits);
-    if (longest != prefixes_.rend()) return queue_of(longest->second, name);
+    for (auto route = prefixes_.rbegin(); route != prefixes_.rend(); ++route) {
+        if (name.starts_with(route->first)) return default_route(route->second, name);
+    }
     throw Error(
         ErrorCode::no_route,
-        std::string("no route matches \"")
-            .append(name)
-            .append("\": add this name, or a prefix of it, with the table it belongs to"));
+        fmt::format(
+            "no route matches \"{}\": add this name, or a prefix of it, with the table it belongs to",
+            name));
 }
 
 } // namespace rowq

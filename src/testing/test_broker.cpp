@@ -36,10 +36,11 @@ private:
 
 class TestBroker::Recorder final : public Observer {
 public:
-    explicit Recorder(std::shared_ptr<Observer> next) : next_(std::move(next)) {}
+    explicit Recorder(std::shared_ptr<Observer> next)
+        : next_(next ? std::move(next) : log_observer()) {}
 
     void on(const Event& event) noexcept override {
-        if (event.content != nullptr) {
+        if (event.delivery != nullptr) {
             record_call(event);
         } else if (event.row != nullptr) {
             if (event.kind == Event::Kind::settled)
@@ -57,7 +58,7 @@ public:
 
 private:
     void record_call(const Event& event) {
-        const auto& content = *event.content;
+        const auto& content = detail::Access::state(*event.delivery).content;
         const std::lock_guard lock(mutex_);
         calls_.push_back(
             {.subscription = std::string(event.subscription),
@@ -87,22 +88,21 @@ private:
 
 namespace {
 
-BrokerOptions checked(BrokerOptions options) {
-    if (options.follows_database_)
+std::shared_ptr<const Clock> clock_to_offset(const detail::BrokerConfig& config) {
+    if (config.uses_database_clock)
         throw Error(
             ErrorCode::invalid_config,
             "a TestBroker cannot advance the database's clock; remove clock(database_clock)");
-    return options;
+    return config.clock ? config.clock : std::make_shared<const Clock>();
 }
 
 } // namespace
 
 TestBroker::TestBroker(const TestDatabase& database, BrokerOptions options)
     : TestBroker(
-          database, checked(options),
-          std::make_shared<AheadClock>(
-              options.clock_ ? options.clock_ : std::make_shared<const Clock>()),
-          std::make_shared<Recorder>(options.observer_ ? options.observer_ : log_observer())) {}
+          database, options,
+          std::make_shared<AheadClock>(clock_to_offset(detail::Access::config(options))),
+          std::make_shared<Recorder>(detail::Access::config(options).observer)) {}
 
 TestBroker::TestBroker(
     const TestDatabase& database, BrokerOptions options, std::shared_ptr<AheadClock> clock,
@@ -113,7 +113,7 @@ TestBroker::TestBroker(
 
 void TestBroker::advance(std::chrono::microseconds by) {
     clock_->advance(by);
-    core().wake();
+    detail::Access::core(*this).wake();
 }
 
 void TestBroker::start() {
@@ -125,13 +125,13 @@ void TestBroker::start() {
         throw;
     }
     clock_->suspend_offset(false);
-    core().wake(); // restoring the clock offset may have made more jobs due
+    detail::Access::core(*this).wake(); // the restored offset may have made more jobs due
 }
 
 void TestBroker::wait_until_quiet(std::chrono::milliseconds limit) {
-    if (!core().has_started()) start();
+    if (!detail::Access::core(*this).has_started()) start();
     const auto end = std::chrono::steady_clock::now() + limit;
-    while (!core().is_quiet()) {
+    while (!detail::Access::core(*this).is_quiet()) {
         if (std::chrono::steady_clock::now() > end) {
             std::string open;
             for (const auto& call : calls()) {

@@ -19,12 +19,12 @@ namespace rowq {
 
 namespace detail::testing { namespace {
 
-Answer run_on(db::Database& database, std::string sql, std::vector<Value> parameters) {
+StatementResult run_on(db::Database& database, std::string sql, std::vector<Value> parameters) {
     const db::Query query(std::move(sql));
-    const db::Call call{&query, std::move(parameters)};
+    const db::Call call{.query = &query, .parameters = std::move(parameters), .from_user = true};
     auto results = database.write(std::span(&call, 1));
     auto& result = results.front();
-    return {result.columns, result.affected, std::move(result.values)};
+    return {std::move(result.column_names), result.affected, std::move(result.values)};
 }
 
 }} // namespace detail::testing
@@ -79,7 +79,7 @@ TestDatabase& TestDatabase::operator=(TestDatabase&&) noexcept = default;
 
 const std::string& TestDatabase::url() const noexcept { return state_->url; }
 
-detail::Answer TestDatabase::run_with(std::string sql, std::vector<Value> parameters) {
+detail::StatementResult TestDatabase::run_with(std::string sql, std::vector<Value> parameters) {
     return detail::testing::run_on(*state_->database, std::move(sql), std::move(parameters));
 }
 

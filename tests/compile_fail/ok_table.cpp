@@ -32,5 +32,5 @@ constexpr auto apart = rowq::table("jobs").id("id").isolation(rowq::Isolation::s
 constexpr auto in_order =
     rowq::table("jobs").id("id").queue("q").isolation(rowq::Isolation::read_committed).fifo();
 
-static_assert(leases.description().count == 10);
+static_assert(rowq::detail::Access::description(leases).count == 10);
 static_assert(rows.row_mode && !keys.row_mode);

@@ -72,7 +72,7 @@ TEST_P(Claims, treat_null_retry_after_as_due) {
             "(1, 'q', 0, '2020-01-01 00:00:00.000000', '1', 'x'), (2, 'q', 0, NULL, '2', 'x'), "
             "(3, 'q', 0, '2100-01-01 00:00:00.000000', '3', 'x'), (4, 'q', 1, NULL, '4', 'x')");
         const auto table = describe(strategy(), {.priority = priority}, "undated");
-        const detail::Table described(table.description());
+        const detail::Table described(detail::Access::description(table));
         const auto opened = detail::db::open_database(database().url(), {});
         const auto groups = detail::admin::StatsReader(*opened, described).read(Clock().now());
         ASSERT_EQ(groups.size(), 1U);

@@ -25,7 +25,7 @@ protected:
     }
 
     [[nodiscard]] detail::claim::Opened open(const Roles& roles, const std::string& queue = "q") {
-        detail::Table table(jobs(roles).description());
+        detail::Table table(detail::Access::description(jobs(roles)));
         if (queue.empty()) table.read_all_groups();
         return detail::claim::open_queue(
             *driver_, clock_, detail::sql::dialect_for(driver_->kind()),

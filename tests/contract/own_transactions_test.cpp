@@ -72,6 +72,16 @@ private:
 
 ROWQ_CASES(OwnTransactions, cases_of(ClaimStrategy::lease));
 
+TEST_P(OwnTransactions, push_many_takes_a_braced_list) {
+    with_handle([&](auto* handle) {
+        publisher().push_many(handle, {"a"});
+        publisher().push_many(handle, {"b", "c"});
+        publisher().push_many(handle, {"d", "e", "f"}, {.priority = 3});
+    });
+    EXPECT_EQ(count("length(payload) = 1"), 6);
+    EXPECT_EQ(count("priority = 3"), 3);
+}
+
 TEST_P(OwnTransactions, job_is_visible_after_commit) {
     own().run("BEGIN");
     const Id id = push("work", {.priority = 3});

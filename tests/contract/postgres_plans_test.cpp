@@ -29,7 +29,7 @@ protected:
 
     [[nodiscard]] detail::sql::Statements statements(
         ClaimStrategy strategy, const Roles& roles = {}) {
-        const detail::Table table(describe(strategy, roles).description());
+        const detail::Table table(detail::Access::description(describe(strategy, roles)));
         return detail::sql::dialect_for(Server::postgres)
             .statements(table, read_catalog(session(), Server::postgres, table), "");
     }

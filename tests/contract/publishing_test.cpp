@@ -96,8 +96,8 @@ TEST_P(Publishing, takes_delay_priority_and_headers) {
     EXPECT_LE(due, 3'601) << "SQLite's days as numbers are not exact";
 }
 
-TEST_P(Publishing, insert_text_works_with_an_external_sql_layer) {
-    const auto text = texts().insert_text({.priority = 0});
+TEST_P(Publishing, insert_statement_works_with_an_external_sql_layer) {
+    const auto text = texts().insert_statement({.priority = 0});
     EXPECT_EQ(text.columns, (std::vector<std::string>{"payload", "queue", "priority"}));
     if (mysql()) {
         EXPECT_NE(text.sql.find("VALUES (?, ?, ?)"), std::string::npos) << text.sql;

@@ -105,7 +105,10 @@ TEST_P(SqliteDriver, a_call_with_too_few_parameters_is_refused) {
     const auto error = error_of([&] { read(*database, "SELECT ?, ?", {true}); });
     ASSERT_TRUE(error);
     EXPECT_EQ(error->code(), ErrorCode::database);
-    EXPECT_EQ(error->text(), "a statement with 2 parameters was called with 1");
+    EXPECT_EQ(
+        error->text(),
+        "a statement with 2 parameters was called with 1; number the placeholders $1, $2, ... "
+        "without gaps and pass one value for each number");
 }
 
 TEST_P(SqliteDriver, calls_of_one_write_are_all_or_nothing) {

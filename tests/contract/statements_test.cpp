@@ -117,20 +117,16 @@ TEST_P(StatementsTest, aliases_do_not_collide_with_user_names) {
         session().run("CREATE TABLE graveyard" + columns);
         const auto base = rowq::table(name).id("lock").retry_after("o0").attempt("n").payload("c0");
         for (const detail::Table& described :
-             {detail::Table(base.description()),
-              detail::Table(base.lock_key("{key}{value}").description())}) {
+             {detail::Table(detail::Access::description(base)),
+              detail::Table(detail::Access::description(base.lock_key("{key}{value}")))}) {
             for (const auto& [event, statement] :
                  named_statements(statements(described, "graveyard"))) {
                 EXPECT_NO_THROW(prepare(session(), server(), statement)) << event;
             }
         }
-        const detail::Table leased(rowq::table(name)
-                                       .id("lock")
-                                       .queue("value")
-                                       .attempt("n")
-                                       .locked_until("o0")
-                                       .payload("c0")
-                                       .description());
+        const detail::Table leased(detail::Access::description(
+            rowq::table(name).id("lock").queue("value").attempt("n").locked_until("o0").payload(
+                "c0")));
         for (const auto& [event, statement] : named_statements(statements(leased, "failed"))) {
             EXPECT_NO_THROW(prepare(session(), server(), statement)) << event;
         }
@@ -151,7 +147,7 @@ TEST_P(StatementsTest, claims_count_attempts_and_return_the_previous_value) {
                       "(1, 'a', 7, '2020-01-01 00:00:00.000000', 'x')");
         session().run("INSERT INTO jobs(id, account, attempt, retry_after, payload) VALUES "
                       "(2, 'a', NULL, '2020-01-02 00:00:00.000000', 'x')");
-        const auto s = statements(detail::Table(describe(strategy).description()));
+        const auto s = statements(detail::Table(detail::Access::description(describe(strategy))));
         const bool by_list = s.claim.empty();
         const bool read_when_taken = !s.taken.empty();
         const auto& claim = !by_list                           ? s.claim
@@ -212,7 +208,8 @@ TEST_P(StatementsOnMysql, candidate_query_locks_only_returned_rows) {
     create_table(database());
     insert_range(session(), 1, 1'000);
     session().run("UPDATE jobs SET locked_until = '2100-01-01' WHERE id <= 100");
-    const auto s = statements(detail::Table(describe(ClaimStrategy::lease).description()));
+    const auto s =
+        statements(detail::Table(detail::Access::description(describe(ClaimStrategy::lease))));
     session().run("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN");
     const auto found = run(
         s.candidates, {{Parameter::group, "q"}, {Parameter::now, now}, {Parameter::limit, "5"}});
@@ -232,7 +229,8 @@ TEST_P(StatementsOnSqlite, still_due_reads_the_current_row) {
     create_table(database());
     session().run("INSERT INTO jobs(id, account, retry_after, payload) VALUES "
                   "(1, 'b', '2020-01-01 00:00:00.000000', 'x')");
-    const auto s = statements(detail::Table(describe(ClaimStrategy::advisory).description()));
+    const auto s =
+        statements(detail::Table(detail::Access::description(describe(ClaimStrategy::advisory))));
     const auto looked_at = [&] {
         return run(
             s.still_due,
@@ -261,8 +259,8 @@ TEST_P(StatementsThatTell, renew_extends_only_leases_still_held) {
     add("a", token);
     add("b\"\\,{}", token);
     add("c", later); // another worker has taken over this lease
-    const auto s = statements(detail::Table(
-        rowq::table("jobs").id("id").locked_until("lease").payload("payload").description()));
+    const auto s = statements(detail::Table(detail::Access::description(
+        rowq::table("jobs").id("id").locked_until("lease").payload("payload"))));
     const std::vector<Id> names{
         std::string("gone"), std::string("c"), std::string("b\"\\,{}"), std::string("a")};
     const std::string ids = dialect().list_of(names);
@@ -340,7 +338,7 @@ TEST_P(StatementsTest, stats_and_list_give_each_job_one_state) {
         return text;
     };
     const detail::Table leased(
-        describe(ClaimStrategy::lease, {.processed_at = true}).description());
+        detail::Access::description(describe(ClaimStrategy::lease, {.processed_at = true})));
     auto stats = run(dialect().stats(leased), arguments);
     ASSERT_EQ(stats.size(), 2U);
     EXPECT_EQ(stats[0].at(5), session().one("SELECT retry_after FROM jobs WHERE id = 2"));
@@ -354,7 +352,8 @@ TEST_P(StatementsTest, stats_and_list_give_each_job_one_state) {
     EXPECT_EQ(ids(leased, "done"), "6:done");
     EXPECT_EQ(ids(leased, "dead"), "7:dead");
 
-    const detail::Table bare(rowq::table("jobs").id("id").payload("payload").description());
+    const detail::Table bare(
+        detail::Access::description(rowq::table("jobs").id("id").payload("payload")));
     EXPECT_EQ(run(dialect().stats(bare), arguments), (Rows{{"", "7", "0", "NULL", "0", "NULL"}}))
         << "who is at work cannot be read from the rows";
     EXPECT_EQ(ids(bare, "running"), "");

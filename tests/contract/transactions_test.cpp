@@ -24,11 +24,7 @@ protected:
             session().run("CREATE TABLE ledger (job bigint NOT NULL, note varchar(100))");
     }
 
-    [[nodiscard]] std::string insert_one() const {
-        return of(
-            "INSERT INTO ledger VALUES ($1, $2)", "INSERT INTO ledger VALUES (?1, ?2)",
-            "INSERT INTO ledger VALUES (?, ?)");
-    }
+    [[nodiscard]] std::string insert_one() const { return "INSERT INTO ledger VALUES ($1, $2)"; }
     void note(Tx& tx, const Delivery& delivery, std::string_view text) const {
         tx.run(insert_one(), std::get<std::int64_t>(delivery.id()), text);
     }
@@ -158,11 +154,7 @@ TEST_P(Transactions, values_go_in_and_come_out_by_type) {
         [&](const std::string&, Tx& tx) {
             tx.run(
                 "CREATE TEMPORARY TABLE kinds (a int, b varchar(20), c double precision, e int)");
-            tx.run(
-                of("INSERT INTO kinds VALUES ($1, $2, $3, $4)",
-                   "INSERT INTO kinds VALUES (?1, ?2, ?3, ?4)",
-                   "INSERT INTO kinds VALUES (?, ?, ?, ?) -- isn't it?"),
-                7, "seven", 0.5, nullptr);
+            tx.run("INSERT INTO kinds VALUES ($1, $2, $3, $4)", 7, "seven", 0.5, nullptr);
             const auto rows = tx.run("SELECT a, b, c, e FROM kinds");
             ASSERT_EQ(rows.size(), 1U);
             for (const auto& row : rows) {
@@ -363,7 +355,7 @@ TEST_P(TransactionsAtLevels, conflicts_rerun_without_spending_attempts) {
             jobs().isolation(Isolation::serializable), "q",
             [this](const std::string&, const Delivery& delivery, Tx& tx) {
                 const auto sum = tx.run("SELECT job FROM ledger")[0].get<long long>(0);
-                tx.run(of("UPDATE ledger SET job = $1", "", "UPDATE ledger SET job = ?"), sum + 1);
+                tx.run("UPDATE ledger SET job = $1", sum + 1);
                 EXPECT_EQ(delivery.attempt(), 1);
             })
         .workers(4)
@@ -383,10 +375,7 @@ TEST_P(TransactionsAtLevels, a_handler_may_change_its_own_row) {
             jobs().isolation(Isolation::serializable), "q",
             [this](const std::string&, const Delivery& delivery, Tx& tx) {
                 const auto id = std::get<std::int64_t>(delivery.id());
-                tx.run(
-                    of("UPDATE jobs SET headers = '[]' WHERE id = $1", "",
-                       "UPDATE jobs SET headers = '[]' WHERE id = ?"),
-                    id);
+                tx.run("UPDATE jobs SET headers = '[]' WHERE id = $1", id);
                 if (id == 2 && delivery.attempt() == 1) return retry();
                 note(tx, delivery, "done");
                 return ack();

@@ -34,7 +34,7 @@ std::string without(std::string_view text, char unwanted) {
 }
 
 void check_positional(const std::string& opaque, bool backslash_escapes) {
-    const auto statement = to_positional("?2 " + opaque + " ?1", 2, backslash_escapes);
+    const auto statement = to_positional("?2 " + opaque + " $1", 2, backslash_escapes);
     require(
         statement.text == "? " + opaque + " ?" && statement.order == std::vector<std::size_t>{1, 0},
         "only real placeholders are renumbered");

@@ -33,7 +33,7 @@ Claiming::Claiming(
     std::size_t pool_size)
     : group_(std::move(group)),
       database_(detail::db::open_database(database.url(), {.pool_size = pool_size})),
-      table_(table.description()),
+      table_(detail::Access::description(table)),
       queue_(detail::claim::open_queue(
                  *database_, clock_, detail::sql::dialect_for(database.server()),
                  {.table = table_,

@@ -72,38 +72,47 @@ void add_form(std::vector<DescribedTable>& tables, ClaimStrategy strategy) {
             return table.lock_key("accounts-{account}/{cents}");
         return table;
     };
-    add("bare", in_form(rowq::table("jobs").id("id", generated).payload("payload")).description(),
+    add("bare",
+        detail::Access::description(
+            in_form(rowq::table("jobs").id("id", generated).payload("payload"))),
         "graveyard");
-    add("usual", describe(strategy, {.priority = false, .headers = false}).description(), "failed");
+    add("usual",
+        detail::Access::description(describe(strategy, {.priority = false, .headers = false})),
+        "failed");
     add("undated",
-        describe(strategy, {.priority = false, .attempt = false, .headers = false}).description(),
+        detail::Access::description(
+            describe(strategy, {.priority = false, .attempt = false, .headers = false})),
         "failed");
     if (strategy != ClaimStrategy::advisory)
         for (const char* ending : {"fifo", "fifo_all"})
-            add(ending, describe(strategy, {.processed_at = true, .fifo = true}).description(),
+            add(ending,
+                detail::Access::description(
+                    describe(strategy, {.processed_at = true, .fifo = true})),
                 "failed");
     if (strategy != ClaimStrategy::advisory) tables.back().table.read_all_groups();
     if (strategy == ClaimStrategy::row_lock)
-        add("isolated", describe(strategy, {.isolation = Isolation::serializable}).description(),
+        add("isolated",
+            detail::Access::description(describe(strategy, {.isolation = Isolation::serializable})),
             "failed");
-    add("full", describe(strategy, {.processed_at = true}).description(), "failed");
-    add("keyed", describe(strategy, {.headers = false, .partition_key = true}).description(),
+    add("full", detail::Access::description(describe(strategy, {.processed_at = true})), "failed");
+    add("keyed",
+        detail::Access::description(describe(strategy, {.headers = false, .partition_key = true})),
         "failed");
     if (strategy != ClaimStrategy::advisory) {
         add("ordered",
-            describe(strategy, {.headers = false, .processed_at = true, .partition_key = true})
-                .description(),
+            detail::Access::description(describe(
+                strategy, {.headers = false, .processed_at = true, .partition_key = true})),
             "failed");
         tables.back().table.order_by_key();
     }
-    add("one_queue", describe(strategy, {.queue = false}).description(), "graveyard");
+    add("one_queue", detail::Access::description(describe(strategy, {.queue = false})),
+        "graveyard");
     add("rows",
-        in_form(rowq::table<Transfer>("jobs")
-                    .id("id", &Transfer::id)
-                    .column("account", &Transfer::account)
-                    .attempt("attempt", generated)
-                    .column("cents", &Transfer::cents, generated))
-            .description(),
+        detail::Access::description(in_form(rowq::table<Transfer>("jobs")
+                                                .id("id", &Transfer::id)
+                                                .column("account", &Transfer::account)
+                                                .attempt("attempt", generated)
+                                                .column("cents", &Transfer::cents, generated))),
         "graveyard");
 }
 
@@ -116,12 +125,11 @@ std::vector<DescribedTable> described_tables() {
         add_form(tables, strategy);
     tables.push_back(
         {"lease_quoted",
-         detail::Table(rowq::table("main.Two \"Words\"")
-                           .id("The \"Id\"")
-                           .queue("select")
-                           .locked_until("lease end")
-                           .payload("payload")
-                           .description()),
+         detail::Table(detail::Access::description(rowq::table("main.Two \"Words\"")
+                                                       .id("The \"Id\"")
+                                                       .queue("select")
+                                                       .locked_until("lease end")
+                                                       .payload("payload"))),
          "it's dead"});
     return tables;
 }

@@ -73,7 +73,8 @@ TEST(Members, support_codecs_that_return_views) {
 TEST(Members, may_be_inherited) {
     constexpr auto orders =
         table<Order>("orders").id("id", &Order::id).column("article", &Order::article);
-    EXPECT_EQ(std::tuple_size_v<std::remove_cvref_t<decltype(orders.members())>>, 2U);
+    EXPECT_EQ(
+        std::tuple_size_v<std::remove_cvref_t<decltype(detail::Access::members(orders))>>, 2U);
 }
 
 TEST(Parameters, may_be_ids) {

@@ -47,7 +47,7 @@ protected:
     void handle(Value payload, F handler) {
         Content content;
         content.payload = std::move(payload);
-        Delivery delivery(std::make_unique<FakeState>(std::move(content)));
+        auto delivery = Access::make<Delivery>(std::make_unique<FakeState>(std::move(content)));
         static_cast<void>(make_handler(jobs, std::move(handler), nullptr).call(delivery));
     }
 };
@@ -97,7 +97,7 @@ TEST_F(PayloadMoves, columns_into_the_members_of_a_row) {
     content.row = {std::int64_t{7}, long_text, Bytes(1'000)};
     const char* const text = std::get<std::string>(content.row[1]).data();
     const std::byte* const bytes = std::get<Bytes>(content.row[2]).data();
-    Delivery delivery(std::make_unique<FakeState>(std::move(content)));
+    auto delivery = Access::make<Delivery>(std::make_unique<FakeState>(std::move(content)));
     const auto handler = make_handler(
         rows,
         [&](const Row& row) {

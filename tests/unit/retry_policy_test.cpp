@@ -13,8 +13,9 @@ namespace rowq::detail::consume { namespace {
 
 using namespace std::chrono_literals;
 
-const Table with_delay{rowq::table("t").id("id").retry_after("due").payload("p").description()};
-const Table without_delay{rowq::table("t").id("id").payload("p").description()};
+const Table with_delay{
+    Access::description(rowq::table("t").id("id").retry_after("due").payload("p"))};
+const Table without_delay{Access::description(rowq::table("t").id("id").payload("p"))};
 
 TEST(Backoff, NeverFallsIsCappedAndFiniteForAnyAttempt) {
     auto last = 0ms;

@@ -16,7 +16,7 @@ constexpr auto single = rowq::table("single").id("id", generated).payload("paylo
 std::string found(const Routes& routes, std::string_view name) {
     try {
         const auto route = routes.find(name);
-        return std::string(route.table.description().table.view()) + "/" + route.queue;
+        return std::string(route.table.name()) + "/" + route.queue;
     } catch (const Error& error) {
         return std::string(to_string(error.code())) + ": " + std::string(error.text());
     }

@@ -150,7 +150,8 @@ TEST(Descriptions, are_the_same_as_constants_and_at_run_time) {
                            .queue(names[2])
                            .locked_until(names[3])
                            .payload(names[4]);
-    const detail::Table a(constant.description()), b(built.description());
+    const detail::Table a(detail::Access::description(constant));
+    const detail::Table b(detail::Access::description(built));
     ASSERT_EQ(a.columns().size(), b.columns().size());
     for (std::size_t i = 0; i < a.columns().size(); ++i) {
         EXPECT_EQ(a.columns()[i].name, b.columns()[i].name);
@@ -164,15 +165,14 @@ TEST(Descriptions, are_the_same_as_constants_and_at_run_time) {
 
 TEST(Descriptions, map_roles_to_columns) {
     using detail::Role;
-    const detail::Table table(jobs()
-                                  .queue("queue", generated)
-                                  .priority("weight")
-                                  .retry_after("due", generated)
-                                  .attempt("tries", generated)
-                                  .processed_at("done")
-                                  .headers("meta")
-                                  .payload("body")
-                                  .description());
+    const detail::Table table(detail::Access::description(jobs()
+                                                              .queue("queue", generated)
+                                                              .priority("weight")
+                                                              .retry_after("due", generated)
+                                                              .attempt("tries", generated)
+                                                              .processed_at("done")
+                                                              .headers("meta")
+                                                              .payload("body")));
     EXPECT_EQ(table.schema(), "");
     EXPECT_EQ(table.relation(), "jobs");
     EXPECT_EQ(table.column(Role::id), "id");
@@ -194,11 +194,14 @@ TEST(Descriptions, map_roles_to_columns) {
 
 TEST(Descriptions, determine_the_claim_strategy) {
     using detail::ClaimStrategy;
-    EXPECT_EQ(detail::Table(jobs().description()).strategy(), ClaimStrategy::row_lock);
     EXPECT_EQ(
-        detail::Table(jobs().locked_until("l").description()).strategy(), ClaimStrategy::lease);
+        detail::Table(detail::Access::description(jobs())).strategy(), ClaimStrategy::row_lock);
     EXPECT_EQ(
-        detail::Table(jobs().lock_key("k").description()).strategy(), ClaimStrategy::advisory);
+        detail::Table(detail::Access::description(jobs().locked_until("l"))).strategy(),
+        ClaimStrategy::lease);
+    EXPECT_EQ(
+        detail::Table(detail::Access::description(jobs().lock_key("k"))).strategy(),
+        ClaimStrategy::advisory);
     EXPECT_EQ(to_string(ClaimStrategy::row_lock), "row lock");
     EXPECT_EQ(to_string(ClaimStrategy::lease), "lease");
     EXPECT_EQ(to_string(ClaimStrategy::advisory), "advisory lock");
@@ -216,7 +219,7 @@ TEST(Descriptions, name_roles_as_the_builder_does) {
 
 TEST(Descriptions, cut_lock_keys_into_texts_and_columns) {
     const auto parts = [](std::string_view key) {
-        const detail::Table table(jobs().lock_key(key).description());
+        const detail::Table table(detail::Access::description(jobs().lock_key(key)));
         std::string text;
         for (const auto& part : table.lock_key())
             text += (part.is_column ? "<" : "[") + part.text + (part.is_column ? ">" : "]");
@@ -235,7 +238,7 @@ TEST(Descriptions, give_a_rows_columns_in_their_order) {
                            .attempt("attempt")
                            .column("cents", &Transfer::cents);
     EXPECT_EQ(
-        detail::Table(table.description()).row_columns(),
+        detail::Table(detail::Access::description(table)).row_columns(),
         (std::vector<std::string>{"id", "note", "cents"}));
 }
 

@@ -49,6 +49,6 @@ struct rowq::detail::SessionOf<soci::session> {
 #endif
         throw Error(
             ErrorCode::invalid_config,
-            "unsupported SOCI backend, or its client headers were not found:" + name);
+            "unsupported SOCI backend, or its client headers were not found: " + name);
     }
 };

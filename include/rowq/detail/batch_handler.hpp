@@ -2,6 +2,7 @@
 #pragma once
 
 #include <rowq/detail/handler.hpp>
+#include <rowq/detail/job_codec.hpp>
 
 #include <cstddef>
 #include <memory>
@@ -27,48 +28,48 @@ template <class F>
 [[nodiscard]] consteval bool takes_batch() {
     if constexpr (KnownSignature<F>) {
         if constexpr (std::tuple_size_v < typename Signature<F>::arguments >> 0) {
-            if constexpr (requires { typename SpanElement<TakenBy<F>>::type; })
+            if constexpr (requires { typename SpanElement<JobTypeOf<F>>::type; })
                 return !std::is_same_v<
-                    std::remove_const_t<typename SpanElement<TakenBy<F>>::type>, std::byte>;
+                    std::remove_const_t<typename SpanElement<JobTypeOf<F>>::type>, std::byte>;
         }
     }
     return false;
 }
 
 template <class F>
-using ElementOf = typename SpanElement<TakenBy<F>>::type;
+using ElementOf = typename SpanElement<JobTypeOf<F>>::type;
 
 template <class F>
-inline constexpr bool takes_deliveries = takes_behind_first<F, std::span<const Delivery>>;
+inline constexpr bool takes_deliveries = takes_after_job<F, std::span<const Delivery>>;
 
 template <class TableType, class F>
 [[nodiscard]] consteval bool check_batch_handler() {
     using Result = typename Signature<F>::result;
     using Element = ElementOf<F>;
     constexpr bool read_only = std::is_const_v<Element>;
-    constexpr bool of_table =
+    constexpr bool matches_table =
         !TableType::row_mode ||
         std::is_same_v<std::remove_const_t<Element>, typename TableType::row_type>;
-    constexpr bool rest_fits = takes_behind_first<F> || takes_deliveries<F>;
+    constexpr bool rest_fits = takes_after_job<F> || takes_deliveries<F>;
     constexpr bool known = std::is_void_v<Result> || std::is_same_v<Result, Outcome> ||
                            std::is_same_v<Result, std::vector<Outcome>>;
     static_assert(read_only, "a batch handler must take std::span<const T>");
     static_assert(
-        !read_only || of_table,
+        !read_only || matches_table,
         "in row mode a batch handler must take a span of the table's row type");
     static_assert(
-        !read_only || !of_table || rest_fits,
+        !read_only || !matches_table || rest_fits,
         "a batch handler's only optional parameter is std::span<const rowq::Delivery>: rowq::Tx& and owned deliveries require a single-job handler");
     static_assert(
-        !read_only || !of_table || !rest_fits || known,
+        !read_only || !matches_table || !rest_fits || known,
         "a batch handler must return rowq::Outcome for all jobs, std::vector<rowq::Outcome> with one per job, or void");
-    return read_only && of_table && rest_fits && known;
+    return read_only && matches_table && rest_fits && known;
 }
 
 template <class F, class T>
-[[nodiscard]] std::vector<Outcome> call_with(
+[[nodiscard]] std::vector<Outcome> call_batch_handler(
     F& handler, std::span<const T> rows, std::span<const Delivery> deliveries) {
-    const auto invoke_it = [&] {
+    const auto invoke_handler = [&] {
         if constexpr (takes_deliveries<F>)
             return handler(rows, deliveries);
         else
@@ -76,12 +77,12 @@ template <class F, class T>
     };
     using Result = typename Signature<F>::result;
     if constexpr (std::is_void_v<Result>) {
-        invoke_it();
+        invoke_handler();
         return std::vector<Outcome>(rows.size(), ack());
     } else if constexpr (std::is_same_v<Result, Outcome>) {
-        return std::vector<Outcome>(rows.size(), invoke_it());
+        return std::vector<Outcome>(rows.size(), invoke_handler());
     } else {
-        auto outcomes = invoke_it();
+        auto outcomes = invoke_handler();
         if (outcomes.size() > rows.size())
             throw std::length_error(
                 "the handler returned " + std::to_string(outcomes.size()) + " outcomes for " +
@@ -91,54 +92,45 @@ template <class F, class T>
     }
 }
 
-// `decode` converts one delivery to the handler's element type, or throws Undecodable.
+// `decode` comes from make_decoder().
 template <class F, class Decode>
 [[nodiscard]] Handler batch_handler(F handler, Decode decode) {
     using T = std::remove_const_t<ElementOf<F>>;
-    Handler made;
-    made.call_batch =
+    Handler erased;
+    erased.call_batch =
         [shared = std::make_shared<F>(std::move(handler)), decode = std::move(decode)](
-            std::vector<Delivery>& deliveries, const Handler::Unreadable& unreadable) {
+            std::vector<Delivery>& deliveries, const Handler::OnDecodeError& on_decode_error) {
             std::vector<T> rows;
             rows.reserve(deliveries.size());
             for (auto& delivery : deliveries) {
                 try {
-                    rows.push_back(decode(delivery));
+                    rows.push_back(decode(Access::state(delivery).content));
                 } catch (const Undecodable& error) {
-                    unreadable(std::move(delivery), error);
+                    on_decode_error(std::move(delivery), error);
                 }
             }
             std::erase_if(deliveries, [](const Delivery& delivery) { return !delivery; });
             if (rows.empty()) return std::vector<Outcome>();
-            return call_with<F, T>(*shared, rows, deliveries);
+            return call_batch_handler<F, T>(*shared, rows, deliveries);
         };
-    return made;
-}
-
-template <class Codec_, class TableType, class F>
-[[nodiscard]] Handler make_batch_handler(const TableType& table, F handler, Codec_ codec) {
-    using T = std::remove_const_t<ElementOf<F>>;
-    if constexpr (!check_batch_handler<TableType, F>())
-        return {};
-    else if constexpr (TableType::row_mode)
-        return batch_handler(std::move(handler), [members = table.members()](Delivery& delivery) {
-            return read_row<T>(members, delivery.state().content.row);
-        });
-    else if constexpr (std::is_null_pointer_v<Codec_>)
-        return make_batch_handler(table, std::move(handler), DefaultCodec<T>{});
-    else
-        return batch_handler(std::move(handler), [codec = std::move(codec)](Delivery& delivery) {
-            return decode_payload<T>(codec, delivery.state().content);
-        });
+    return erased;
 }
 
 // `codec` is nullptr if the user passed none.
-template <class Codec_, class TableType, class F>
-[[nodiscard]] Handler make_handler(const TableType& table, F handler, Codec_ codec) {
-    if constexpr (takes_batch<F>())
-        return make_batch_handler(table, std::move(handler), std::move(codec));
-    else
-        return make_single_handler(table, std::move(handler), std::move(codec));
+template <class C, class TableType, class F>
+[[nodiscard]] Handler make_handler(const TableType& table, F handler, [[maybe_unused]] C codec) {
+    // make_decoder() checks the row type of an AnyTable at run time.
+    using Checked =
+        std::conditional_t<std::is_same_v<TableType, AnyTable>, rowq::Table<void>, TableType>;
+    if constexpr (takes_batch<F>()) {
+        using T = std::remove_const_t<ElementOf<F>>;
+        if constexpr (check_batch_handler<Checked, F>())
+            return batch_handler(std::move(handler), make_decoder<T>(table, std::move(codec)));
+    } else if constexpr (check_handler<Checked, F>()) {
+        return single_handler(
+            std::move(handler), make_decoder<JobTypeOf<F>>(table, std::move(codec)));
+    }
+    return {}; // a static_assert has rejected the handler
 }
 
 } // namespace rowq::detail

@@ -39,13 +39,12 @@ template <class T>
 struct IsOptional<std::optional<T>> : std::true_type {};
 
 template <class T>
-inline constexpr bool is_kind_of_value =
-    std::is_same_v<T, std::string> || std::is_same_v<T, Bytes> || std::is_same_v<T, Timestamp> ||
-    std::is_same_v<T, Value>;
+inline constexpr bool is_value_type = std::is_same_v<T, std::string> || std::is_same_v<T, Bytes> ||
+                                      std::is_same_v<T, Timestamp> || std::is_same_v<T, Value>;
 
 // Whether `number` fits in T. Unlike std::in_range, this also accepts character types.
 template <std::integral T, std::integral Wide>
-[[nodiscard]] constexpr bool holds(Wide number) noexcept {
+[[nodiscard]] constexpr bool fits_in(Wide number) noexcept {
     using Limits = std::numeric_limits<T>;
     if (number < 0)
         return std::is_signed_v<T> &&
@@ -82,7 +81,7 @@ template <class T>
         return read_unsigned(value);
     } else if constexpr (std::integral<T>) {
         const std::int64_t wide = read_integer(value);
-        if (!holds<T>(wide)) throw Undecodable("a number does not fit the row's member");
+        if (!fits_in<T>(wide)) throw Undecodable("a number does not fit the row's member");
         return static_cast<T>(wide);
     } else if constexpr (std::floating_point<T>) {
         const double wide = read_double(value);
@@ -113,12 +112,12 @@ template <class T>
     } else if constexpr (std::is_same_v<T, bool>) {
         return member;
     } else if constexpr (std::integral<T>) {
-        if (!holds<std::int64_t>(member))
+        if (!fits_in<std::int64_t>(member))
             throw std::out_of_range("a member's number is too large for a column");
         return static_cast<std::int64_t>(member);
     } else if constexpr (std::floating_point<T>) {
         return static_cast<double>(member);
-    } else if constexpr (is_kind_of_value<T>) {
+    } else if constexpr (is_value_type<T>) {
         return Value{member};
     } else {
         static_assert(HasColumnCodec<T>, "a column cannot hold this type: see rowq::ColumnCodec");
@@ -130,8 +129,10 @@ template <class T>
 // Converts a C++ value to a statement parameter.
 template <class T>
 [[nodiscard]] Value parameter(const T& value) {
-    if constexpr (std::is_null_pointer_v<T>)
+    if constexpr (std::is_null_pointer_v<T> || std::is_same_v<T, std::nullopt_t>)
         return Null{};
+    else if constexpr (IsOptional<T>::value)
+        return value ? parameter(*value) : Value{};
     else if constexpr (std::is_convertible_v<const T&, std::string_view>)
         return std::string(std::string_view(value));
     else if constexpr (std::is_same_v<T, Id>)
@@ -145,6 +146,13 @@ template <class... T>
     all.reserve(sizeof...(T));
     (all.push_back(parameter(values)), ...);
     return all;
+}
+
+// Avoids an initializer list, which would copy the value.
+[[nodiscard]] inline std::vector<Value> single_value(Value value) {
+    std::vector<Value> values;
+    values.push_back(std::move(value));
+    return values;
 }
 
 template <class Row, class... Members>

@@ -26,8 +26,8 @@ struct Handler {
     // Batch handlers set call_batch instead of call. It moves undecodable deliveries to the
     // Unreadable callback and returns one outcome per remaining delivery, in order. The handler's
     // exceptions propagate.
-    using Unreadable = std::function<void(Delivery, const Undecodable&)>;
-    std::function<std::vector<Outcome>(std::vector<Delivery>&, const Unreadable&)> call_batch;
+    using OnDecodeError = std::function<void(Delivery, const Undecodable&)>;
+    std::function<std::vector<Outcome>(std::vector<Delivery>&, const OnDecodeError&)> call_batch;
 };
 
 template <class F>
@@ -59,61 +59,51 @@ concept KnownSignature = requires {
 
 // The type of F's first parameter, without reference and const.
 template <class F>
-using TakenBy = std::remove_cvref_t<std::tuple_element_t<0, typename Signature<F>::arguments>>;
+using JobTypeOf = std::remove_cvref_t<std::tuple_element_t<0, typename Signature<F>::arguments>>;
 
 template <class T>
 inline constexpr bool is_delivery = std::is_same_v<std::remove_cvref_t<T>, Delivery>;
 
-// Decodes the payload, or moves it out of `content` if it needs no conversion.
-template <class T, class C>
-[[nodiscard]] T decode_payload(const C& codec, Content& content) {
-    constexpr bool stored_so = std::is_same_v<T, std::string> || std::is_same_v<T, Bytes>;
-    if constexpr (stored_so && std::is_same_v<C, DefaultCodec<T>>) {
-        if (auto* same = std::get_if<T>(&content.payload)) return std::move(*same);
-    }
-    return decoded([&]() -> T { return codec.decode(payload_bytes(content.payload)); });
-}
-
 template <class F, class... Rest>
-inline constexpr bool takes_behind_first = std::is_same_v<
+inline constexpr bool takes_after_job = std::is_same_v<
     typename Signature<F>::arguments,
     std::tuple<std::tuple_element_t<0, typename Signature<F>::arguments>, Rest...>>;
 
 template <class F>
-inline constexpr bool owns_delivery = takes_behind_first<F, Delivery>;
+inline constexpr bool owns_delivery = takes_after_job<F, Delivery>;
 template <class F>
 inline constexpr bool takes_tx =
-    takes_behind_first<F, Tx&> || takes_behind_first<F, const Delivery&, Tx&>;
+    takes_after_job<F, Tx&> || takes_after_job<F, const Delivery&, Tx&>;
 
 // Calls the handler with the job, plus the delivery and transaction if it takes them.
 template <class F, class First>
 typename Signature<F>::result invoke(F& handler, First&& first, Delivery& delivery, Tx& tx) {
     if constexpr (owns_delivery<F>)
         return handler(std::forward<First>(first), std::move(delivery));
-    else if constexpr (takes_behind_first<F, const Delivery&>)
+    else if constexpr (takes_after_job<F, const Delivery&>)
         return handler(std::forward<First>(first), delivery);
-    else if constexpr (takes_behind_first<F, const Delivery&, Tx&>)
+    else if constexpr (takes_after_job<F, const Delivery&, Tx&>)
         return handler(std::forward<First>(first), delivery, tx);
-    else if constexpr (takes_behind_first<F, Tx&>)
+    else if constexpr (takes_after_job<F, Tx&>)
         return handler(std::forward<First>(first), tx);
     else
         return handler(std::forward<First>(first));
 }
 
-template <class F, class Taken>
-[[nodiscard]] std::optional<Outcome> call(F& handler, Delivery& delivery, Taken& taken) {
+template <class F, class JobType>
+[[nodiscard]] std::optional<Outcome> call(F& handler, Delivery& delivery, JobType& job) {
     using Result = typename Signature<F>::result;
     // The decoded job is moved if the handler takes it by value.
     using First = std::tuple_element_t<0, typename Signature<F>::arguments>;
-    Tx tx(takes_tx<F> ? delivery.state().open_transaction() : nullptr);
+    auto tx = Access::make<Tx>(takes_tx<F> ? Access::state(delivery).open_transaction() : nullptr);
     std::optional<Outcome> outcome;
     if constexpr (std::is_void_v<Result>) {
-        invoke(handler, std::forward<First>(taken), delivery, tx);
+        invoke(handler, std::forward<First>(job), delivery, tx);
         if (!owns_delivery<F>) outcome = ack();
     } else {
-        outcome = invoke(handler, std::forward<First>(taken), delivery, tx);
+        outcome = invoke(handler, std::forward<First>(job), delivery, tx);
     }
-    if (takes_tx<F> && tx.moved_away())
+    if (takes_tx<F> && Access::moved_from(tx))
         throw Error(
             ErrorCode::transaction_held,
             "the handler moved its transaction away, so its writes are rolled back; do not keep a Tx beyond its handler");
@@ -135,19 +125,20 @@ template <class Result, bool settles_itself>
 
 template <class TableType, class First>
 [[nodiscard]] consteval bool check_first() {
-    using Taken = std::remove_cvref_t<First>;
+    using JobType = std::remove_cvref_t<First>;
     constexpr bool before_delivery = !is_delivery<First>;
-    constexpr bool readable = std::is_same_v<First, const Taken&> || std::is_same_v<First, Taken>;
-    constexpr bool of_table =
-        !TableType::row_mode || std::is_same_v<Taken, typename TableType::row_type>;
+    constexpr bool readable =
+        std::is_same_v<First, const JobType&> || std::is_same_v<First, JobType>;
+    constexpr bool matches_table =
+        !TableType::row_mode || std::is_same_v<JobType, typename TableType::row_type>;
     static_assert(
         before_delivery, "a handler must take the decoded job first and the delivery second");
     static_assert(
         !before_delivery || readable, "a handler's first parameter must be const T& or T");
     static_assert(
-        !before_delivery || !readable || of_table,
+        !before_delivery || !readable || matches_table,
         "in row mode a handler must take the table's row type");
-    return before_delivery && readable && of_table;
+    return before_delivery && readable && matches_table;
 }
 
 // Returns whether F is a valid handler. If not, exactly one static_assert explains why.
@@ -159,8 +150,8 @@ template <class TableType, class F>
         constexpr bool any = std::tuple_size_v < Arguments >> 0;
         static_assert(any, "a handler must take the job (const T&) as its first parameter");
         if constexpr (any) {
-            constexpr bool rest_fits = takes_behind_first<F> || owns_delivery<F> ||
-                                       takes_behind_first<F, const Delivery&> || takes_tx<F>;
+            constexpr bool rest_fits = takes_after_job<F> || owns_delivery<F> ||
+                                       takes_after_job<F, const Delivery&> || takes_tx<F>;
             static_assert(
                 rest_fits,
                 "after the job, a handler may take only (const rowq::Delivery&), (rowq::Tx&), both in that order, or (rowq::Delivery) by value");
@@ -171,33 +162,18 @@ template <class TableType, class F>
     return false;
 }
 
-template <class Codec_, class TableType, class F>
-[[nodiscard]] auto handler_for(const TableType& table, F handler, Codec_ codec) {
-    using Taken = TakenBy<F>;
-    auto shared = std::make_shared<F>(std::move(handler)); // the handler may be move-only
-    if constexpr (TableType::row_mode) {
-        return [members = table.members(), shared = std::move(shared)](Delivery& delivery) {
-            Taken row = read_row<Taken>(members, delivery.state().content.row);
-            return call(*shared, delivery, row);
-        };
-    } else {
-        return [codec = std::move(codec), shared = std::move(shared)](Delivery& delivery) {
-            auto value = decode_payload<Taken>(codec, delivery.state().content);
-            return call(*shared, delivery, value);
-        };
-    }
-}
-
-// `codec` is nullptr if the user passed none.
-template <class Codec_, class TableType, class F>
-[[nodiscard]] Handler make_single_handler(const TableType& table, F handler, Codec_ codec) {
-    if constexpr (!check_handler<TableType, F>())
-        return {};
-    else if constexpr (TableType::row_mode || !std::is_null_pointer_v<Codec_>)
-        return {handler_for(table, std::move(handler), std::move(codec)), takes_tx<F>, {}};
-    else
-        return {
-            handler_for(table, std::move(handler), DefaultCodec<TakenBy<F>>{}), takes_tx<F>, {}};
+// `decode` comes from make_decoder().
+template <class F, class Decode>
+[[nodiscard]] Handler single_handler(F handler, Decode decode) {
+    Handler erased;
+    erased.writes = takes_tx<F>;
+    // The handler is shared because it may be move-only.
+    erased.call = [shared = std::make_shared<F>(std::move(handler)),
+                   decode = std::move(decode)](Delivery& delivery) {
+        auto job = decode(Access::state(delivery).content);
+        return call(*shared, delivery, job);
+    };
+    return erased;
 }
 
 } // namespace rowq::detail

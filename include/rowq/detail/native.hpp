@@ -9,7 +9,7 @@
 namespace rowq::detail {
 
 [[nodiscard]] inline void* native_handle(Tx& tx, std::string_view library) {
-    const auto session = tx.state().native();
+    const auto session = Access::state(tx).native();
     if (session.library != library)
         throw Error(
             ErrorCode::invalid_config, "the transaction is a session of " +

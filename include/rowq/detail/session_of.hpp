@@ -14,7 +14,7 @@ template <class T>
 struct SessionOf;
 
 template <class T>
-concept OwnSession = requires(std::remove_cvref_t<T>& session) {
+concept SupportedSession = requires(std::remove_cvref_t<T>& session) {
     { SessionOf<std::remove_cvref_t<T>>::of(session) } -> std::same_as<NativeSession>;
 };
 

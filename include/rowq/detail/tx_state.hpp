@@ -11,10 +11,14 @@
 
 namespace rowq::detail {
 
-struct Answer {
-    std::size_t columns = 0;
+// The result of a statement that the user wrote.
+struct StatementResult {
+    std::vector<std::string> column_names; // empty if the statement returns no result set
     std::int64_t affected = 0;
     std::vector<Value> values; // in row-major order
+
+    // Throws `schema` unless exactly one column matches. See Rows::Row::get().
+    [[nodiscard]] std::size_t column_index(std::string_view name) const;
 };
 
 // A native connection handle and the name of its client library.
@@ -27,7 +31,7 @@ class TxState {
 public:
     virtual ~TxState() = default;
 
-    [[nodiscard]] virtual Answer run(std::string sql, std::vector<Value> parameters) = 0;
+    [[nodiscard]] virtual StatementResult run(std::string sql, std::vector<Value> parameters) = 0;
     [[nodiscard]] virtual NativeSession native() = 0;
 };
 

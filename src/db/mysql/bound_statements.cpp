@@ -4,8 +4,6 @@
 #include "base/value_conversions.hpp"
 #include "db/mysql/text.hpp"
 
-#include <fmt/format.h>
-
 #include <array>
 #include <new>
 #include <optional>
@@ -95,6 +93,8 @@ std::optional<Result> read_bound_result(MYSQL_STMT* statement) {
         return std::nullopt;
     Result result;
     result.columns = count;
+    for (const auto& field : std::span(mariadb_stmt_fetch_fields(statement), count))
+        result.column_names.emplace_back(field.name);
     for (int status = mysql_stmt_fetch(statement); status != MYSQL_NO_DATA;
          status = mysql_stmt_fetch(statement)) {
         if (status != 0 && status != MYSQL_DATA_TRUNCATED) return std::nullopt;
@@ -165,11 +165,7 @@ MysqlBoundStatements::Outcome MysqlBoundStatements::run(MYSQL* connection, const
         if (!statement) throw std::bad_alloc();
         if (mysql_stmt_prepare(statement.get(), text.data(), text.size()) != 0)
             return statement_failure(statement.get());
-        if (const auto expected = mysql_stmt_param_count(statement.get()); expected != order.size())
-            throw Error(
-                ErrorCode::database,
-                fmt::format(
-                    "a statement with {} parameters was called with {}", expected, order.size()));
+        check_parameter_count(mysql_stmt_param_count(statement.get()), order.size());
         const bool fixed = mysql_stmt_field_count(statement.get()) == 0 || !has_wildcard(text);
         entry = &cache_.add(*call.query, {std::move(statement), std::move(order), {}, fixed});
         for (const Value& value : call.parameters) entry->types.push_back(value.index());

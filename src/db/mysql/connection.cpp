@@ -261,17 +261,17 @@ Results MysqlConnection::receive(const Part& part) {
     return std::exchange(completed_, {});
 }
 
-Result MysqlConnection::next_result(bool may_be_committed) {
+Result MysqlConnection::next_result(bool may_be_committed, bool with_names) {
     const bool first = std::exchange(first_, false);
     if (first ? refused_ : mysql_next_result(handle_.get()) != 0) fail(may_be_committed);
-    auto result = read_result(handle_.get());
+    auto result = read_result(handle_.get(), with_names);
     if (!result) fail(may_be_committed);
     return std::move(*result);
 }
 
 // A CALL responds with any number of result sets and then a status. Returns the first response.
 Result MysqlConnection::call_result(const Call& call, bool may_be_committed) {
-    auto result = next_result(may_be_committed);
+    auto result = next_result(may_be_committed, call.from_user);
     std::string_view text = call.query->text();
     if (is_keyword(take_token(text), "call")) {
         while (mysql_field_count(handle_.get()) != 0)
@@ -281,11 +281,11 @@ Result MysqlConnection::call_result(const Call& call, bool may_be_committed) {
 }
 
 // Sends the text unchanged. Returns its first result and discards the others.
-Result MysqlConnection::command(std::string_view text, bool may_commit) {
+Result MysqlConnection::command(std::string_view text, bool may_commit, bool with_names) {
     text_ = text;
     writes_ = may_commit;
     send();
-    auto result = next_result(may_commit);
+    auto result = next_result(may_commit, with_names);
     while (mysql_more_results(handle_.get()) != 0) static_cast<void>(next_result(may_commit));
     busy_ = false;
     return result;
@@ -296,13 +296,14 @@ Result MysqlConnection::run_bound(const Call& call) {
     const std::string& text = call.query->text();
     writes_ = false;
     // Preparing costs a round trip. Without values it only serves to reject several statements.
-    if (!call.parameters.empty() || text.find_first_of(";?") != std::string::npos) {
+    if (!call.parameters.empty() || text.find_first_of(";?") != std::string::npos ||
+        text.find("$1") != std::string::npos) {
         auto outcome = bound_.run(handle_.get(), call);
         const auto* const failure = std::get_if<MysqlFailure>(&outcome);
         if (failure == nullptr) return std::get<Result>(std::move(outcome));
         if (failure->number != ER_UNSUPPORTED_PS || !call.parameters.empty()) fail(*failure, false);
     }
-    return command(text, false);
+    return command(text, false, call.from_user);
 }
 
 // Like run(), with a round trip for each call, because a bound call cannot share a message.

@@ -84,11 +84,11 @@ private:
     [[nodiscard]] bool is_open() const noexcept; // whether a transaction is open
     void send();
     [[nodiscard]] Results receive(const Part& part);
-    [[nodiscard]] Result next_result(bool may_be_committed);
+    [[nodiscard]] Result next_result(bool may_be_committed, bool with_names = false);
     [[nodiscard]] Result call_result(const Call& call, bool may_be_committed);
     [[nodiscard]] Results run_one_by_one(std::span<const Call> calls, Frame frame);
     [[nodiscard]] Result run_bound(const Call& call);
-    Result command(std::string_view text, bool may_commit = true);
+    Result command(std::string_view text, bool may_commit = true, bool with_names = false);
     void suspend_session_state(const Run& run);
     void unlock_names();
     [[noreturn]] void refuse_several();

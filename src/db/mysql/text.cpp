@@ -14,6 +14,7 @@
 #include <cmath>
 #include <iterator>
 #include <numeric>
+#include <set>
 #include <utility>
 #include <variant>
 
@@ -77,10 +78,15 @@ void each_part(
             i += skipped.size() - 1;
             continue;
         }
-        if (statement[i] != '?') continue;
+        if (statement[i] != '?' && statement[i] != '$') continue;
         std::uint32_t written = 0;
         const char* const end = statement.data() + statement.size();
         const auto digits = std::from_chars(statement.data() + i + 1, end, written);
+        // $1 is a placeholder only as a whole word, unlike in a$1, $1a, t.$1 and @$1.
+        const char before = i == 0 ? ' ' : statement[i - 1];
+        const bool in_name = is_word_character(before) || before == '.' || before == '@' ||
+                             (digits.ptr != end && is_word_character(*digits.ptr));
+        if (statement[i] == '$' && (written == 0 || in_name)) continue;
         const std::size_t number = written == 0 ? last + 1 : written;
         last = number;
         on_text(statement.substr(begin, i - begin));
@@ -94,13 +100,6 @@ void each_part(
         i = begin - 1;
     }
     on_text(statement.substr(begin));
-}
-
-void check_parameter_count(std::size_t expected, std::size_t given) {
-    if (given != expected)
-        throw Error(
-            ErrorCode::database,
-            fmt::format("a statement with {} parameters was called with {}", expected, given));
 }
 
 void append_list(std::string& text, std::string_view list, std::string_view mark) {
@@ -219,6 +218,7 @@ std::string to_prepare(std::string_view statement) {
 
 bool needs_binding(const Call& call) {
     constexpr std::size_t max_inline_bytes = 400'000;
+    if (call.from_user) return !call.parameters.empty();
     if (std::ranges::all_of(
             call.parameters, [](const Value& value) { return size_of(value) <= max_inline_bytes; }))
         return false;
@@ -244,6 +244,8 @@ PositionalStatement to_positional(
         std::iota(positional.order.begin(), positional.order.end(), std::size_t{0});
     } else {
         check_parameter_count(std::ranges::max(positional.order) + 1, values);
+        const std::set<std::size_t> used(positional.order.begin(), positional.order.end());
+        check_parameter_count(used.size(), values);
     }
     return positional;
 }
@@ -284,7 +286,7 @@ Result changed_rows(std::uint64_t affected, std::uint64_t generated_id) {
     return result;
 }
 
-std::optional<Result> read_result(MYSQL* connection) {
+std::optional<Result> read_result(MYSQL* connection, bool with_names) {
     Result result;
     const MysqlRows rows(mysql_store_result(connection));
     if (!rows) {
@@ -295,6 +297,8 @@ std::optional<Result> read_result(MYSQL* connection) {
     result.affected = static_cast<std::int64_t>(mysql_num_rows(rows.get()));
     result.values.reserve(result.columns * static_cast<std::size_t>(result.affected));
     const MYSQL_FIELD* const fields = mysql_fetch_fields(rows.get());
+    for (std::size_t i = 0; with_names && i < result.columns; ++i)
+        result.column_names.emplace_back(fields[i].name);
     while (const MYSQL_ROW row = mysql_fetch_row(rows.get())) {
         const unsigned long* const lengths = mysql_fetch_lengths(rows.get());
         for (std::size_t i = 0; i < result.columns; ++i) {

@@ -22,7 +22,7 @@ void append_statement(std::string& text, std::string_view statement, const Param
 [[nodiscard]] std::string to_prepare(std::string_view statement);
 
 // Whether the call has a value so large that a hexadecimal literal might exceed max_allowed_packet.
-// Always false for a statement with a list, which cannot be bound.
+// Always false for a statement with a list, which cannot be bound. A user's values are always bound.
 [[nodiscard]] bool needs_binding(const Call& call);
 
 // A statement with the server's own placeholders.
@@ -31,8 +31,8 @@ struct PositionalStatement {
     std::vector<std::size_t> order; // for each placeholder, the index of its value
 };
 
-// Rewrites ?1, ?2, ... to plain question marks. A statement without numbers is left for the server
-// to scan. Throws `database` if the highest number is not `values`.
+// Rewrites ?1 and $1 to plain question marks. A statement without numbers is left for the server
+// to scan. Throws `database` unless exactly the numbers 1 to `values` occur.
 [[nodiscard]] PositionalStatement to_positional(
     std::string_view statement, std::size_t values, bool backslash_escapes);
 
@@ -54,6 +54,6 @@ void check_finite(double value);
 
 // Reads the current result: its rows, or the affected row count and the first generated id. Empty
 // if reading fails.
-[[nodiscard]] std::optional<Result> read_result(MYSQL* connection);
+[[nodiscard]] std::optional<Result> read_result(MYSQL* connection, bool with_names = false);
 
 } // namespace rowq::detail::db

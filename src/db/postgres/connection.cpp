@@ -516,6 +516,7 @@ PostgresConnection::Trip PostgresConnection::send_run(
     if (frame.commit) send_verb(commit_verb());
     trip.before_commit = trip.before_calls + run.calls.size();
     trip.steps = trip.before_commit + (frame.commit ? 1 : 0);
+    trip.names_columns = !run.calls.empty() && run.calls.back().from_user;
     trip.ends_by_commit = frame.commit;
     // A session that has already ended cannot commit.
     trip.commits = (frame.commit || implied) && !ended_;
@@ -537,6 +538,9 @@ Results PostgresConnection::receive(const Trip& trip) {
             committed = std::string_view(PQcmdStatus(answer.get())) == "COMMIT";
         else if (step >= trip.before_calls)
             read_result(answer.get(), results[step - trip.before_calls]);
+        if (!trip.names_columns || step + 1 != trip.before_commit) return;
+        for (int i = 0; i < PQnfields(answer.get()); ++i)
+            results.back().column_names.emplace_back(PQfname(answer.get(), i));
     };
     read_answers(trip, std::ref(read)); // std::ref avoids a heap allocation
     if (trip.ends_by_commit && !committed)

@@ -95,6 +95,7 @@ private:
         // Number of messages before the commit. If one of them fails, nothing has been committed.
         std::size_t before_commit = 0;
         bool suspends_timeouts = false; // in the last step before the calls
+        bool names_columns = false;     // of the last call
         bool ends_by_commit = false;
         bool commits = false; // explicitly with COMMIT, or implicitly at the Sync
         bool syncs = true;    // false if the run shares the next run's Sync

@@ -61,11 +61,7 @@ std::string_view view_of(const Bytes& bytes) {
 } // namespace
 
 void PgParameters::add(const Parameters& values, const std::vector<Oid>& types) {
-    if (values.size() != types.size())
-        throw Error(
-            ErrorCode::database,
-            fmt::format(
-                "the statement takes {} parameters, {} were given", types.size(), values.size()));
+    check_parameter_count(types.size(), values.size());
     for (std::size_t i = 0; i < values.size(); ++i) add_one(values[i], types[i]);
 }
 

@@ -10,6 +10,7 @@
 #include <sqlite3.h>
 
 #include <cstddef>
+#include <cstdlib>
 #include <utility>
 
 namespace rowq::detail::db {
@@ -386,6 +387,8 @@ Result SqliteConnection::execute(const Call& call) {
         while ((code = sqlite3_step(prepared)) == SQLITE_ROW) collect(prepared, result);
         if (code != SQLITE_DONE) fail_step(code, *call.query);
     }
+    for (int i = 0; call.from_user && i < sqlite3_column_count(prepared); ++i)
+        result.column_names.emplace_back(sqlite3_column_name(prepared, i));
     // sqlite3_changes64() may report an earlier statement's count, so use it only if this statement
     // changed rows.
     if (result.columns > 0)
@@ -406,14 +409,16 @@ void SqliteConnection::collect(sqlite3_stmt* prepared, Result& result) {
 
 void SqliteConnection::bind(sqlite3_stmt* prepared, const Call& call) {
     const int expected = sqlite3_bind_parameter_count(prepared);
-    if (call.parameters.size() != static_cast<std::size_t>(expected))
-        throw Error(
-            ErrorCode::database, fmt::format(
-                                     "a statement with {} parameters was called with {}", expected,
-                                     call.parameters.size()));
-    int index = 0;
-    for (const Value& value : call.parameters) {
-        const int code = bind_value(prepared, ++index, value);
+    check_parameter_count(static_cast<std::size_t>(expected), call.parameters.size());
+    for (int index = 1; index <= expected; ++index) {
+        // SQLite treats $2 as a name, and numbers names in order of first appearance.
+        const char* name = call.from_user ? sqlite3_bind_parameter_name(prepared, index) : nullptr;
+        auto number = static_cast<std::size_t>(index);
+        if (name != nullptr && name[0] == '$' && name[1] >= '0' && name[1] <= '9')
+            number = std::strtoull(name + 1, nullptr, 10);
+        if (number == 0 || number > call.parameters.size())
+            check_parameter_count(number, call.parameters.size());
+        const int code = bind_value(prepared, index, call.parameters[number - 1]);
         if (code != SQLITE_OK) fail(code);
     }
 }

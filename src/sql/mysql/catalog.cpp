@@ -57,7 +57,7 @@ Statement mysql_obstacles(
     Writer text(dialect);
     other_engine(text, dialect, table);
     if (!dead_letter.empty() && !table.has(Role::queue))
-        other_engine(text, dialect, Table(rowq::table(dead_letter).id("id").description()));
+        other_engine(text, dialect, Table(Access::description(rowq::table(dead_letter).id("id"))));
     text << "SELECT 'binlog_format is STATEMENT, with which the "
             "server refuses writes at READ COMMITTED: SET GLOBAL binlog_format = ROW' FROM DUAL "
             "WHERE @@GLOBAL.log_bin = 1 AND @@SESSION.binlog_format = 'STATEMENT'";

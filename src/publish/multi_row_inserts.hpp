@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <map>
 #include <mutex>
+#include <span>
 #include <tuple>
 #include <vector>
 
@@ -15,9 +16,9 @@ namespace rowq::detail {
 
 // Caches a table's insert statements by shape and row count, building each on first use. Thread
 // safe.
-class Inserts {
+class InsertCache {
 public:
-    explicit Inserts(const Table& table) : table_(table) {}
+    explicit InsertCache(const Table& table) : table_(table) {}
 
     [[nodiscard]] const query::Prepared& get(
         const sql::Dialect& dialect, const sql::InsertShape& shape, std::size_t rows);
@@ -29,31 +30,33 @@ private:
 };
 
 // Merges the single-row inserts of one push into multi-row inserts.
-class JoinedInserts {
+class MultiRowInserts {
 public:
     // Maximum rows per round trip. A full batch is a single insert, because MySQL and MariaDB copy
     // the rest of a multi-statement packet for each statement in it.
     static constexpr std::size_t max_rows = 1'000;
 
-    JoinedInserts(Inserts& inserts, const sql::Dialect& dialect, const sql::InsertShape& shape);
+    MultiRowInserts(
+        InsertCache& inserts, const sql::Dialect& dialect, const sql::InsertShape& shape);
 
-    [[nodiscard]] const query::Prepared& one() const noexcept { return one_; }
+    [[nodiscard]] const query::Prepared& single_row() const noexcept { return single_row_; }
     // Returns how many of the remaining `rows` the next insert takes: 1000, 100, 10 or 1. Fixed
     // sizes keep the number of distinct statements small.
-    [[nodiscard]] std::size_t next(std::size_t rows) const noexcept;
-    // Merges `rows`, which must be calls of one(), into multi-row calls.
+    [[nodiscard]] std::size_t next_size(std::size_t rows) const noexcept;
+    // Merges `rows`, which must be calls of single_row(), into multi-row calls.
     [[nodiscard]] std::vector<db::Call> join(std::vector<db::Call> rows) const;
 
     [[nodiscard]] std::size_t rows_of(const db::Call& insert) const noexcept;
     // Returns the id that the caller supplied for the row, or null if the database generates ids.
-    [[nodiscard]] const Value* given_id(const db::Call& insert, std::size_t row) const;
+    [[nodiscard]] const Value* supplied_id(const db::Call& insert, std::size_t row) const;
 
 private:
-    Inserts& inserts_;
+    InsertCache& inserts_;
     const sql::Dialect& dialect_;
     sql::InsertShape shape_;
-    const query::Prepared& one_;
-    std::vector<std::size_t> own_; // indexes of one()'s parameters that differ per row
+    const query::Prepared& single_row_;
+    std::span<const sql::Parameter> parameters_ = single_row_.statement().parameters;
+    std::vector<std::size_t> per_row_; // indexes of single_row()'s parameters that differ per row
 };
 
 } // namespace rowq::detail

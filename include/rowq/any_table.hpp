@@ -1,0 +1,67 @@
+// Holds any table description, for programs that choose a table at run time.
+#pragma once
+
+#include <rowq/detail/access.hpp>
+#include <rowq/detail/columns.hpp>
+#include <rowq/table.hpp>
+
+#include <any>
+#include <functional>
+#include <string_view>
+#include <type_traits>
+#include <vector>
+
+namespace rowq {
+
+namespace detail {
+
+// Converts between a row struct and the values of its bound columns.
+template <class Row>
+struct RowMapper {
+    std::function<Row(std::vector<Value>&)> read;
+    std::function<std::vector<Value>(const Row&)> write;
+};
+
+} // namespace detail
+
+/// A copy of a payload-mode or row-mode Table whose row type is known only at run time.
+///
+/// Broker::subscribe() and Publisher accept it like a Table. They throw Error `invalid_config` if
+/// the job type is not the table's row type or, in payload mode, has no codec.
+///
+/// @par Thread safety
+/// Safe to read from any thread.
+class AnyTable {
+public:
+    /// Copies a table description.
+    template <class Row, class... Members>
+    AnyTable(const Table<Row, Members...>& table)
+        : description_(detail::Access::description(table)) {
+        if constexpr (!std::is_void_v<Row>) {
+            const auto members = detail::Access::members(table);
+            row_mapper_ = detail::RowMapper<Row>{
+                [members](std::vector<Value>& values) {
+                    return detail::read_row<Row>(members, values);
+                },
+                [members](const Row& row) { return detail::write_row(members, row); }};
+        }
+    }
+
+    /// Returns the table's name. The view is valid as long as this object.
+    [[nodiscard]] std::string_view name() const noexcept { return description_.table.view(); }
+
+    /// True if handlers take a row struct, false if they take a decoded payload.
+    [[nodiscard]] bool row_mode() const noexcept { return row_mapper_.has_value(); }
+
+private:
+    friend struct detail::Access;
+
+    detail::Description description_;
+    std::any row_mapper_; // a RowMapper<Row>, or empty in payload mode
+};
+
+/// A Table or an AnyTable.
+template <class T>
+concept TableDescription = std::is_convertible_v<const T&, AnyTable>;
+
+} // namespace rowq

@@ -1,0 +1,30 @@
+// Lets rowq's implementation reach the private parts of its public classes.
+#pragma once
+
+#include <utility>
+
+namespace rowq::detail {
+
+struct Access {
+    // Calls a private constructor.
+    template <class T, class... Arguments>
+    [[nodiscard]] static constexpr T make(Arguments&&... arguments) {
+        return T(std::forward<Arguments>(arguments)...);
+    }
+
+    [[nodiscard]] static constexpr auto& description(const auto& table) noexcept {
+        return table.description_;
+    }
+    [[nodiscard]] static constexpr auto& members(const auto& table) noexcept {
+        return table.members_;
+    }
+    [[nodiscard]] static auto& row_mapper(const auto& table) noexcept { return table.row_mapper_; }
+    [[nodiscard]] static auto& config(const auto& options) noexcept { return options.config_; }
+    [[nodiscard]] static auto& core(auto& broker) noexcept { return *broker.core_; }
+
+    // `handle` is a Delivery or a Tx.
+    [[nodiscard]] static auto& state(const auto& handle) { return handle.state(); }
+    [[nodiscard]] static bool moved_from(const auto& handle) noexcept { return !handle.state_; }
+};
+
+} // namespace rowq::detail

@@ -1,0 +1,20 @@
+// The string type of struct fields that are set with initializers.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace rowq {
+
+/// A std::string that also converts implicitly from std::string_view, so that an initializer such
+/// as `{.where = view}` compiles. It always owns a copy of the text.
+class StringField : public std::string {
+public:
+    StringField() = default;
+    StringField(const char* text) : std::string(text) {}
+    StringField(std::string_view text) : std::string(text) {}
+    StringField(std::string text) noexcept : std::string(std::move(text)) {}
+};
+
+} // namespace rowq

@@ -353,7 +353,7 @@ TEST_P(TransactionsAtLevels, conflicts_rerun_without_spending_attempts) {
     broker
         .subscribe(
             jobs().isolation(Isolation::serializable), "q",
-            [this](const std::string&, const Delivery& delivery, Tx& tx) {
+            [](const std::string&, const Delivery& delivery, Tx& tx) {
                 const auto sum = tx.run("SELECT job FROM ledger")[0].get<long long>(0);
                 tx.run("UPDATE ledger SET job = $1", sum + 1);
                 EXPECT_EQ(delivery.attempt(), 1);

@@ -59,7 +59,7 @@ std::string measure(Server server, ClaimStrategy strategy, const Options& option
     const auto database = make_database(server);
     create_table(*database);
     if (strategy == ClaimStrategy::lease)
-        database->session().run("CREATE INDEX jobs_in_work ON jobs(queue, locked_until)");
+        database->session().run("CREATE INDEX jobs_in_flight ON jobs(queue, locked_until)");
     const auto errors = std::make_shared<Errors>();
     rowq::Broker broker(
         server == Server::sqlite ? url_of(*database) : database->url(),
@@ -107,7 +107,7 @@ double rate(Server server, ClaimStrategy strategy, std::size_t workers, bool in_
         "UPDATE jobs SET queue = {}",
         database->of("'g' || (id % 1000)", "'g' || (id % 1000)", "concat('g', id % 1000)")));
     if (strategy == ClaimStrategy::lease && in_order)
-        session.run("CREATE INDEX jobs_in_work ON jobs(queue, locked_until)");
+        session.run("CREATE INDEX jobs_in_flight ON jobs(queue, locked_until)");
     if (!in_order) session.run("CREATE INDEX jobs_all ON jobs(priority, retry_after, id)");
     session.run(database->of("VACUUM ANALYZE jobs", "ANALYZE", "ANALYZE TABLE jobs"));
     Stopwatch watch(rows_at_once);

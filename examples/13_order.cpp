@@ -14,7 +14,7 @@ int main() {
     support::sql("CREATE TABLE events (id INTEGER PRIMARY KEY, customer TEXT NOT NULL,"
                  " locked_until TEXT, event TEXT NOT NULL);"
                  "CREATE INDEX events_claim ON events (customer, id);"
-                 "CREATE INDEX events_in_work ON events (customer, locked_until)"
+                 "CREATE INDEX events_in_flight ON events (customer, locked_until)"
                  " WHERE locked_until IS NOT NULL");
 
     std::string ada; // jobs of a FIFO group never run concurrently, so no mutex is needed

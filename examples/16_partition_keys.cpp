@@ -15,7 +15,7 @@ int main() {
     support::sql("CREATE TABLE events (id INTEGER PRIMARY KEY, customer TEXT NOT NULL,"
                  " locked_until TEXT, event TEXT NOT NULL);"
                  "CREATE INDEX events_by_key ON events (customer, id);"
-                 "CREATE INDEX events_key_in_work ON events (customer, locked_until)"
+                 "CREATE INDEX events_key_in_flight ON events (customer, locked_until)"
                  " WHERE locked_until IS NOT NULL");
 
     // A customer's jobs never run concurrently, so these strings need no mutex.

@@ -67,7 +67,7 @@ void run(const GlobalOptions& globals, const InitCommand& command) {
     const auto options = init_options(globals, command);
     const auto database = detail::db::open_database(globals.db, {});
     const auto& dialect = detail::sql::dialect_for(database->kind());
-    if (command.trigger && dialect.announce().empty())
+    if (command.trigger && !dialect.announce())
         throw UsageError(fmt::format(
             "--trigger: {} has nothing like PostgreSQL's NOTIFY; leave --trigger out, and workers find new jobs by polling",
             dialect.name()));

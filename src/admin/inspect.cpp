@@ -14,10 +14,10 @@ namespace rowq::detail::admin {
 namespace {
 
 db::Result query_table(
-    db::Database& database, const Table& table, const query::Prepared& statement, Timestamp now,
+    db::Database& database, const Table& table, const sql::Statement& statement, Timestamp now,
     const Selection& selection = {}) try {
-    const query::Inputs inputs{.group = selection.queue, .now = now, .limit = selection.limit};
-    return query::ask(database, statement, inputs);
+    const query::Inputs inputs{.queue = selection.queue, .now = now, .limit = selection.limit};
+    return query::fetch(database, statement, inputs);
 } catch (const Error& error) {
     throw error.at(table.name(), "");
 }
@@ -45,7 +45,7 @@ std::vector<QueueStats> StatsReader::read(Timestamp now) {
 
 std::vector<ListedRow> list(
     db::Database& database, const Table& table, const Selection& selection, Timestamp now) {
-    const query::Prepared statement(sql::dialect_for(database.kind()).list(table, selection.state));
+    const sql::Statement statement(sql::dialect_for(database.kind()).list(table, selection.state));
     const auto result = query_table(database, table, statement, now, selection);
     std::vector<ListedRow> rows;
     for (std::size_t i = 0; i < result.rows(); ++i) {
@@ -58,7 +58,7 @@ std::vector<ListedRow> list(
 }
 
 sql::Catalog read_columns(db::Database& database, const Table& table) {
-    const query::Prepared statement(sql::dialect_for(database.kind()).catalog_columns(table));
+    const sql::Statement statement(sql::dialect_for(database.kind()).catalog_columns(table));
     const auto result = query_table(database, table, statement, Timestamp{});
     return sql::read_catalog(result.values, result.columns, {}, 0);
 }

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "db/database.hpp"
-#include "query/prepared.hpp"
+#include "query/bind.hpp"
 #include "sql/dialect.hpp"
 #include "table/description.hpp"
 
@@ -43,7 +43,7 @@ public:
 private:
     db::Database& database_;
     const Table& table_;
-    query::Prepared statement_;
+    sql::Statement statement_;
 };
 
 struct Selection {

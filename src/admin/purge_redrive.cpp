@@ -5,9 +5,9 @@
 #include "admin/inspect.hpp"
 #include "base/value_conversions.hpp"
 #include "db/retrying.hpp"
-#include "query/prepared.hpp"
+#include "query/bind.hpp"
 #include "sql/dialect.hpp"
-#include "sql/sql_builder.hpp"
+#include "sql/text.hpp"
 
 #include <rowq/error.hpp>
 
@@ -46,14 +46,11 @@ public:
         db::Database& database, sql::BulkStatements statements, query::Inputs inputs,
         const Progress& progress)
         : database_(database),
-          find_(std::move(statements.find)),
-          find_after_(std::move(statements.find_behind)),
-          lock_(std::move(statements.lock)),
+          statements_(std::move(statements)),
           inputs_(std::move(inputs)),
           progress_(progress) {
-        for (auto& statement : statements.change) change_.emplace_back(std::move(statement));
-        std::vector<db::Query> all{find_.query(), lock_.query()};
-        for (const auto& statement : change_) all.push_back(statement.query());
+        std::vector<db::Query> all{statements_.find.query(), statements_.lock.query()};
+        for (const auto& statement : statements_.change) all.push_back(statement.query());
         database_.prepare(all); // reports schema mismatches even if no rows match
     }
 
@@ -61,13 +58,14 @@ public:
     std::int64_t apply_to_all(std::int64_t limit) {
         for (bool more = true; more && changed_ < limit;) {
             inputs_.limit = std::min(ids_per_page, limit - changed_);
-            const auto& find = inputs_.behind == nullptr ? find_ : find_after_;
-            const auto page = query::ask(database_, find, inputs_);
+            const auto& find =
+                inputs_.cursor == nullptr ? statements_.find : statements_.find_after;
+            const auto page = query::fetch(database_, find, inputs_);
             const auto ids = read_ids(page);
             change_all(ids);
             more = !ids.empty() && static_cast<std::int64_t>(page.rows()) == inputs_.limit;
             if (more) last_.id = ids.back();
-            inputs_.behind = &last_;
+            inputs_.cursor = &last_;
         }
         return changed_;
     }
@@ -97,19 +95,21 @@ private:
         std::int64_t changed = 0;
         database_.transact([&](db::Transaction& transaction) {
             std::vector<Id> locked_ids;
-            for (const auto& locked : transaction.run(calls_for(ids, std::span(&lock_, 1)))) {
+            for (const auto& locked :
+                 transaction.run(calls_for(ids, std::span(&statements_.lock, 1)))) {
                 for (auto& id : read_ids(locked)) {
                     // Accept only the requested ids: MySQL coerces '7b' to the integer 7.
                     if (requested_.empty() || requested_.contains(sql::lower(rowq::to_string(id))))
                         locked_ids.push_back(std::move(id));
                 }
             }
-            const auto calls = calls_for(locked_ids, change_);
+            const auto calls = calls_for(locked_ids, statements_.change);
             auto results = transaction.run(calls);
             db::check_moves(calls, results);
             static_cast<void>(transaction.finish({}));
             changed = 0;
-            for (std::size_t i = change_.size(); i <= results.size(); i += change_.size())
+            for (std::size_t i = statements_.change.size(); i <= results.size();
+                 i += statements_.change.size())
                 changed += results[i - 1].affected;
             return results;
         });
@@ -118,11 +118,11 @@ private:
 
     // Builds one call per statement, or one per statement and id if the dialect avoids id lists.
     std::vector<db::Call> calls_for(
-        std::span<const Id> ids, std::span<const query::Prepared> statements) {
+        std::span<const Id> ids, std::span<const sql::Statement> statements) {
         std::vector<db::Call> calls;
         const auto add = [&] {
             for (const auto& statement : statements) {
-                calls.push_back(statement.call(inputs_));
+                calls.push_back(query::bind(statement, inputs_));
                 calls.back().completes_move = &statement != statements.data();
             }
         };
@@ -140,10 +140,7 @@ private:
     }
 
     db::Database& database_;
-    query::Prepared find_;
-    query::Prepared find_after_;
-    query::Prepared lock_;
-    std::vector<query::Prepared> change_;
+    const sql::BulkStatements statements_;
     query::Inputs inputs_;
     query::Position last_;
     const Progress& progress_;
@@ -155,7 +152,7 @@ private:
 
 std::int64_t purge(
     db::Database& database, const Table& table, const Purge& purge, const Progress& progress) try {
-    const query::Inputs inputs{.group = purge.queue.value_or(""), .now = purge.finished_until};
+    const query::Inputs inputs{.queue = purge.queue.value_or(""), .now = purge.finished_until};
     auto statements = sql::dialect_for(database.kind()).purge(table, purge.queue.has_value());
     return BulkChange(database, std::move(statements), inputs, progress).apply_to_all(purge.limit);
 } catch (const Error& error) {
@@ -166,15 +163,13 @@ std::int64_t redrive(
     db::Database& database, const Table& table, const Redrive& redrive, Timestamp now,
     const Progress& progress) try {
     const auto& dialect = sql::dialect_for(database.kind());
-    sql::BulkStatements statements;
-    if (table.has(Role::queue)) {
-        statements = dialect.redrive(table);
-    } else {
+    const auto between_tables = [&] {
         const auto from = table.named(redrive.from);
         require_table(database, from);
-        statements = dialect.redrive(from, table, require_table(database, table));
-    }
-    const query::Inputs inputs{.group = redrive.from, .now = now, .destination = redrive.to};
+        return dialect.redrive(from, table, require_table(database, table));
+    };
+    auto statements = table.has(Role::queue) ? dialect.redrive(table) : between_tables();
+    const query::Inputs inputs{.queue = redrive.from, .now = now, .destination = redrive.to};
     BulkChange bulk(database, std::move(statements), inputs, progress);
     return redrive.ids.empty() ? bulk.apply_to_all(redrive.limit) : bulk.apply_to(redrive.ids);
 } catch (const Error& error) {

@@ -16,7 +16,7 @@ bool FailoverProbe::poll(Time now) {
     constexpr std::chrono::seconds probe_timeout{1};
     if (pool_ == nullptr || now < last_probe_ + probe_interval) return false;
     if (const auto connection = pool_->try_acquire_idle()) {
-        const std::array calls{read_only_.call({})};
+        const std::array calls{query::bind(read_only_.value(), {})};
         // Errors are ignored: the next claim or poll reports them.
         const auto answer = connection->try_run({calls, {.limits = {.answer = probe_timeout}}});
         if (!answer.error && answer.results.front().rows() > 0) pool_->report_read_only();

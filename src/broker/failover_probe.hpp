@@ -2,7 +2,7 @@
 #pragma once
 
 #include "db/database.hpp"
-#include "query/prepared.hpp"
+#include "query/bind.hpp"
 
 #include <chrono>
 
@@ -22,7 +22,7 @@ public:
 
 private:
     db::Pool* pool_; // null for SQLite
-    query::Prepared read_only_;
+    std::optional<sql::Statement> read_only_;
     Time last_probe_ = Time::clock::now();
 };
 

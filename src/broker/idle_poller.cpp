@@ -74,7 +74,7 @@ void IdlePoller::poll_tables(bool database_changed) {
         // Polls fall due a quarter of their interval early. Unless that covers a tick, waiting for
         // the next tick could exceed the interval.
         const bool can_wait = consumer->config().options->poll_interval >= 4 * tick;
-        auto& poll = polls[consumer->queue().statements.due_groups.query().text()];
+        auto& poll = polls[consumer->queue().plan.inspection.due_queues.query().text()];
         poll.due |= database_changed || request->due <= (can_wait ? now : now + tick);
         poll.requests.push_back({consumer.get(), request->epoch});
     }
@@ -93,7 +93,7 @@ void IdlePoller::poll_table(const std::vector<Request>& requests) {
         inputs.ids = queue.dialect.list_of(names);
         inputs.oldest_lease = Timestamp::max(); // this poll also serves other subscriptions
         const auto results = claim::retry_on_schema_change(queue, [&] {
-            const std::array calls{queue.statements.due_groups.call(inputs)};
+            const std::array calls{query::bind(queue.plan.inspection.due_queues, inputs)};
             return queue.gate->pass(
                 [&] { return database_.read(calls, {.lock = table_lock_timeout}); });
         });

@@ -42,7 +42,7 @@ void WakeRouter::listen() {
         const std::lock_guard lock(active.mutex);
         active.routers.push_back(this);
     }
-    if (sql::dialect_for(database_.kind()).announce().empty()) return watch_changes();
+    if (!sql::dialect_for(database_.kind()).announce()) return watch_changes();
     if (database_.server().shares_sessions) return fall_back_to_polling(notify::poll_only_warning);
     if (!database_.server().notifies) return fall_back_to_polling({});
     std::set<std::string> channels;

@@ -5,8 +5,6 @@
 #include "claim/skipped_rows.hpp"
 
 #include <cstdint>
-#include <functional>
-#include <optional>
 
 namespace rowq::detail::claim {
 
@@ -14,14 +12,11 @@ namespace rowq::detail::claim {
 // are not read again.
 class Candidates {
 public:
-    using Ask = std::function<db::Result(const db::Call&)>;
-
-    // Starts after the position `behind`, or at the head if that is empty.
-    Candidates(const Queue& queue, Ask ask, std::optional<Position> behind);
+    Candidates(const Queue& queue, const sql::CandidateScan& scan, RunCall run, Cursor cursor);
 
     void exclude(const SkippedRows& skipped) { skipped.exclude_from(inputs_); }
 
-    // Returns up to `limit` rows with the columns of queue.statements.candidates, or no rows at the
+    // Returns up to `limit` rows with the columns of the scan, or no rows at the
     // end of the queue.
     [[nodiscard]] db::Result next(std::int64_t limit);
 
@@ -29,11 +24,17 @@ private:
     [[nodiscard]] db::Result read(std::int64_t limit);
     [[nodiscard]] bool find_range();
 
-    const Queue& queue_;
-    Ask ask_;
+    const sql::CandidateScan& scan_;
+    RunCall run_;
     Inputs inputs_;
-    Position place_;
-    enum class Next { first_range, next_range, first, behind, end } next_; // what to read next
+    Position position_;
+    enum class Next {
+        first_range,
+        next_range,
+        first,
+        after_cursor,
+        end
+    } next_; // what to read next
 };
 
 } // namespace rowq::detail::claim

@@ -7,37 +7,37 @@
 namespace rowq::detail::claim {
 
 ClaimCursor::Start ClaimCursor::begin(Time now) {
-    if (!row_ || found_ < few) return {std::nullopt, now, row_look_, false};
-    const bool wanted = now >= next_look_ || (freed_ && now >= no_look_until_);
-    if (!wanted || looking_) return {row_, now, row_look_, false};
-    looking_ = true;
-    freed_ = false;
-    return {std::nullopt, now, ++looks_, true};
+    if (!row_ || streak_ < min_streak) return {std::nullopt, now, row_rescan_, false};
+    const bool wanted = now >= next_rescan_ || (rescan_requested_ && now >= no_rescan_until_);
+    if (!wanted || rescanning_) return {row_, now, row_rescan_, false};
+    rescanning_ = true;
+    rescan_requested_ = false;
+    return {std::nullopt, now, ++rescans_, true};
 }
 
 // Ignores claims that predate the last rescan's result, because they could move the cursor past the
 // rows that the rescan discovered.
 void ClaimCursor::found(const Start& start, Position row, Time now) {
-    looked(start, now);
-    if (start.look < row_look_) return;
-    found_ = now - start.at > slow ? few : std::min(found_ + 1, few);
+    finish_rescan(start, now);
+    if (start.rescan < row_rescan_) return;
+    streak_ = now - start.at > slow ? min_streak : std::min(streak_ + 1, min_streak);
     row_ = std::move(row);
-    row_look_ = start.look;
+    row_rescan_ = start.rescan;
 }
 
 void ClaimCursor::ended(const Start& start, Time now) {
-    looked(start, now);
-    if (start.look < row_look_) return;
+    finish_rescan(start, now);
+    if (start.rescan < row_rescan_) return;
     row_.reset();
-    found_ = 0;
+    streak_ = 0;
 }
 
-void ClaimCursor::looked(const Start& start, Time now) noexcept {
-    if (!start.looks) return;
-    looking_ = false;
+void ClaimCursor::finish_rescan(const Start& start, Time now) noexcept {
+    if (!start.is_rescan) return;
+    rescanning_ = false;
     const auto took = now - start.at;
-    next_look_ = now + std::max<Time::duration>(4 * took, interval);
-    no_look_until_ = took > interval ? next_look_ : now;
+    next_rescan_ = now + std::max<Time::duration>(4 * took, interval);
+    no_rescan_until_ = took > interval ? next_rescan_ : now;
 }
 
 } // namespace rowq::detail::claim

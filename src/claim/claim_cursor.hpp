@@ -12,10 +12,11 @@ namespace rowq::detail::claim {
 // Scanning past the in-flight rows at the head of a queue would slow down every claim. So a claim
 // normally starts after the row that the previous one found.
 //
-// One claim rescans from the head (a "look") when `interval` has passed, when a job may have been
+// One claim rescans from the head when `interval` has passed, when a job may have been
 // added or released, and before the queue is reported as idle. A rescan that takes longer than
-// `interval` is not repeated for four times its duration. Until `few` consecutive claims have found
-// rows, all start at the head: in a short queue the cursor would only cost an extra query.
+// `interval` is not repeated for four times its duration. Until `min_streak` consecutive claims
+// have found rows, all start at the head: in a short queue the cursor would only cost an extra
+// query.
 //
 // Not thread safe. Claims may overlap; each begin() must be followed by found() or ended().
 class ClaimCursor {
@@ -26,16 +27,16 @@ public:
     // notification can be overtaken by later jobs.
     static constexpr std::chrono::milliseconds interval{100};
 
-    static constexpr int few = 8;
+    static constexpr int min_streak = 8;
 
     // A claim slower than this enables the cursor immediately, even in a short queue.
     static constexpr std::chrono::milliseconds slow{5};
 
     struct Start {
-        std::optional<Position> behind; // start after this position; empty: at the head
+        Cursor after; // start after this position; empty: at the head
         Time at{};
-        std::uint64_t look = 0; // number of this rescan, or of the one that set the cursor
-        bool looks = false;     // this claim is a rescan; concurrent claims use the cursor
+        std::uint64_t rescan = 0; // number of this rescan, or of the one that set the cursor
+        bool is_rescan = false;   // this claim is a rescan; concurrent claims use the cursor
     };
     [[nodiscard]] Start begin(Time now);
 
@@ -46,19 +47,19 @@ public:
     void ended(const Start& start, Time now);
 
     // Requests a rescan, because a job may have been added or released anywhere in the queue.
-    void freed() noexcept { freed_ = true; }
+    void request_rescan() noexcept { rescan_requested_ = true; }
 
 private:
-    void looked(const Start& start, Time now) noexcept;
+    void finish_rescan(const Start& start, Time now) noexcept;
 
-    std::optional<Position> row_;
-    int found_ = 0;              // consecutive claims that found rows, capped at `few`
-    std::uint64_t row_look_ = 0; // number of the rescan that row_ is based on
-    std::uint64_t looks_ = 0;
-    bool looking_ = false;
-    bool freed_ = false;
-    Time next_look_{};
-    Time no_look_until_{};
+    Cursor row_;
+    int streak_ = 0;               // consecutive claims that found rows, capped at `min_streak`
+    std::uint64_t row_rescan_ = 0; // number of the rescan that row_ is based on
+    std::uint64_t rescans_ = 0;
+    bool rescanning_ = false;
+    bool rescan_requested_ = false;
+    Time next_rescan_{};
+    Time no_rescan_until_{};
 };
 
 } // namespace rowq::detail::claim

@@ -2,7 +2,7 @@
 #include "claim/claims.hpp"
 
 #include "claim/advisory/advisory_claims.hpp"
-#include "claim/custom_fetch.hpp"
+#include "claim/custom_statements.hpp"
 #include "claim/file_lock/file_lock_claims.hpp"
 #include "claim/lease/lease_claims.hpp"
 #include "claim/row_lock/batch_claims.hpp"
@@ -26,34 +26,77 @@ void Claims::settle_batch(std::vector<Finished> batch, bool flush_now) {
 
 namespace {
 
-std::unique_ptr<Claims> claims_of_strategy(
-    const Queue& queue, DisconnectMonitor& monitor, Settler& settler, LeaseRenewer& renewer,
-    Reports reports) {
-    const bool sessions_lock = queue.database.file_locks() == nullptr;
-    switch (queue.table.strategy()) {
-    case ClaimStrategy::lease: return lease_claims(queue, settler, renewer, std::move(reports));
-    case ClaimStrategy::advisory:
-        return sessions_lock ? advisory_claims(queue, monitor, std::move(reports))
-                             : file_lock_claims(queue, settler, reports);
-    case ClaimStrategy::row_lock:
-        if (!sessions_lock) return file_lock_claims(queue, settler, reports);
-        return queue.batch > 1 ? row_lock_batches(queue, monitor, std::move(reports))
-                               : row_lock_claims(queue, monitor, std::move(reports));
+// Adds what every strategy needs around a claim: recovery from schema changes, and custom fetches.
+class QueueClaims final : public Claims {
+public:
+    QueueClaims(const Queue& queue, std::unique_ptr<Claims> claims, ErrorCallback report)
+        : queue_(queue), claims_(std::move(claims)), report_(std::move(report)) {}
+
+    Claimed claim(const ClaimRequest& request) override {
+        queue_.schema->poll_missing_indexes(queue_);
+        auto claimed = retry_on_schema_change(queue_, [&] { return claims_->claim(request); });
+        fetch_or_release(claimed);
+        return claimed;
     }
-    throw Error(ErrorCode::invalid_config, "unknown claim strategy");
-}
+
+    // An exception comes from the claim: the settlement reports to its owner.
+    std::optional<Claimed> settle_and_claim(Finished finished, std::stop_token stop) override {
+        queue_.schema->poll_missing_indexes(queue_);
+        std::optional<Claimed> claimed;
+        try {
+            claimed = claims_->settle_and_claim(std::move(finished), stop);
+        } catch (const Error& error) {
+            if (error.code() != ErrorCode::schema) throw;
+            return claim({1, std::move(stop)});
+        }
+        if (claimed) fetch_or_release(*claimed);
+        return claimed;
+    }
+
+    std::size_t max_prefetch() const noexcept override { return claims_->max_prefetch(); }
+    void settle(Finished finished, bool flush_now) override {
+        claims_->settle(std::move(finished), flush_now);
+    }
+    void settle_batch(std::vector<Finished> batch, bool flush_now) override {
+        claims_->settle_batch(std::move(batch), flush_now);
+    }
+    void release(Held& held, bool unstarted) override { claims_->release(held, unstarted); }
+    void wake(std::string_view group) override { claims_->wake(group); }
+    void poll_all_groups() override { claims_->poll_all_groups(); }
+    void abandon() noexcept override { claims_->abandon(); }
+
+private:
+    void fetch_or_release(Claimed& claimed) try {
+        if (queue_.plan.custom.fetch && !claimed.rows.empty())
+            run_custom_fetch(queue_, claimed.rows, report_);
+    } catch (...) {
+        for (auto& held : claimed.rows) release(*held, true);
+        throw;
+    }
+
+    const Queue& queue_;
+    std::unique_ptr<Claims> claims_;
+    ErrorCallback report_;
+};
 
 } // namespace
 
 std::unique_ptr<Claims> make_claims(
     const Queue& queue, DisconnectMonitor& monitor, Settler& settler, LeaseRenewer& renewer,
     Reports reports) {
-    auto report = reports.error;
-    auto claims = schema_tracking_claims(
-        queue, claims_of_strategy(queue, monitor, settler, renewer, std::move(reports)));
-    return queue.statements.fetch.empty()
-               ? std::move(claims)
-               : fetching_claims(queue, std::move(claims), std::move(report));
+    const auto& plan = queue.plan.claim;
+    std::unique_ptr<Claims> claims;
+    if (const auto* lease = std::get_if<sql::LeasePlan>(&plan))
+        claims = lease_claims(queue, *lease, settler, renewer, reports);
+    else if (const auto* advisory = std::get_if<sql::AdvisoryPlan>(&plan))
+        claims = advisory_claims(queue, *advisory, monitor, reports);
+    else if (const auto* file_lock = std::get_if<sql::FileLockPlan>(&plan))
+        claims = file_lock_claims(queue, *file_lock, settler, reports);
+    else if (queue.batch > 1)
+        claims = row_lock_batches(queue, std::get<sql::RowLockPlan>(plan), monitor, reports);
+    else
+        claims = row_lock_claims(queue, std::get<sql::RowLockPlan>(plan), monitor, reports);
+    return std::make_unique<QueueClaims>(queue, std::move(claims), std::move(reports.error));
 }
 
 } // namespace rowq::detail::claim

@@ -47,6 +47,12 @@ public:
     std::shared_ptr<Cancellation> signal = std::make_shared<Cancellation>();
 };
 
+struct ClaimRequest {
+    std::size_t limit = 1;
+    std::stop_token stop = {};
+    int suspect_threshold = 0; // leases only; see sql::Parameter::suspect_threshold. 0: none
+};
+
 struct Claimed {
     SmallVector<std::unique_ptr<Held>, 1> rows; // in claim order
     bool full = false;                          // more jobs may be due, so claim again
@@ -61,11 +67,11 @@ struct Settlement {
     bool unstarted = false; // release the job without spending an attempt
 };
 
-// Receives the result of a settlement exactly once, on any thread. `refused` is null on success.
+// Receives the result of a settlement exactly once, on any thread. `failure` is null on success.
 class Settling {
 public:
     virtual ~Settling() = default;
-    virtual void settled(const std::exception_ptr& refused) noexcept = 0;
+    virtual void settled(const std::exception_ptr& failure) noexcept = 0;
 };
 
 // A job that is ready to be settled, and the recipient of the result.
@@ -80,8 +86,8 @@ class Claims {
 public:
     virtual ~Claims() = default;
 
-    // Claims up to `n` due jobs. Retries serialization failures and deadlocks. Throws Error.
-    [[nodiscard]] virtual Claimed claim(std::size_t n, std::stop_token stop) = 0;
+    // Claims due jobs. Retries serialization failures and deadlocks. Throws Error.
+    [[nodiscard]] virtual Claimed claim(const ClaimRequest& request) = 0;
 
     // The maximum number of jobs that may be claimed before a worker is free. Strategies that
     // prefetch also settle asynchronously.
@@ -122,7 +128,7 @@ struct Reports {
     std::function<void(const Id&)> lost;
     // A lease expired before it could be renewed, so other workers may claim the job.
     std::function<void(const Id&)> ended;
-    std::function<void(const Error&)> error;
+    ErrorCallback error;
     std::function<void(const Id&, std::string_view)> warning = {};
 };
 

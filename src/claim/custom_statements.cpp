@@ -1,6 +1,7 @@
 // Prepares and runs the CustomSql statements that replace rowq's built-in ones.
 #include "claim/custom_statements.hpp"
 
+#include "claim/unclaimable_rows.hpp"
 #include "sql/custom_sql.hpp"
 
 #include <array>
@@ -9,58 +10,78 @@
 
 namespace rowq::detail::claim {
 
-void apply_custom_sql(
-    QueueStatements& statements, const Request& request, const Table& table,
-    const sql::Catalog& catalog, const sql::Dialect& dialect) {
+sql::CustomStatements custom_statements(
+    const CustomSql& custom, const Table& table, const sql::Catalog& catalog,
+    const sql::Dialect& dialect) {
     using Kind = Outcome::Kind;
     using sql::Parameter;
     static constexpr std::array known{
-        sql::NamedParameter{"id", Parameter::id}, sql::NamedParameter{"queue", Parameter::group},
+        sql::NamedParameter{"id", Parameter::id}, sql::NamedParameter{"queue", Parameter::queue},
         sql::NamedParameter{"now", Parameter::now},
         sql::NamedParameter{"due_at", Parameter::due_at},
         sql::NamedParameter{"destination", Parameter::destination}};
-    const auto& own = request.options.custom;
+    sql::CustomStatements statements;
     const std::array<std::pair<Kind, std::string_view>, 5> texts{
-        {{Kind::ack, own.ack},
-         {Kind::drop, own.drop.empty() ? own.ack : own.drop},
-         {Kind::retry, own.retry},
-         {Kind::retry_after, own.retry_after},
-         {Kind::dead_letter, own.dead_letter}}};
+        {{Kind::ack, custom.ack},
+         {Kind::drop, custom.drop.empty() ? custom.ack : custom.drop},
+         {Kind::retry, custom.retry},
+         {Kind::retry_after, custom.retry_after},
+         {Kind::dead_letter, custom.dead_letter}}};
     for (const auto& [kind, text] : texts) {
         if (!text.empty())
-            statements.custom.at(static_cast<std::size_t>(kind)) =
-                Prepared(sql::custom_statement(dialect, text, known));
+            statements.settlements.at(static_cast<std::size_t>(kind)) =
+                sql::custom_statement(dialect, text, known);
     }
     static constexpr std::array of_renewal{
         sql::NamedParameter{"id", Parameter::id}, sql::NamedParameter{"token", Parameter::token},
         sql::NamedParameter{"expiry", Parameter::expiry}};
-    if (!own.renew.empty())
-        statements.custom_renew = Prepared(sql::custom_statement(dialect, own.renew, of_renewal));
-    if (!own.fetch.empty())
-        statements.fetch = Prepared(sql::custom_fetch(dialect, table, catalog, own.fetch));
+    if (!custom.renew.empty())
+        statements.renew = sql::custom_statement(dialect, custom.renew, of_renewal);
+    if (!custom.fetch.empty())
+        statements.fetch = sql::custom_fetch(dialect, table, catalog, custom.fetch);
+    return statements;
 }
 
-const Prepared* custom_settlement(
-    const QueueStatements& statements, const Settlement& settlement) noexcept {
-    const auto& own = statements.custom[static_cast<std::size_t>(settlement.kind)];
-    return settlement.unstarted || own.empty() ? nullptr : &own;
+// If one row makes the statement fail, fetches each row separately so that the others can run.
+void run_custom_fetch(
+    const Queue& queue, std::span<const std::unique_ptr<Held>> jobs,
+    const ErrorCallback& report) try {
+    std::vector<Id> ids;
+    for (const auto& job : jobs) ids.push_back(job->content.id);
+    auto contents = query::read_jobs(
+        queue.database, queue.plan.custom.fetch.value(), {.ids = queue.dialect.list_of(ids)});
+    for (const auto& job : jobs) {
+        const auto content = contents.find(job->content.id);
+        if (content == contents.end()) continue;
+        job->content.payload = std::move(content->second.payload);
+        job->content.row = std::move(content->second.row);
+    }
+} catch (const Error& error) {
+    if (!is_row_error(queue, error)) throw;
+    if (jobs.size() == 1) return report(queue.located(error, jobs[0]->content.id));
+    for (const auto& job : jobs) run_custom_fetch(queue, {&job, 1}, report);
+}
+
+const sql::Statement* custom_settlement(const Queue& queue, const Settlement& settlement) noexcept {
+    const auto& custom = queue.plan.custom.settlements[static_cast<std::size_t>(settlement.kind)];
+    return settlement.unstarted || !custom ? nullptr : &*custom;
 }
 
 bool confirms_token(const Queue& queue, const Settlement& settlement) noexcept {
     return queue.table.strategy() == ClaimStrategy::lease &&
-           custom_settlement(queue.statements, settlement) != nullptr;
+           custom_settlement(queue, settlement) != nullptr;
 }
 
 bool settle_with_custom_sql(
     const Queue& queue, const Content& content, const Settlement& settlement, Timestamp token,
-    const Ask& ask) {
+    const RunCall& run) {
     auto inputs = queue.inputs();
-    if (queue.group.empty()) inputs.group = content.queue;
+    if (queue.name.empty()) inputs.queue = content.queue;
     inputs.id = content.id;
     inputs.token = token;
     inputs.due_at = settlement.due_at;
-    if (ask(queue.statements.retry.call(inputs)).affected == 0) return false;
-    if (ask(custom_settlement(queue.statements, settlement)->call(inputs)).affected == 0)
+    if (run(query::bind(queue.plan.settlement.retry.front(), inputs)).affected == 0) return false;
+    if (run(query::bind(*custom_settlement(queue, settlement), inputs)).affected == 0)
         throw Error(
             ErrorCode::database,
             "the custom statement neither changed nor returned a row and was rolled back; "

@@ -2,7 +2,7 @@
 #include "claim/detached_claim.hpp"
 
 #include "claim/custom_statements.hpp"
-#include "claim/session.hpp"
+#include "claim/session_claim.hpp"
 #include "claim/settle/settlement.hpp"
 
 #include <algorithm>
@@ -18,12 +18,12 @@ void ack(
     const Queue& queue, db::Connection& session, const Content& content,
     const LeaseTable::Tokens& tokens, LockWaitWarning& warning) {
     const db::Frame frame{.lock_wait = &warning};
-    const auto ask = [&](const db::Call& call) {
+    const auto run = [&](const db::Call& call) {
         return std::move(session.run(std::span(&call, 1), frame).front());
     };
     const auto acked = [&](std::optional<Timestamp> token) {
         if (confirms_token(queue, {}))
-            return settle_with_custom_sql(queue, content, {}, *token, ask);
+            return settle_with_custom_sql(queue, content, {}, *token, run);
         return !changed_nothing(session.run(settlement_calls(queue, content, {}, token), frame));
     };
     if (tokens.empty() ? acked(std::nullopt) : std::any_of(tokens.begin(), tokens.end(), acked))
@@ -36,9 +36,9 @@ void ack(
 
 void DetachedClaim::open_transaction() {
     transaction = std::make_shared<db::OpenTransaction>([this]() -> db::Connection& {
-        if (queue_.database.file_locks() != nullptr) before_others_wait();
-        loan = queue_.database.lend(queue_.limits());
-        return loan->session();
+        if (queue_.database.file_locks() != nullptr) before_write_lock();
+        pooled_transaction = queue_.database.lend(queue_.limits());
+        return pooled_transaction->session();
     });
 }
 
@@ -48,16 +48,16 @@ bool settle_with_writes(
     auto& held = static_cast<DetachedClaim&>(*finished.held);
     if (!held.wrote()) return false;
     if (finished.settlement.kind != Outcome::Kind::ack || finished.settlement.unstarted) {
-        held.loan.reset();
+        held.pooled_transaction.reset();
         return false;
     }
     bool conflict = false;
-    const auto refused = failure_of([&] {
+    const auto failure = failure_of([&] {
         try {
             held.transaction->check_committable();
             LockWaitWarning warning(reports, held.content.id, event_name(Outcome::Kind::ack));
-            ack(queue, held.loan->session(), held.content, tokens, warning);
-            held.loan->commit();
+            ack(queue, held.pooled_transaction->session(), held.content, tokens, warning);
+            held.pooled_transaction->commit();
         } catch (const Error& error) {
             conflict =
                 error.cause() == ErrorCause::conflict || error.cause() == ErrorCause::read_only;
@@ -65,10 +65,10 @@ bool settle_with_writes(
             throw settlement_error(queue, error, Outcome::Kind::ack, held.content.id);
         }
     });
-    held.loan.reset();
-    if (refused) static_cast<void>(failure_of([&] { release(held, conflict); }));
+    held.pooled_transaction.reset();
+    if (failure) static_cast<void>(failure_of([&] { release(held, conflict); }));
     finished.held.reset();
-    finished.owner->settled(refused);
+    finished.owner->settled(failure);
     return true;
 }
 

@@ -16,11 +16,12 @@ public:
 
     void open_transaction() override;
 
-    std::unique_ptr<db::PooledTransaction> loan; // acquired by the handler's first statement
+    std::unique_ptr<db::PooledTransaction>
+        pooled_transaction; // acquired by the handler's first statement
 
 private:
     // Called on SQLite just before the handler's transaction blocks all other writers.
-    virtual void before_others_wait() {}
+    virtual void before_write_lock() {}
 
     const Queue& queue_;
 };

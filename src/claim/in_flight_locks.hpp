@@ -19,14 +19,14 @@ namespace rowq::detail::claim {
 // released, this class makes the cursor rescan from the head to find them. Thread safe.
 class InFlightLocks {
 public:
-    explicit InFlightLocks(SharedClaimCursor& starts) : cursor_(starts) {}
+    explicit InFlightLocks(SharedClaimCursor& cursor) : cursor_(cursor) {}
 
     // Keeps a job registered until destruction. Converts to false if it registers no job.
     class Entry {
     public:
         Entry() = default;
-        Entry(InFlightLocks& in_work, std::uint64_t number) noexcept
-            : in_flight_(&in_work), number_(number) {}
+        Entry(InFlightLocks& locks, std::uint64_t number) noexcept
+            : in_flight_(&locks), number_(number) {}
         Entry(Entry&& other) noexcept
             : in_flight_(std::exchange(other.in_flight_, nullptr)), number_(other.number_) {}
         Entry& operator=(Entry&& other) noexcept {
@@ -36,7 +36,7 @@ public:
         }
         ~Entry() { leave(); }
         void leave() noexcept {
-            if (auto* const in_work = std::exchange(in_flight_, nullptr)) in_work->leave(number_);
+            if (auto* const locks = std::exchange(in_flight_, nullptr)) locks->leave(number_);
         }
         [[nodiscard]] explicit operator bool() const noexcept { return in_flight_ != nullptr; }
 
@@ -49,8 +49,8 @@ public:
     // to whether a different job holds it.
     [[nodiscard]] Entry enter(std::uint64_t number, const Id& row, bool& waits) {
         const std::lock_guard lock(mutex_);
-        if (const auto place = rows_.find(number); place != rows_.end()) {
-            waits = place->second != row;
+        if (const auto position = rows_.find(number); position != rows_.end()) {
+            waits = position->second != row;
             if (waits) awaited_.insert(number);
             return {};
         }
@@ -64,7 +64,7 @@ public:
         if (rows_.contains(number))
             awaited_.insert(number);
         else
-            cursor_.freed(); // the lock has already been released
+            cursor_.request_rescan(); // the lock has already been released
     }
 
     // Counts the releases of locks that skipped jobs were waiting for.
@@ -80,7 +80,7 @@ private:
         const std::lock_guard lock(mutex_);
         rows_.erase(number);
         if (awaited_.erase(number) == 0) return;
-        cursor_.freed();
+        cursor_.request_rescan();
         ++freed_;
     }
 

@@ -17,7 +17,4 @@ struct Opened {
     db::Database& database, const Clock& clock, const sql::Dialect& dialect,
     preflight::Request request);
 
-// Switches an open queue to statements that were generated from a newer catalog.
-void replace_texts(const QueueStatements& statements, sql::Statements texts);
-
 } // namespace rowq::detail::claim

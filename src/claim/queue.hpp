@@ -1,16 +1,15 @@
-// The queue that a subscription reads: its table, settings and prepared statements.
+// The queue that a subscription reads: its table, settings and statements.
 #pragma once
 
-#include "claim/table_gate.hpp"
+#include "claim/table_lock_gate.hpp"
 #include "db/database.hpp"
-#include "query/prepared.hpp"
+#include "query/bind.hpp"
 #include "sql/dialect.hpp"
 #include "table/description.hpp"
 
 #include <rowq/clock.hpp>
 #include <rowq/error.hpp>
 
-#include <array>
 #include <atomic>
 #include <chrono>
 #include <memory>
@@ -25,54 +24,24 @@ namespace rowq::detail::claim {
 using query::ClaimedRow;
 using query::Inputs;
 using query::Position;
-using query::Prepared;
 using query::read_claimed;
+using query::RunCall;
 
-struct QueueStatements {
-    std::vector<Prepared> before_claim;
-    Prepared claim;
-    Prepared claim_behind;
-    Prepared claim_found;
-    std::vector<Prepared> lock_next;
-    Prepared candidates;
-    Prepared candidates_behind;
-    Prepared next_priority;
-    Prepared still_due;
-    Prepared take;
-    Prepared taken;
-    Prepared free_groups;
-    Prepared free_groups_behind;
-    Prepared free_group;
-    Prepared due_heads;
-    bool claims_found_groups = false;
-    Prepared last_group;
-    Prepared ack;
-    Prepared ack_many;
-    Prepared ack_found;
-    Prepared retry;
-    Prepared retry_after;
-    Prepared release;
-    Prepared release_later;
-    std::vector<Prepared> dead_letter;
-    Prepared look;
-    Prepared renew;
-    Prepared renewable;
-    Prepared tokens;
-    Prepared due_groups;
-    Prepared unfinished;
-    Prepared unreadable;
-    Prepared unlock;
-    Prepared passed_over;
+using ErrorCallback = std::function<void(const Error&)>;
+using Cursor = std::optional<Position>; // start after this position; empty: at the head
 
-    // Statements from CustomSql.
-    std::array<Prepared, 5> custom; // settlements by Outcome::Kind; empty: use the built-in one
-    Prepared custom_renew;
-    Prepared fetch; // loads job contents separately from the claim
-};
+// Appends the calls of one claim, which starts after `inputs.cursor` if that is set. The last call
+// returns the claimed rows.
+using ClaimCalls = SmallVector<db::Call, 5>;
+inline void append_claim(ClaimCalls& calls, const sql::ClaimQuery& claim, const Inputs& inputs) {
+    for (const auto& statement : claim.setup) calls.push_back(query::bind(statement, inputs));
+    const auto& last = inputs.cursor != nullptr ? claim.after_cursor.value() : claim.from_head;
+    calls.push_back(query::bind(last, inputs));
+}
 
 // The partition keys that claims skip because the subscription already holds jobs for them, encoded
 // as a list for the SQL dialect. Thread safe.
-class PassedKeys {
+class ExcludedKeys {
 public:
     void set(std::string list) {
         const std::lock_guard lock(mutex_);
@@ -117,18 +86,16 @@ struct Queue {
     const sql::Dialect& dialect;
     const Clock& clock;
     Table table;
-    std::string group; // the queue's name; empty: the subscription reads the whole table
+    std::string name; // empty: the subscription reads the whole table
     std::string dead_letter;
     std::chrono::milliseconds lease;
     std::size_t batch; // maximum number of jobs per handler call
-    QueueStatements statements;
+    sql::QueuePlan plan;
     // Shared by all of the broker's subscriptions to this table.
     std::shared_ptr<TableGate> gate = std::make_shared<TableGate>();
 
-    std::shared_ptr<PassedKeys> passed_keys = std::make_shared<PassedKeys>();
+    std::shared_ptr<ExcludedKeys> passed_keys = std::make_shared<ExcludedKeys>();
     std::shared_ptr<ClaimExclusions> exclusions = std::make_shared<ClaimExclusions>();
-    // Set before each lease claim; see Parameter::suspect_threshold. 0: none.
-    std::shared_ptr<std::atomic<int>> suspect_threshold = std::make_shared<std::atomic<int>>(0);
 
     std::chrono::microseconds lease_step{1}; // precision of the locked_until column
 
@@ -150,31 +117,13 @@ struct Queue {
 
     // The subscription's name in errors and logs.
     [[nodiscard]] const std::string& subscription() const noexcept {
-        return group.empty() ? table.name() : group;
-    }
-
-    // The statements of one claim. The last one returns the claimed rows. `first` is an optional
-    // statement that selects the FIFO groups to claim from.
-    using ClaimCalls = SmallVector<db::Call, 4>;
-    [[nodiscard]] ClaimCalls calls(
-        const Prepared& claim, const Inputs& inputs, std::optional<db::Call> first = {}) const {
-        ClaimCalls calls;
-        if (first) calls.push_back(std::move(*first));
-        for (const auto& statement : statements.before_claim)
-            calls.push_back(statement.call(inputs));
-        calls.push_back(claim.call(inputs));
-        return calls;
-    }
-
-    // Returns the claim statement that starts after `behind`, or at the head if that is empty.
-    [[nodiscard]] const Prepared& claim_from(const std::optional<Position>& behind) const noexcept {
-        return behind ? statements.claim_behind : statements.claim;
+        return name.empty() ? table.name() : name;
     }
 
     [[nodiscard]] Inputs inputs() const {
         Inputs inputs;
-        inputs.group = group;
-        inputs.queue = group;
+        inputs.queue = name;
+        inputs.subscription_queue = name;
         inputs.now = clock.now();
         inputs.oldest_lease = *oldest_lease;
         inputs.destination = dead_letter;

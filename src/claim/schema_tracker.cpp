@@ -1,8 +1,6 @@
 // Keeps a subscription's statements valid while its table is migrated.
 #include "claim/schema_tracker.hpp"
 
-#include "claim/open_queue.hpp"
-
 #include <optional>
 #include <utility>
 #include <vector>
@@ -14,51 +12,13 @@ namespace {
 constexpr std::chrono::seconds catalog_poll_interval{5};
 
 // A failure is not reported here: the statement that runs next reports the underlying problem.
-std::optional<db::Result> try_read_catalog(const Queue& queue, sql::Statement statement) {
+std::optional<db::Result> try_read_catalog(const Queue& queue, const sql::Statement& statement) {
     try {
-        return query::ask(queue.database, Prepared(std::move(statement)), {});
+        return query::fetch(queue.database, statement, {});
     } catch (const Error&) {
         return std::nullopt;
     }
 }
-
-class SchemaTrackingClaims final : public Claims {
-public:
-    SchemaTrackingClaims(const Queue& queue, std::unique_ptr<Claims> claims)
-        : queue_(queue), claims_(std::move(claims)) {}
-
-    Claimed claim(std::size_t n, std::stop_token stop) override {
-        queue_.schema->poll_missing_indexes(queue_);
-        return retry_on_schema_change(queue_, [&] { return claims_->claim(n, stop); });
-    }
-
-    // An exception comes from the claim: the settlement reports to its owner.
-    std::optional<Claimed> settle_and_claim(Finished finished, std::stop_token stop) override {
-        queue_.schema->poll_missing_indexes(queue_);
-        try {
-            return claims_->settle_and_claim(std::move(finished), stop);
-        } catch (const Error& error) {
-            if (error.code() != ErrorCode::schema) throw;
-        }
-        return claim(1, std::move(stop));
-    }
-
-    std::size_t max_prefetch() const noexcept override { return claims_->max_prefetch(); }
-    void settle(Finished finished, bool flush_now) override {
-        claims_->settle(std::move(finished), flush_now);
-    }
-    void settle_batch(std::vector<Finished> batch, bool flush_now) override {
-        claims_->settle_batch(std::move(batch), flush_now);
-    }
-    void release(Held& held, bool unstarted) override { claims_->release(held, unstarted); }
-    void wake(std::string_view group) override { claims_->wake(group); }
-    void poll_all_groups() override { claims_->poll_all_groups(); }
-    void abandon() noexcept override { claims_->abandon(); }
-
-private:
-    const Queue& queue_;
-    std::unique_ptr<Claims> claims_;
-};
 
 } // namespace
 
@@ -112,17 +72,13 @@ void SchemaTracker::refresh_columns(const Queue& queue) {
 }
 
 void SchemaTracker::regenerate(const Queue& queue) const {
-    replace_texts(queue.statements, queue.dialect.statements(queue.table, catalog_, dead_letter_));
+    sql::replace_texts(queue.plan, queue.dialect.plan(queue.table, catalog_, dead_letter_));
 }
 
 void SchemaTracker::schedule_index_poll(const Queue& queue) {
     const bool missing = queue.dialect.index_features().hints &&
                          !queue.dialect.index_advice(queue.table, catalog_).empty();
     next_index_poll_ = missing ? Time::clock::now() + catalog_poll_interval : Time::max();
-}
-
-std::unique_ptr<Claims> schema_tracking_claims(const Queue& queue, std::unique_ptr<Claims> claims) {
-    return std::make_unique<SchemaTrackingClaims>(queue, std::move(claims));
 }
 
 } // namespace rowq::detail::claim

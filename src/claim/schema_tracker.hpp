@@ -4,7 +4,6 @@
 // to a dead-letter table. The tracker reads the catalog again and replaces those texts in place.
 #pragma once
 
-#include "claim/claims.hpp"
 #include "claim/queue.hpp"
 
 #include <atomic>
@@ -57,9 +56,5 @@ auto retry_on_schema_change(const Queue& queue, const Work& work) {
         queue.schema->refresh_indexes(queue);
     }
 }
-
-// Wraps the claims of any strategy in retry_on_schema_change().
-[[nodiscard]] std::unique_ptr<Claims> schema_tracking_claims(
-    const Queue& queue, std::unique_ptr<Claims> claims);
 
 } // namespace rowq::detail::claim

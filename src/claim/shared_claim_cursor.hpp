@@ -17,47 +17,43 @@ public:
 
     // With partition keys, claims always start at the head, because a key's next job may sort
     // before the last row found.
-    explicit SharedClaimCursor(const Queue& queue) noexcept
-        : always_at_head_(
-              queue.table.keyed() || (queue.statements.claim_behind.empty() &&
-                                      queue.statements.candidates_behind.empty())) {}
+    SharedClaimCursor(const Queue& queue, bool can_resume) noexcept
+        : always_at_head_(queue.table.keyed() || !can_resume) {}
 
     // A claim in progress. Destroying it without calling found() records that it found nothing.
-    class Begun {
+    class Scan {
     public:
-        Begun(SharedClaimCursor& starts, ClaimCursor::Start start)
-            : cursor_(starts), start_(std::move(start)) {}
-        ~Begun() { ended(); }
-        Begun(const Begun&) = delete;
-        Begun& operator=(const Begun&) = delete;
+        Scan(SharedClaimCursor& cursor, ClaimCursor::Start start)
+            : cursor_(cursor), start_(std::move(start)) {}
+        ~Scan() { ended(); }
+        Scan(const Scan&) = delete;
+        Scan& operator=(const Scan&) = delete;
 
         // The position after which the claim starts. Empty: it starts at the head.
-        [[nodiscard]] const std::optional<Position>& behind() const noexcept {
-            return start_.behind;
-        }
+        [[nodiscard]] const Cursor& after() const noexcept { return start_.after; }
         // Records that the claim reached the end of the queue.
         void ended() {
-            if (std::exchange(told_, true)) return;
+            if (std::exchange(recorded_, true)) return;
             cursor_.with([&](ClaimCursor& s) { s.ended(start_, Time::clock::now()); });
         }
         // Records the last row that the claim found, and when the scan reached it.
         void found(Position row, Time reached = Time::clock::now()) {
-            told_ = true;
+            recorded_ = true;
             cursor_.with([&](ClaimCursor& s) { s.found(start_, std::move(row), reached); });
         }
 
     private:
         SharedClaimCursor& cursor_;
         ClaimCursor::Start start_;
-        bool told_ = false;
+        bool recorded_ = false;
     };
 
-    [[nodiscard]] Begun begin() {
+    [[nodiscard]] Scan begin() {
         if (always_at_head_) return {*this, {}};
         return {*this, with([](ClaimCursor& s) { return s.begin(Time::clock::now()); })};
     }
-    void freed() {
-        with([](ClaimCursor& s) { s.freed(); });
+    void request_rescan() {
+        with([](ClaimCursor& s) { s.request_rescan(); });
     }
 
 private:

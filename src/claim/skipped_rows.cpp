@@ -9,7 +9,7 @@
 
 namespace rowq::detail::claim {
 
-SkippedRows::SkippedRows(const Queue& queue, std::function<void(const Error&)> report)
+SkippedRows::SkippedRows(const Queue& queue, ErrorCallback report)
     : queue_(queue), report_(std::move(report)) {}
 
 void SkippedRows::add(const Id& id, const std::optional<Error>& cause) {

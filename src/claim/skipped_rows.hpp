@@ -15,7 +15,7 @@ namespace rowq::detail::claim {
 // Thread safe.
 class SkippedRows {
 public:
-    SkippedRows(const Queue& queue, std::function<void(const Error&)> report);
+    SkippedRows(const Queue& queue, ErrorCallback report);
 
     // Skips the row until its next retry. Reports the first error of each row; there is none if a
     // trigger silently ignored the update.
@@ -36,7 +36,7 @@ private:
     };
 
     const Queue& queue_;
-    const std::function<void(const Error&)> report_;
+    const ErrorCallback report_;
     mutable std::mutex mutex_;
     std::map<Id, Entry> entries_;
     Time last_retry_at_;

@@ -18,17 +18,17 @@ namespace {
 
 // A claim fails after this many newly rejected rows, because the cause is then unlikely to be the
 // rows. The next claim skips them and gets further.
-constexpr int max_refused = 100;
+constexpr int max_rejected = 100;
 
 // Maximum number of known unclaimable rows that one claim retries.
-constexpr std::size_t max_again = 10;
+constexpr std::size_t max_retried_rows = 10;
 
 // Delay before a rejected row is tried again.
-constexpr std::chrono::seconds pause{10};
+constexpr std::chrono::seconds rejected_row_delay{10};
 // Shorter delay for a row that was unavailable: another worker may have claimed and released it.
-constexpr std::chrono::seconds pause_if_gone{1};
+constexpr std::chrono::seconds missing_row_delay{1};
 
-constexpr std::int64_t a_page = 100;
+constexpr std::int64_t candidate_page_size = 100;
 
 // At this size the set of known rows is cleared, and rows are reported again.
 constexpr std::size_t max_known = 100'000;
@@ -63,7 +63,7 @@ constexpr int sqlite_error = 1, sqlite_constraint = 19;
 
 } // namespace
 
-bool is_for_a_row(const Queue& queue, const Error& error) {
+bool is_row_error(const Queue& queue, const Error& error) {
     if (has_general_cause(error)) return false;
     const auto& state = error.sqlstate();
     if (queue.database.kind() != db::Kind::sqlite)
@@ -77,7 +77,7 @@ bool is_for_a_row(const Queue& queue, const Error& error) {
 }
 
 bool is_rejected_update(const Queue& queue, const Error& error) {
-    if (is_for_a_row(queue, error)) return true;
+    if (is_row_error(queue, error)) return true;
     return queue.database.kind() != db::Kind::sqlite && error.code() == ErrorCode::database &&
            !has_general_cause(error) && !error.sqlstate().empty() &&
            !has_sqlstate_class(error, server_classes);
@@ -89,107 +89,87 @@ Error unclaimable_error(const Queue& queue, const Id& id, const Error& cause) {
     return queue.located(Error(cause.code(), text, cause.details()), id);
 }
 
-void add_leased(
-    std::vector<ClaimedRow>& rows, const sql::Statement& claim, db::Result& found, Timestamp now) {
-    rows.reserve(rows.size() + found.rows());
-    for (std::size_t i = 0; i < found.rows(); ++i) {
-        auto row = read_claimed(claim, found, i);
-        if (row.token > now) rows.push_back(std::move(row));
-    }
-}
-
-std::vector<ClaimedRow> UnclaimableRows::pass(
-    const Behind& behind, std::size_t& n, const Take& take) {
-    const bool may_pass = !queue_.statements.candidates_behind.empty();
+std::vector<ClaimedRow> UnclaimableRows::claim(
+    const Cursor& cursor, std::size_t& n, const TryClaim& try_claim) {
+    const bool can_resume = scan_ && scan_->after_cursor;
     try {
-        auto rows = take(behind, n);
+        auto rows = try_claim(cursor, n);
         const bool none_again = rows.empty() && found_none_;
         found_none_ = rows.empty();
-        if (!none_again || !may_pass) return rows;
+        if (!none_again || !can_resume) return rows;
     } catch (const Error& error) {
         if (queue_.table.fifo() || !is_rejected_update(queue_, error)) throw;
     }
     n = 1;
-    return may_pass ? take_next(behind, take) : take_next_by_exclusion(take);
+    return can_resume ? claim_next(cursor, try_claim) : claim_next_by_exclusion(try_claim);
 }
 
 // For tables whose claims cannot start after a given row, such as those with nullable sort columns.
-std::vector<ClaimedRow> UnclaimableRows::take_next_by_exclusion(const Take& take) {
-    for (int refused = 1;; ++refused) {
+std::vector<ClaimedRow> UnclaimableRows::claim_next_by_exclusion(const TryClaim& try_claim) {
+    for (int rejected = 1;; ++rejected) {
         try {
-            return take(std::nullopt, 1);
+            return try_claim(std::nullopt, 1);
         } catch (const Error& error) {
-            if (!is_rejected_update(queue_, error) || refused == max_refused) throw;
-            const auto ask = [&](const db::Call& call) {
-                return std::move(queue_.database.write(std::span(&call, 1), limits_).front());
-            };
-            Candidates due(queue_, ask, std::nullopt);
+            if (!is_rejected_update(queue_, error) || rejected == max_rejected) throw;
+            Candidates due(
+                queue_, scan_.value(), query::run_in(queue_.database, limits_), std::nullopt);
             due.exclude(skipped_);
             const auto head = due.next(1);
             if (head.rows() == 0) return {};
-            skipped_.add(
-                query::position_of(queue_.statements.candidates.statement(), head, 0).id, error);
+            skipped_.add(query::position_of(scan_->from_head, head, 0).id, error);
         }
     }
 }
 
-std::vector<ClaimedRow> UnclaimableRows::take_next(Behind behind, const Take& take) {
-    const auto ask = [&](const db::Call& call) {
-        return std::move(queue_.database.write(std::span(&call, 1), limits_).front());
-    };
-    const auto& statement = queue_.statements.candidates.statement();
+std::vector<ClaimedRow> UnclaimableRows::claim_next(Cursor cursor, const TryClaim& try_claim) {
     const auto last = last_to_try();
-    int refused = 0;
-    Candidates due(queue_, ask, behind);
+    int rejected = 0;
+    Candidates due(queue_, scan_.value(), query::run_in(queue_.database, limits_), cursor);
     for (;;) {
-        const auto page = due.next(a_page);
+        const auto page = due.next(candidate_page_size);
         if (page.rows() == 0) return {};
         for (std::size_t i = 0; i < page.rows(); ++i) {
-            auto place = query::position_of(statement, page, i);
-            const auto known = known_.find(place.id);
+            auto position = query::position_of(scan_->from_head, page, i);
+            const auto known = known_.find(position.id);
             if (known == known_.end() || known->second.next_try <= last) {
-                auto rows = try_row(place.id, refused, [&] { return take(behind, 1); });
+                auto rows = try_row(position.id, rejected, [&] { return try_claim(cursor, 1); });
                 if (!rows.empty()) return rows;
             }
-            behind = std::move(place);
+            cursor = std::move(position);
         }
     }
 }
 
 // Returns the latest `next_try` that this claim retries. Thousands of known rows may be due, so
-// only the `max_again` most overdue are retried.
+// only the `max_retried_rows` most overdue are retried.
 UnclaimableRows::Time UnclaimableRows::last_to_try() const {
     const auto now = Time::clock::now();
     std::vector<Time> tries;
     for (const auto& [id, known] : known_) {
         if (known.next_try <= now) tries.push_back(known.next_try);
     }
-    if (tries.size() <= max_again) return now;
-    const auto last = tries.begin() + (max_again - 1);
+    if (tries.size() <= max_retried_rows) return now;
+    const auto last = tries.begin() + (max_retried_rows - 1);
     std::ranges::nth_element(tries, last);
     return *last;
 }
 
 std::vector<ClaimedRow> UnclaimableRows::try_row(
-    const Id& id, int& refused, const std::function<std::vector<ClaimedRow>()>& take) {
+    const Id& id, int& rejected, const std::function<std::vector<ClaimedRow>()>& try_claim) {
     if (known_.size() >= max_known) known_.clear();
     try {
-        auto rows = take();
-        if (rows.empty()) known_[id].next_try = Time::clock::now() + pause_if_gone;
+        auto rows = try_claim();
+        if (rows.empty()) known_[id].next_try = Time::clock::now() + missing_row_delay;
         return rows;
     } catch (const Error& error) {
         if (!is_rejected_update(queue_, error)) throw;
         auto& known = known_[id];
-        known.next_try = Time::clock::now() + pause;
-        if (std::exchange(known.refused, true)) return {};
-        tell(id, error);
-        if (++refused == max_refused) throw;
+        known.next_try = Time::clock::now() + rejected_row_delay;
+        if (std::exchange(known.rejected, true)) return {};
+        if (report_) report_(unclaimable_error(queue_, id, error));
+        if (++rejected == max_rejected) throw;
     }
     return {};
-}
-
-void UnclaimableRows::tell(const Id& id, const Error& why) const {
-    if (report_) report_(unclaimable_error(queue_, id, why));
 }
 
 } // namespace rowq::detail::claim

@@ -129,7 +129,7 @@ void Consumer::work() {
         } else if (const auto* claim = std::get_if<Scheduler::Claim>(&action)) {
             prepare_claim(*claim, now);
             lock.unlock();
-            auto reply = send_claim(claim->limit, nullptr);
+            auto reply = send_claim(*claim, nullptr);
             lock.lock();
             finish_claim(lock, *claim, std::move(reply));
         } else {
@@ -161,7 +161,7 @@ void Consumer::run_task(Lock& lock, JobList jobs) {
         for (const auto& job : jobs) completer_.drop(as_job(job));
     }
     std::optional<ClaimReply> reply;
-    if (chained) reply = send_claim(1, &chained->settlement);
+    if (chained) reply = send_claim(chained->claim, &chained->settlement);
     lock.lock();
     scheduler_.task_finished(jobs, handler_time);
     if (chained) finish_claim(lock, chained->claim, std::move(*reply));
@@ -169,7 +169,6 @@ void Consumer::run_task(Lock& lock, JobList jobs) {
 
 void Consumer::prepare_claim(const Scheduler::Claim& claim, Time now) {
     if (claim.is_poll) claims_->poll_all_groups();
-    *queue_.suspect_threshold = claim.isolated ? 0 : claim.suspect_threshold.value_or(0);
     const bool keyed = queue_.table.keyed();
     auto keys = keyed ? scheduler_.jobs().partitions().keys() : std::vector<Id>();
     if (redeliveries_.update_exclusions(now, keys)) claims_->wake("");
@@ -179,10 +178,12 @@ void Consumer::prepare_claim(const Scheduler::Claim& claim, Time now) {
 }
 
 // settlement: sent in the same round trip, unless it is null.
-Consumer::ClaimReply Consumer::send_claim(std::size_t limit, claim::Finished* settlement) try {
+Consumer::ClaimReply Consumer::send_claim(
+    const Scheduler::Claim& claim, claim::Finished* settlement) try {
+    const int threshold = claim.isolated ? 0 : claim.suspect_threshold.value_or(0);
     auto claimed = settlement != nullptr
                        ? claims_->settle_and_claim(std::move(*settlement), shutdown_.get_token())
-                       : claims_->claim(limit, shutdown_.get_token());
+                       : claims_->claim({claim.limit, shutdown_.get_token(), threshold});
     if (!claimed) return Scheduler::ClaimFailure::not_sent;
     Scheduler::ClaimResult result{
         .full = claimed->full, .whole_queue = claimed->everywhere, .blocked = claimed->blocked};

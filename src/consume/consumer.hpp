@@ -92,7 +92,7 @@ private:
     void work();
     void run_task(Lock& lock, JobList jobs);
     void prepare_claim(const Scheduler::Claim& claim, Time now); // needs the lock
-    [[nodiscard]] ClaimReply send_claim(std::size_t limit, claim::Finished* settlement);
+    [[nodiscard]] ClaimReply send_claim(const Scheduler::Claim& claim, claim::Finished* settlement);
     void finish_claim(Lock& lock, const Scheduler::Claim& claim, ClaimReply reply);
     void inspect_queue(bool idle, WakeEpoch epoch);
     void warn_about_table_lock() const;

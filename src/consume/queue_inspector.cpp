@@ -13,8 +13,8 @@ namespace rowq::detail::consume {
 
 bool QueueInspector::is_empty() const {
     return claim::retry_on_schema_change(queue_, [&] {
-        return query::ask(queue_.database, queue_.statements.unfinished, queue_.inputs()).rows() ==
-               0;
+        return query::fetch(queue_.database, queue_.plan.inspection.unfinished, queue_.inputs())
+                   .rows() == 0;
     });
 }
 
@@ -30,8 +30,8 @@ void QueueInspector::report_all_invalid_ids() {
 
 // Each result row holds the total count and one rowid, which is NULL in a table without rowids.
 void QueueInspector::report_invalid_ids(const query::Inputs& inputs) {
-    if (queue_.statements.unreadable.empty()) return;
-    const auto found = query::ask(queue_.database, queue_.statements.unreadable, inputs);
+    if (!queue_.plan.inspection.invalid_ids) return;
+    const auto found = query::fetch(queue_.database, *queue_.plan.inspection.invalid_ids, inputs);
     if (found.rows() == 0) return;
     const auto count = as_integer(found.at(0, 0)).value_or(0);
     if (invalid_ids_reported_.exchange(count) >= count) return;

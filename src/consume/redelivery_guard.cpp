@@ -36,7 +36,7 @@ bool is_stuck(const Job& job, const Error& failure) {
 void RedeliveryGuard::record(const Job& job, const Error* failure) {
     const auto& outcome = job.decision().outcome;
     const bool custom_sql =
-        outcome && !queue_.statements.custom[static_cast<std::size_t>(outcome->kind())].empty();
+        outcome && queue_.plan.custom.settlements[static_cast<std::size_t>(outcome->kind())];
     if (outcome == ack() && failure == nullptr && !custom_sql && !active_) return;
 
     std::unique_lock lock(mutex_);

@@ -46,13 +46,13 @@ Listener::Listener(
     : database_(database),
       channels_(channels),
       probe_channel_(random_channel()),
-      notify_(sql::dialect_for(database.kind()).announce()),
-      read_only_(sql::dialect_for(database.kind()).read_only()),
+      notify_(sql::dialect_for(database.kind()).announce().value()),
+      read_only_(sql::dialect_for(database.kind()).read_only().value()),
       interval_(std::clamp(interval, 1'000ms, 30'000ms)),
       callbacks_(std::move(callbacks)) {
     const auto& dialect = sql::dialect_for(database.kind());
-    for (const auto& channel : channels) listen_.emplace_back(dialect.listen(channel));
-    listen_.emplace_back(dialect.listen(probe_channel_));
+    for (const auto& channel : channels) listen_.emplace_back(dialect.listen(channel).value());
+    listen_.emplace_back(dialect.listen(probe_channel_).value());
     std::unique_ptr<db::Connection> session;
     try {
         session = listen();
@@ -67,8 +67,8 @@ Listener::Listener(
 std::unique_ptr<db::Connection> Listener::listen() const {
     auto session = database_.connect_unpooled();
     std::vector<db::Call> calls;
-    for (const auto& statement : listen_) calls.push_back(statement.call({}));
-    calls.push_back(read_only_.call({}));
+    for (const auto& statement : listen_) calls.push_back(query::bind(statement, {}));
+    calls.push_back(query::bind(read_only_, {}));
     if (session->run(calls).back().rows() > 0) throw listener_on_read_only_server();
     return session;
 }
@@ -104,7 +104,7 @@ bool Listener::receive(db::Connection& session, const std::stop_token& stop) {
     probe.channel = probe_channel_;
     bool probe_received = false;
     const auto since = SteadyClock::now();
-    static_cast<void>(session.run(std::array{notify_.call(probe)}));
+    static_cast<void>(session.run(std::array{query::bind(notify_, probe)}));
     auto next_heartbeat = SteadyClock::now() + std::min(probe_timeout, 2 * interval_);
     while (!stop.stop_requested()) {
         if (wake(session.notifications())) {

@@ -3,7 +3,7 @@
 
 #include "base/event_fd.hpp"
 #include "db/database.hpp"
-#include "query/prepared.hpp"
+#include "query/bind.hpp"
 
 #include <rowq/error.hpp>
 
@@ -49,9 +49,9 @@ private:
     db::Database& database_;
     std::set<std::string> channels_;
     std::string probe_channel_; // private channel for probe notifications
-    std::vector<query::Prepared> listen_;
-    query::Prepared notify_;
-    query::Prepared read_only_;
+    std::vector<sql::Statement> listen_;
+    sql::Statement notify_;
+    sql::Statement read_only_;
     std::chrono::milliseconds interval_;
     Callbacks callbacks_;
     int reconnects_ = 0;            // since the last probe that arrived

@@ -30,7 +30,7 @@ std::string channel_of(std::string_view table) {
 
 Notifier::Notifier(db::Database& database, bool enabled)
     : database_(database),
-      statement_(enabled ? sql::dialect_for(database.kind()).announce() : sql::Statement()) {}
+      statement_(enabled ? sql::dialect_for(database.kind()).announce() : std::nullopt) {}
 
 void Notifier::finish() {
     {
@@ -42,7 +42,7 @@ void Notifier::finish() {
 }
 
 void Notifier::announce(std::string_view table, std::string_view queue) {
-    if (statement_.empty()) return;
+    if (!statement_) return;
     const std::lock_guard lock(mutex_);
     if (finished_) return;
     const bool all = queue.size() > max_queue_name || pending_.size() >= max_queues;
@@ -54,12 +54,12 @@ void Notifier::announce(std::string_view table, std::string_view queue) {
 
 std::optional<db::Call> Notifier::announcement(
     std::string_view table, std::string_view queue) const {
-    if (statement_.empty()) return std::nullopt;
+    if (!statement_) return std::nullopt;
     return call(channel_of(table), std::string(queue.size() > max_queue_name ? "" : queue));
 }
 
 db::Call Notifier::call(const std::string& channel, const std::string& queue) const {
-    return statement_.call({.group = queue, .channel = channel});
+    return query::bind(statement_.value(), {.queue = queue, .channel = channel});
 }
 
 void Notifier::run(const std::stop_token& stop) {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "db/database.hpp"
-#include "query/prepared.hpp"
+#include "query/bind.hpp"
 
 #include <condition_variable>
 #include <mutex>
@@ -48,7 +48,7 @@ private:
     void send(const Queues& queues) noexcept;
 
     db::Database& database_;
-    query::Prepared statement_;
+    std::optional<sql::Statement> statement_;
     std::mutex mutex_;
     std::condition_variable_any arrived_;
     Queues pending_;

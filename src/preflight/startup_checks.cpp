@@ -34,7 +34,7 @@ Findings StartupChecks::check_table() {
 }
 
 Findings StartupChecks::check_operation(
-    const Table& table, std::span<const NamedStatement> statements, const Clock& clock) {
+    const Table& table, std::span<const sql::NamedStatement> statements, const Clock& clock) {
     findings_.clear();
     try {
         check_statements(statements);
@@ -49,10 +49,10 @@ Findings StartupChecks::check_operation(
     return findings_;
 }
 
-// A dialect returns an empty statement for a check that does not apply to it.
-db::Result StartupChecks::read(const sql::Statement& statement) const {
-    if (statement.empty()) return {};
-    return query::ask(database_, query::Prepared(statement), {.group = request_.queue});
+// A dialect returns no statement for a check that does not apply to it.
+db::Result StartupChecks::read(const std::optional<sql::Statement>& statement) const {
+    if (!statement) return {};
+    return query::fetch(database_, *statement, {.queue = request_.queue});
 }
 
 void StartupChecks::read_catalog() try {
@@ -74,11 +74,11 @@ void StartupChecks::read_catalog() try {
 
 // Prepares each statement separately on the server, so that an error can name it. MySQL reports
 // missing privileges at this point, one per statement.
-void StartupChecks::check_statements(std::span<const NamedStatement> statements) {
+void StartupChecks::check_statements(std::span<const sql::NamedStatement> statements) {
     std::vector<std::string> denied;
     for (const auto& [name, statement] : statements) {
         try {
-            if (!statement->empty()) database_.prepare(std::array{statement->query()});
+            database_.prepare(std::array{statement->query()});
         } catch (const Error& error) {
             const auto& reason = error.server_text();
             if (error.cause() == ErrorCause::permission_denied) {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "preflight/config_checks.hpp"
-#include "query/prepared.hpp"
+#include "query/bind.hpp"
 
 #include <rowq/clock.hpp>
 
@@ -11,9 +11,6 @@
 #include <utility>
 
 namespace rowq::detail::preflight {
-
-// A statement with the name that messages use for it. Empty statements are ignored.
-using NamedStatement = std::pair<std::string_view, const query::Prepared*>;
 
 // The checks run in two steps, because statements can be generated only for a valid table. A check
 // is skipped if one that it depends on has failed. Database errors are returned as findings too.
@@ -29,12 +26,12 @@ public:
     // Step 2: statements, privileges, clock, session timeouts and indexes. `table` is the
     // description that the statements were generated from.
     [[nodiscard]] Findings check_operation(
-        const Table& table, std::span<const NamedStatement> statements, const Clock& clock);
+        const Table& table, std::span<const sql::NamedStatement> statements, const Clock& clock);
 
 private:
-    [[nodiscard]] db::Result read(const sql::Statement& statement) const;
+    [[nodiscard]] db::Result read(const std::optional<sql::Statement>& statement) const;
     void read_catalog();
-    void check_statements(std::span<const NamedStatement> statements);
+    void check_statements(std::span<const sql::NamedStatement> statements);
     void check_privileges();
     void add_missing_privileges(const std::vector<std::string>& missing);
     void check_clock(const Clock& clock);

@@ -7,13 +7,13 @@
 
 namespace rowq::detail {
 
-const query::Prepared& InsertCache::get(
+const sql::Statement& InsertCache::get(
     const sql::Dialect& dialect, const sql::InsertShape& shape, std::size_t rows) {
     const std::lock_guard lock(mutex_);
     auto& insert =
         inserts_[{shape.priority, shape.due_at, shape.headers, shape.partition_key, rows}];
-    if (insert.empty()) insert = query::Prepared(dialect.insert(table_, shape, rows));
-    return insert;
+    if (!insert) insert = dialect.insert(table_, shape, rows);
+    return *insert;
 }
 
 MultiRowInserts::MultiRowInserts(

@@ -1,7 +1,7 @@
 // Combines the jobs of one push into multi-row inserts.
 #pragma once
 
-#include "query/prepared.hpp"
+#include "query/bind.hpp"
 #include "sql/dialect.hpp"
 #include "table/description.hpp"
 
@@ -20,13 +20,14 @@ class InsertCache {
 public:
     explicit InsertCache(const Table& table) : table_(table) {}
 
-    [[nodiscard]] const query::Prepared& get(
+    [[nodiscard]] const sql::Statement& get(
         const sql::Dialect& dialect, const sql::InsertShape& shape, std::size_t rows);
 
 private:
     const Table& table_;
     std::mutex mutex_;
-    std::map<std::tuple<bool, bool, bool, bool, std::size_t>, query::Prepared> inserts_;
+    std::map<std::tuple<bool, bool, bool, bool, std::size_t>, std::optional<sql::Statement>>
+        inserts_;
 };
 
 // Merges the single-row inserts of one push into multi-row inserts.
@@ -39,7 +40,7 @@ public:
     MultiRowInserts(
         InsertCache& inserts, const sql::Dialect& dialect, const sql::InsertShape& shape);
 
-    [[nodiscard]] const query::Prepared& single_row() const noexcept { return single_row_; }
+    [[nodiscard]] const sql::Statement& single_row() const noexcept { return single_row_; }
     // Returns how many of the remaining `rows` the next insert takes: 1000, 100, 10 or 1. Fixed
     // sizes keep the number of distinct statements small.
     [[nodiscard]] std::size_t next_size(std::size_t rows) const noexcept;
@@ -54,8 +55,8 @@ private:
     InsertCache& inserts_;
     const sql::Dialect& dialect_;
     sql::InsertShape shape_;
-    const query::Prepared& single_row_;
-    std::span<const sql::Parameter> parameters_ = single_row_.statement().parameters;
+    const sql::Statement& single_row_;
+    std::span<const sql::Parameter> parameters_ = single_row_.parameters;
     std::vector<std::size_t> per_row_; // indexes of single_row()'s parameters that differ per row
 };
 

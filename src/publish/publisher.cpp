@@ -6,7 +6,7 @@
 #include "db/retrying.hpp"
 #include "notify/notifier.hpp"
 #include "publish/multi_row_inserts.hpp"
-#include "query/prepared.hpp"
+#include "query/bind.hpp"
 #include "sql/dialect.hpp"
 #include "table/description.hpp"
 
@@ -137,7 +137,7 @@ public:
         : state_(state),
           request_(request),
           inserts_(state.inserts, dialect, shape_of(request.options)) {
-        if (inserts_.next_size(request.count) > 1) id_step_ = query::Prepared(dialect.id_step());
+        if (inserts_.next_size(request.count) > 1) id_step_ = dialect.id_step();
     }
 
     [[nodiscard]] std::vector<Id> execute(db::Database& database, const State::RunTransaction& run);
@@ -150,13 +150,13 @@ private:
     // True if the insert returns the id column. Otherwise the server reports its auto-increment
     // value, which may belong to another column.
     [[nodiscard]] bool returns_ids() const noexcept {
-        return !inserts_.single_row().statement().outputs.empty();
+        return !inserts_.single_row().outputs.empty();
     }
 
     State& state_;
     const Request& request_;
     MultiRowInserts inserts_;
-    query::Prepared id_step_;
+    std::optional<sql::Statement> id_step_;
     std::int64_t step_ = 1;
     std::vector<Id> ids_;
     std::size_t streamed_ = 0; // ids passed to the sink
@@ -204,7 +204,7 @@ std::vector<db::Call> PublisherCore::Push::calls(std::size_t& next) const {
     if (request_.options.headers) written.headers = request_.options.headers->text();
     if (const auto& key = request_.options.partition_key) written.partition_key = parameter(*key);
     query::Inputs inputs;
-    inputs.group = state_.queue;
+    inputs.queue = state_.queue;
     inputs.row = &written;
     const bool first = next == 0;
     std::vector<db::Call> rows;
@@ -219,7 +219,7 @@ std::vector<db::Call> PublisherCore::Push::calls(std::size_t& next) const {
         inputs.due_at = inputs.now + request_.options.delay.value_or(std::chrono::microseconds{0});
         if (request_.options.due_at)
             inputs.due_at = *request_.options.due_at + std::chrono::microseconds(next);
-        rows.push_back(inserts_.single_row().call(inputs));
+        rows.push_back(query::bind(inserts_.single_row(), inputs));
         for (const auto& value : rows.back().parameters) bytes += size_of(value);
     }
     // If the last row took the batch over the size limit, it gets its own statement.
@@ -230,7 +230,7 @@ std::vector<db::Call> PublisherCore::Push::calls(std::size_t& next) const {
     }
     auto calls = inserts_.join(std::move(rows));
     if (large) calls.push_back(std::move(*large));
-    if (first && !id_step_.empty()) calls.insert(calls.begin(), id_step_.call({}));
+    if (first && id_step_) calls.insert(calls.begin(), query::bind(*id_step_, {}));
     if (next == request_.count && request_.notification) calls.push_back(*request_.notification);
     return calls;
 }
@@ -238,9 +238,10 @@ std::vector<db::Call> PublisherCore::Push::calls(std::size_t& next) const {
 void PublisherCore::Push::read_ids(db::Results results, std::span<const db::Call> calls) {
     for (std::size_t i = 0; i < results.size(); ++i) {
         const db::Query* const query = calls[i].query;
-        if (query == &id_step_.query()) step_ = as_integer(results[i].at(0, 0)).value_or(1);
+        const bool is_step = id_step_ && query == &id_step_->query();
+        if (is_step) step_ = as_integer(results[i].at(0, 0)).value_or(1);
         const bool notifies = request_.notification && query == request_.notification->query;
-        if (query == &id_step_.query() || notifies) continue;
+        if (is_step || notifies) continue;
         for (std::size_t row = 0; row < inserts_.rows_of(calls[i]); ++row) {
             auto id = id_of(row, calls[i], results[i]);
             if (!id)
@@ -356,7 +357,7 @@ InsertStatement PublisherCore::insert_statement(const PushOptions& options) cons
     state_->check(options);
     const auto shape = shape_of(options);
     const auto& dialect = sql::dialect_for(state_->open()->kind());
-    InsertStatement text{dialect.plain(dialect.insert(state_->table, shape, 1).text), {}};
+    InsertStatement text{dialect.plain(dialect.insert(state_->table, shape, 1).text()), {}};
     for (const auto& column : sql::written_columns(state_->table, shape))
         text.columns.emplace_back(column.name);
     return text;

@@ -2,7 +2,7 @@
 #include "query/server_clock.hpp"
 
 #include "base/value_conversions.hpp"
-#include "query/prepared.hpp"
+#include "query/bind.hpp"
 #include "sql/dialect.hpp"
 
 #include <rowq/error.hpp>
@@ -26,10 +26,10 @@ namespace {
 using std::chrono::microseconds;
 
 constexpr std::chrono::seconds interval{10};
-constexpr std::chrono::seconds max_answer{5};
+constexpr std::chrono::seconds sample_timeout{5};
 
 // Samples per measurement. The least delayed one is used, since a thread may see its response late.
-constexpr int questions = 3;
+constexpr int samples = 3;
 
 // A monotonic clock that keeps running while the machine is suspended.
 microseconds since_boot() noexcept {
@@ -40,33 +40,33 @@ microseconds since_boot() noexcept {
 
 class ServerClock final : public Clock {
 public:
-    ServerClock(const std::shared_ptr<db::Database>& database, sql::Statement question)
-        : database_(database), question_(std::move(question)) {}
+    ServerClock(const std::shared_ptr<db::Database>& database, sql::Statement statement)
+        : database_(database), statement_(std::move(statement)) {}
 
     [[nodiscard]] Timestamp now() const override {
-        if (!begun_) begin();
+        if (!started_) start();
         return Timestamp{since_boot() + boot_.load()};
     }
 
 private:
-    void begin() const;
+    void start() const;
     void measure() const;
-    void follow(const std::stop_token& stop) const;
+    void resynchronize(const std::stop_token& stop) const;
 
     std::weak_ptr<db::Database> database_; // the broker's; publishers may outlive it
-    Prepared question_;
-    mutable std::mutex beginning_;
-    mutable std::atomic<bool> begun_{false};
+    sql::Statement statement_;
+    mutable std::mutex start_mutex_;
+    mutable std::atomic<bool> started_{false};
     mutable std::atomic<microseconds> boot_{}; // this host's boot time on the server's clock
     mutable std::jthread thread_;              // declared last because it uses the other members
 };
 
-void ServerClock::begin() const {
-    const std::lock_guard lock(beginning_);
-    if (begun_) return;
+void ServerClock::start() const {
+    const std::lock_guard lock(start_mutex_);
+    if (started_) return;
     measure();
-    thread_ = std::jthread([this](const std::stop_token& stop) { follow(stop); });
-    begun_ = true;
+    thread_ = std::jthread([this](const std::stop_token& stop) { resynchronize(stop); });
+    started_ = true;
 }
 
 // The server reads its clock before the response arrives, so each sample underestimates the offset
@@ -75,10 +75,10 @@ void ServerClock::measure() const {
     const auto database = database_.lock();
     if (!database)
         throw Error(ErrorCode::closed, "cannot read the server clock: its broker was destroyed");
-    const std::array calls{question_.call({})};
+    const std::array calls{query::bind(statement_, {})};
     std::optional<microseconds> boot;
-    for (int i = 0; i < questions; ++i) {
-        const auto results = database->read(calls, {.answer = max_answer});
+    for (int i = 0; i < samples; ++i) {
+        const auto results = database->read(calls, {.answer = sample_timeout});
         const auto here = since_boot();
         const auto server = as_timestamp(results.front().at(0, 0)).value();
         boot = std::max(boot, std::optional(server.time_since_epoch() - here));
@@ -86,7 +86,7 @@ void ServerClock::measure() const {
     boot_ = *boot;
 }
 
-void ServerClock::follow(const std::stop_token& stop) const {
+void ServerClock::resynchronize(const std::stop_token& stop) const {
     std::mutex mutex;
     std::condition_variable_any never;
     std::unique_lock lock(mutex);
@@ -102,9 +102,9 @@ void ServerClock::follow(const std::stop_token& stop) const {
 } // namespace
 
 std::shared_ptr<const Clock> server_clock(const std::shared_ptr<db::Database>& database) {
-    auto question = sql::dialect_for(database->kind()).server_clock();
-    if (question.empty()) return std::make_shared<const Clock>();
-    return std::make_shared<const ServerClock>(database, std::move(question));
+    auto statement = sql::dialect_for(database->kind()).server_clock();
+    if (!statement) return std::make_shared<const Clock>();
+    return std::make_shared<const ServerClock>(database, std::move(*statement));
 }
 
 } // namespace rowq::detail::query

@@ -2,7 +2,7 @@
 #include "sql/catalog.hpp"
 
 #include "sql/custom_sql.hpp"
-#include "sql/sql_builder.hpp"
+#include "sql/text.hpp"
 
 #include <algorithm>
 #include <array>
@@ -25,7 +25,7 @@ bool flag_of(const Value& value) {
 }
 
 // Normalizes a condition for comparison: lower case, without casts, quotes, brackets or spaces.
-std::string bare(std::string_view condition) {
+std::string normalized(std::string_view condition) {
     std::string text = lower(condition);
     for (auto cast = text.find("::"); cast != std::string::npos; cast = text.find("::", cast)) {
         const auto end =
@@ -41,21 +41,21 @@ std::string bare(std::string_view condition) {
 // True if the index covers all unfinished rows. A partial index may exclude only finished ones.
 bool holds_unfinished_rows(const Table& table, const CatalogIndex& index) {
     if (index.predicate.empty()) return true;
-    const std::string condition = bare(index.predicate);
-    if (!table.condition().empty() && condition == bare(table.condition())) return true;
+    const std::string condition = normalized(index.predicate);
+    if (!table.condition().empty() && condition == normalized(table.condition())) return true;
     const auto* finished = table.find(Role::processed_at);
     if (finished == nullptr) return false;
-    return condition == bare(finished->name + " is null") ||
-           condition == bare(finished->name + " isnull");
+    return condition == normalized(finished->name + " is null") ||
+           condition == normalized(finished->name + " isnull");
 }
 
-// Returns the columns, in bare() form, that have one value in all unfinished rows: processed_at,
-// and those that a custom `where` of the form "a = 'x' AND b IS NULL AND .." fixes.
+// Returns the columns, in normalized() form, that have one value in all unfinished rows:
+// processed_at, and those that a custom `where` of the form "a = 'x' AND b IS NULL AND .." fixes.
 std::vector<std::string> fixed_columns(const Dialect& dialect, const Table& table) {
     const bool nulls = dialect.index_features().ordered_after_null;
     std::vector<std::string> fixed;
     if (nulls && table.has(Role::processed_at))
-        fixed.push_back(bare(table.column(Role::processed_at)));
+        fixed.push_back(normalized(table.column(Role::processed_at)));
     constexpr std::array<std::string_view, 5> complex{"or", "xor", "(", "case", "between"};
     std::vector<std::vector<std::string>> terms(1);
     for (const auto token : fragment_tokens(dialect, table.condition())) {
@@ -72,7 +72,7 @@ std::vector<std::string> fixed_columns(const Dialect& dialect, const Table& tabl
         const bool constant =
             value.find_first_of("'0123456789") == 0 || value == "true" || value == "false";
         if ((term[1] == "=" && constant) || (nulls && term[1] == "is" && value == "null"))
-            fixed.push_back(bare(term[0]));
+            fixed.push_back(normalized(term[0]));
     }
     return fixed;
 }
@@ -101,7 +101,7 @@ IndexChoice choose_index(
                 ++matched;
                 continue;
             }
-            if (matched > prefix || std::ranges::count(fixed, bare(column)) == 0) break;
+            if (matched > prefix || std::ranges::count(fixed, normalized(column)) == 0) break;
             ++filters;
             // A search of all groups would visit finished groups if the group column came first.
             skips = skips || (column == table.column(Role::processed_at) &&
@@ -155,10 +155,10 @@ IndexChoice choose_claim_index(const Dialect& dialect, const Table& table, const
 }
 
 IndexChoice choose_lease_index(const Dialect& dialect, const Table& table, const Catalog& catalog) {
-    const std::string leased = bare(table.column(Role::locked_until) + " is not null");
+    const std::string leased = normalized(table.column(Role::locked_until) + " is not null");
     return choose_index(
         dialect, table, catalog, {Role::locked_until}, [&](const CatalogIndex& index) {
-            return index.predicate.empty() || bare(index.predicate) == leased;
+            return index.predicate.empty() || normalized(index.predicate) == leased;
         });
 }
 

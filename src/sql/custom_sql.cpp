@@ -1,7 +1,7 @@
 // Tokenizes user-written SQL and substitutes its {name} parameters.
 #include "sql/custom_sql.hpp"
 
-#include "sql/sql_builder.hpp"
+#include "sql/text.hpp"
 
 #include <rowq/error.hpp>
 
@@ -72,7 +72,7 @@ std::size_t token_length(const Syntax& syntax, std::string_view text) {
     return std::max<std::size_t>(word, 1);
 }
 
-[[noreturn]] void refuse_name(std::string_view name, std::span<const NamedParameter> known) {
+[[noreturn]] void throw_unknown_name(std::string_view name, std::span<const NamedParameter> known) {
     std::vector<std::string> names;
     for (const auto& each : known) names.push_back("{" + std::string(each.name) + "}");
     throw Error(
@@ -122,41 +122,43 @@ std::string own_condition(const Dialect& dialect, std::string_view text) {
 
 Statement custom_statement(
     const Dialect& dialect, std::string_view text, std::span<const NamedParameter> known) {
-    Writer writer(dialect);
+    Sql writer;
     read(
         dialect, text, [&](std::string_view plain) { writer << plain; },
         [&](std::string_view name) {
             const auto found = std::ranges::find(known, name, &NamedParameter::name);
-            if (found == known.end()) refuse_name(name, known);
+            if (found == known.end()) throw_unknown_name(name, known);
             writer << found->parameter;
         });
-    return writer.done();
+    return writer.build(dialect);
 }
 
 std::string custom_lock(
-    const Dialect& dialect, std::string_view own, std::string_view lock, std::string_view servers) {
-    if (own.empty()) return std::string(servers);
+    const Dialect& dialect, std::string_view custom, std::string_view lock,
+    std::string_view builtin) {
+    if (custom.empty()) return std::string(builtin);
     std::string text("(");
     read(
-        dialect, own, [&](std::string_view plain) { text += plain; },
+        dialect, custom, [&](std::string_view plain) { text += plain; },
         [&](std::string_view name) {
-            if (name != lock_only[0].name) refuse_name(name, lock_only);
+            if (name != lock_only[0].name) throw_unknown_name(name, lock_only);
             text += lock;
         });
     return text + ")";
 }
 
-Statement custom_unlock(const Dialect& dialect, std::string_view own, std::string_view type) {
+Statement custom_unlock(const Dialect& dialect, std::string_view custom, std::string_view type) {
     const auto lock = type.empty() ? "{lock}" : "CAST({lock} AS " + std::string(type) + ")";
     return custom_statement(
-        dialect, "SELECT CASE WHEN " + custom_lock(dialect, own, lock, "") + " THEN 1 ELSE 0 END",
+        dialect,
+        "SELECT CASE WHEN " + custom_lock(dialect, custom, lock, "") + " THEN 1 ELSE 0 END",
         lock_only);
 }
 
 std::string unlock_in_claim(
-    const Dialect& dialect, std::string_view own, std::string_view builtin) {
-    if (own.empty()) return "NOT " + std::string(builtin);
-    return "CASE WHEN " + custom_lock(dialect, own, "rowq_lock", "") +
+    const Dialect& dialect, std::string_view custom, std::string_view builtin) {
+    if (custom.empty()) return "NOT " + std::string(builtin);
+    return "CASE WHEN " + custom_lock(dialect, custom, "rowq_lock", "") +
            " THEN false ELSE (SELECT rowq_lock IS NULL UNION ALL SELECT false) END";
 }
 
@@ -165,22 +167,22 @@ Statement custom_fetch(
     const std::array known{NamedParameter{"ids", Parameter::ids}};
     const std::string& id = table.column(Role::id);
     const auto* column = catalog.find(id);
-    const auto around = dialect.each_of_list(column == nullptr ? "text" : column->type);
+    const auto around = dialect.list_elements(column == nullptr ? "text" : column->type);
     std::vector<ResultColumn> columns{{dialect.quote(id), Output::id}};
     for (const auto& fetched : table.fetched())
         columns.push_back(
             {dialect.quote(fetched.name),
              fetched.role == Role::payload ? Output::payload : Output::data});
-    Writer writer(dialect);
+    Sql writer;
     writer << "SELECT " << expressions(columns) << " FROM (";
     read(
         dialect, text, [&](std::string_view plain) { writer << plain; },
         [&](std::string_view name) {
-            if (name != known[0].name) refuse_name(name, known);
+            if (name != known[0].name) throw_unknown_name(name, known);
             writer << around.first << Parameter::ids << around.second;
         });
     writer << ") AS rowq_fetched";
-    return writer.returns(outputs(columns)).done();
+    return writer.build(dialect, outputs(columns));
 }
 
 } // namespace rowq::detail::sql

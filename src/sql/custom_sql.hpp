@@ -32,18 +32,19 @@ struct NamedParameter {
 [[nodiscard]] Statement custom_statement(
     const Dialect& dialect, std::string_view text, std::span<const NamedParameter> known);
 
-// Returns the custom expression `own` with `lock` substituted for {lock}. If `own` is empty,
-// returns the built-in expression `servers`.
+// Returns the custom expression `custom` with `lock` substituted for {lock}. If `custom` is empty,
+// returns the built-in expression `builtin`.
 [[nodiscard]] std::string custom_lock(
-    const Dialect& dialect, std::string_view own, std::string_view lock, std::string_view servers);
+    const Dialect& dialect, std::string_view custom, std::string_view lock,
+    std::string_view builtin);
 [[nodiscard]] Statement custom_unlock(
-    const Dialect& dialect, std::string_view own, std::string_view type = {});
+    const Dialect& dialect, std::string_view custom, std::string_view type = {});
 
 // An expression that releases `rowq_lock` and is false. If a custom unlock does not return true,
 // the statement fails with this SQLSTATE: a subquery with two rows is a portable way to raise it.
 inline constexpr std::string_view failed_unlock_sqlstate = "21000";
 [[nodiscard]] std::string unlock_in_claim(
-    const Dialect& dialect, std::string_view own, std::string_view builtin);
+    const Dialect& dialect, std::string_view custom, std::string_view builtin);
 
 // Wraps a custom `fetch` query: expands {ids} to the id list, and selects the id and the
 // description's fetched columns from the result by name.

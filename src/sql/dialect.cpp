@@ -1,13 +1,12 @@
 // Statements that all dialects share: insert, stats, list, purge and redrive.
 #include "sql/dialect.hpp"
 
-#include "sql/sql_builder.hpp"
+#include "sql/predicates.hpp"
 
 #include <rowq/error.hpp>
 #include <rowq/table.hpp>
 
 #include <algorithm>
-#include <functional>
 #include <utility>
 
 namespace rowq::detail::sql {
@@ -45,12 +44,42 @@ std::vector<std::string> Dialect::index_advice(const Table& table, const Catalog
     return texts;
 }
 
+namespace {
+
+// An index on the queue columns and `order`, with processed_at if it cannot be partial.
+// Indexes with different definitions get different names, so that one can be added beside another.
+IndexParts index_on(
+    const TableSql& t, std::string suffix, const std::string& order, std::string predicate) {
+    std::vector<std::string> columns;
+    if (const auto* queue = t.table.queue_column()) columns.push_back(t.dialect.quote(*queue));
+    if (t.has(Role::queue)) columns.push_back(t.column(Role::queue));
+    if (t.has(Role::processed_at)) {
+        suffix += t.table.all_groups() ? "_all_pending" : "_pending";
+        if (!t.dialect.index_features().partial)
+            columns.insert(
+                columns.end() - (t.table.all_groups() ? 1 : 0), t.column(Role::processed_at));
+    }
+    columns.push_back(order);
+    return {std::move(suffix), "(" + joined(columns, ", ") + ")", std::move(predicate)};
+}
+
+} // namespace
+
+IndexParts Dialect::claim_index(const Table& table) const {
+    const TableSql t{*this, table};
+    return index_on(
+        t, table.ordered_by_key() ? "_by_key" : "_claim", t.claim_order(),
+        t.has(Role::processed_at) ? t.column(Role::processed_at) + " IS NULL" : "");
+}
+
 std::string Dialect::claim_index_ddl(const Table& table) const {
-    return index_ddl(table, SqlBuilder(*this, table).claim_index());
+    return index_ddl(table, claim_index(table));
 }
 
 std::string Dialect::in_flight_index_ddl(const Table& table) const {
-    return index_ddl(table, SqlBuilder(*this, table).in_flight_index());
+    const std::string lease = quote(table.column(Role::locked_until));
+    const char* suffix = table.ordered_by_key() ? "_key_in_flight" : "_in_flight";
+    return index_ddl(table, index_on({*this, table}, suffix, lease, lease + " IS NOT NULL"));
 }
 
 namespace {
@@ -66,7 +95,7 @@ std::optional<Parameter> written(
     switch (column.role) {
     case Role::id:
         return row_mode && !column.generated ? std::optional(Parameter::id) : std::nullopt;
-    case Role::queue: return Parameter::group;
+    case Role::queue: return Parameter::queue;
     case Role::priority: return given(shape.priority, Parameter::priority);
     case Role::retry_after: return given(shape.due_at, Parameter::due_at);
     case Role::attempt: return given(false, Parameter::attempt);
@@ -95,7 +124,7 @@ Statement Dialect::insert(const Table& table, const InsertShape& shape, std::siz
     const auto values = written_columns(table, shape);
     std::vector<std::string> columns;
     for (const auto& column : values) columns.push_back(quote(column.name));
-    Writer text(*this);
+    Sql text;
     text << "INSERT INTO " << quote_table(table.name());
     if (columns.empty())
         text << (returns_rows() ? " DEFAULT VALUES" : " () VALUES ()");
@@ -105,16 +134,13 @@ Statement Dialect::insert(const Table& table, const InsertShape& shape, std::siz
         text << (row == 0 ? "(" : ", (");
         for (std::size_t i = 0; i < values.size(); ++i) {
             if (i > 0) text << ", ";
-            if (same_in_all_rows(values[i].value))
-                text << values[i].value;
-            else
-                text.another(values[i].value);
+            text << Sql(values[i].value, same_in_all_rows(values[i].value));
         }
         text << ")";
     }
-    if (!returns_rows()) return text.done();
+    if (!returns_rows()) return text.build(*this);
     text << " RETURNING " << quote(table.column(Role::id));
-    return text.returns({Output::id}).done();
+    return text.build(*this, {Output::id});
 }
 
 namespace {
@@ -133,142 +159,85 @@ State state_named(std::string_view name) {
                                        "\": the states are due, delayed, running, done and dead");
 }
 
-// Writes SQL that classifies jobs by state. Each job is exactly one of done, running, delayed or
-// due. An unfinished job in a dead-letter queue or table is also dead.
-class States {
-public:
-    States(const Dialect& dialect, const Table& table) : dialect_(dialect), table_(table) {}
+// True if the table has the column needed to recognize the state.
+bool records_state(const TableSql& t, State state) {
+    if (state == State::done) return t.has(Role::processed_at);
+    if (state == State::running) return t.has(Role::locked_until);
+    return state != State::delayed || t.has(Role::retry_after);
+}
 
-    // True if the table has the column needed to recognize the state.
-    [[nodiscard]] bool told(State state) const {
-        switch (state) {
-        case State::done: return table_.has(Role::processed_at);
-        case State::running: return table_.has(Role::locked_until);
-        case State::delayed: return table_.has(Role::retry_after);
-        case State::due:
-        case State::dead:
-        case State::any: break;
-        }
-        return true;
+// The condition that a job is in the state; empty if all are. Each job is exactly one of done,
+// running, delayed or due. An unfinished job in a dead-letter queue or table is also dead.
+Sql in_state(const TableSql& t, State state) {
+    if (!records_state(t, state)) return "false";
+    const auto is = [&](Role role, const Sql& test) {
+        return t.has(role) ? t.column(role) + test : Sql();
+    };
+    const auto past = [&](Role role) {
+        if (!t.has(role)) return Sql();
+        return "(" + is(role, " IS NULL") + " OR " + is(role, " <= " + Parameter::now) + ")";
+    };
+    const Sql pending = is(Role::processed_at, " IS NULL"), future = " > " + Parameter::now;
+    switch (state) {
+    case State::done: return is(Role::processed_at, " IS NOT NULL");
+    case State::dead: return conjunction({pending, is(Role::queue, " = " + Parameter::queue)});
+    case State::running: return conjunction({pending, is(Role::locked_until, future)});
+    case State::delayed:
+        return conjunction({pending, past(Role::locked_until), is(Role::retry_after, future)});
+    case State::due:
+        return conjunction({pending, past(Role::locked_until), past(Role::retry_after)});
+    case State::any: break;
     }
+    return {};
+}
 
-    // Writes `glue` and the state's conditions, or nothing if all rows match. Requires told(state).
-    void conditions(Writer& text, State state, std::string_view glue) const {
-        if (state == State::any) return;
-        const auto condition = [&](Role role) -> Writer& {
-            text << glue;
-            glue = " AND ";
-            return text << dialect_.quote(table_.column(role));
-        };
-        if (table_.has(Role::processed_at))
-            condition(Role::processed_at) << (state == State::done ? " IS NOT NULL" : " IS NULL");
-        if (state == State::done) return;
-        if (state == State::dead) {
-            if (table_.has(Role::queue)) condition(Role::queue) << " = " << Parameter::group;
-            return;
-        }
-        if (state == State::running) {
-            condition(Role::locked_until) << " > " << Parameter::now;
-            return;
-        }
-        if (table_.has(Role::locked_until)) {
-            text << glue << "(" << dialect_.quote(table_.column(Role::locked_until));
-            text << " IS NULL OR " << dialect_.quote(table_.column(Role::locked_until));
-            text << " <= " << Parameter::now << ")";
-            glue = " AND ";
-        }
-        if (!table_.has(Role::retry_after)) return;
-        if (state == State::delayed) {
-            condition(Role::retry_after) << " > " << Parameter::now;
-            return;
-        }
-        const std::string instant = dialect_.quote(table_.column(Role::retry_after));
-        text << glue << "(" << instant << " IS NULL OR " << instant << " <= " << Parameter::now
-             << ")";
+// An expression for the name of a row's state.
+Sql state_of_row(const TableSql& t) {
+    Sql cases;
+    for (const char* name : {"done", "running", "delayed"}) {
+        if (records_state(t, state_named(name)))
+            cases << " WHEN " << in_state(t, state_named(name)) << " THEN " << literal(name);
     }
+    return cases.empty() ? "'due'" : "CASE" + cases + " ELSE 'due' END";
+}
 
-    // Writes an expression for the name of a row's state.
-    void name(Writer& text) const {
-        bool cases = false;
-        for (const auto& [each, name] :
-             {std::pair(State::done, "'done'"), std::pair(State::running, "'running'"),
-              std::pair(State::delayed, "'delayed'")}) {
-            if (!told(each)) continue;
-            conditions(text, each, cases ? " WHEN " : "CASE WHEN ");
-            text << " THEN " << name;
-            cases = true;
-        }
-        text << (cases ? " ELSE 'due' END" : "'due'");
-    }
-
-    // Writes the count of rows in the state, or `otherwise` if the table cannot record that state.
-    // Uses CASE because MySQL has no FILTER clause.
-    void count(Writer& text, State state, std::string_view otherwise) const {
-        if (!told(state)) {
-            text << otherwise;
-            return;
-        }
-        Writer filter(dialect_);
-        conditions(filter, state, "");
-        if (filter.done().empty()) {
-            text << "count(*)";
-            return;
-        }
-        conditions(text, state, "count(CASE WHEN ");
-        text << " THEN 1 END)";
-    }
-
-private:
-    const Dialect& dialect_;
-    const Table& table_;
-};
+// Uses CASE because MySQL has no FILTER clause.
+Sql count_in_state(const TableSql& t, State state) {
+    if (!records_state(t, state)) return state == State::running ? "NULL" : "0";
+    const Sql condition = in_state(t, state);
+    return condition.empty() ? "count(*)" : "count(CASE WHEN " + condition + " THEN 1 END)";
+}
 
 } // namespace
 
 Statement Dialect::stats(const Table& table) const {
-    const States states(*this, table);
-    Writer text(*this);
-    text << "SELECT " << (table.has(Role::queue) ? quote(table.column(Role::queue)) : "''");
-    text << ", ";
-    states.count(text, State::due, "0");
-    text << ", ";
-    states.count(text, State::delayed, "0");
-    text << ", ";
-    states.count(text, State::running, "NULL");
-    text << ", ";
-    states.count(text, State::done, "0");
-    if (table.has(Role::retry_after)) {
-        states.conditions(text, State::due, ", min(CASE WHEN ");
-        text << " THEN " << quote(table.column(Role::retry_after)) << " END)";
-    } else {
+    const TableSql t{*this, table};
+    Sql text = "SELECT " + (t.has(Role::queue) ? t.column(Role::queue) : "''");
+    for (const State state : {State::due, State::delayed, State::running, State::done})
+        text << ", " << count_in_state(t, state);
+    if (t.has(Role::retry_after))
+        text << ", min(CASE WHEN " << in_state(t, State::due) << " THEN "
+             << t.column(Role::retry_after) << " END)";
+    else
         text << ", NULL";
-    }
-    text << " FROM " << quote_table(table.name());
-    if (table.has(Role::queue)) text << " GROUP BY 1 ORDER BY 1";
-    return text.done();
+    return t.statement(
+        text + " FROM " + t.name + (t.has(Role::queue) ? " GROUP BY 1 ORDER BY 1" : ""));
 }
 
 Statement Dialect::list(const Table& table, std::string_view state) const {
-    const States states(*this, table);
-    const auto column_or_null = [&](Role role) {
-        return table.has(role) ? quote(table.column(role)) : std::string("NULL");
-    };
-    Writer text(*this);
-    text << "SELECT " << quote(table.column(Role::id)) << ", " << column_or_null(Role::queue)
-         << ", ";
+    const TableSql t{*this, table};
+    const auto column = [&](Role role) { return t.has(role) ? t.column(role) : "NULL"; };
     const State wanted = state_named(state);
-    if (wanted == State::dead)
-        text << "'dead'";
-    else
-        states.name(text);
-    text << ", " << column_or_null(Role::attempt) << ", " << column_or_null(Role::retry_after)
-         << ", " << column_or_null(Role::payload) << " FROM " << quote_table(table.name());
-    if (states.told(wanted))
-        states.conditions(text, wanted, " WHERE ");
-    else
-        text << " WHERE false";
-    text << " ORDER BY " << SqlBuilder(*this, table).claim_order() << " LIMIT " << Parameter::limit;
-    return text.done();
+    const std::vector<Sql> columns{
+        t.id,
+        column(Role::queue),
+        wanted == State::dead ? "'dead'" : state_of_row(t),
+        column(Role::attempt),
+        column(Role::retry_after),
+        column(Role::payload)};
+    return t.statement(
+        "SELECT " + separated(columns, ", ") + " FROM " + t.name + where({in_state(t, wanted)}) +
+        " ORDER BY " + t.claim_order() + " LIMIT " + Parameter::limit);
 }
 
 const Dialect& dialect_for(db::Kind kind) {
@@ -297,124 +266,76 @@ Description init_description(const InitOptions& options) {
 
 namespace {
 
-class Bulk {
-public:
-    Bulk(const Dialect& dialect, const Table& table)
-        : dialect_(dialect),
-          table_(dialect.quote_table(table.name())),
-          id_(dialect.quote(table.column(Role::id))) {}
-
-    // Builds the find and lock statements. They page by id, which is always indexed, so the table
-    // is scanned once however many rows remain. `conditions` writes each filter after " AND ".
-    [[nodiscard]] BulkStatements choose(const std::function<void(Writer&)>& conditions) const {
-        const auto find = [&](bool behind) {
-            Writer text(dialect_);
-            text << "SELECT " << id_ << " FROM " << table_ << " WHERE true";
-            if (behind) text << " AND " << id_ << " > " << Parameter::behind_id;
-            conditions(text);
-            text << " ORDER BY " << id_ << " LIMIT " << Parameter::limit;
-            return text.returns({Output::id}).done();
-        };
-        Writer lock(dialect_);
-        lock << "SELECT " << id_;
-        from_rows(lock);
-        conditions(lock);
-        lock << dialect_.bulk_words().locking;
-        return {find(false), find(true), lock.returns({Output::id}).done(), {}};
-    }
-
-    [[nodiscard]] Statement remove() const {
-        Writer text(dialect_);
-        text << "DELETE";
-        from_rows(text);
-        return text.done();
-    }
-
-    void from_rows(Writer& text) const {
-        text << " FROM " << table_;
-        where_rows(text);
-    }
-    void where_rows(Writer& text) const {
-        const auto words = dialect_.bulk_words();
-        text << " WHERE " << id_ << words.before << words.rows << words.after;
-    }
-
-private:
-    const Dialect& dialect_;
-    std::string table_;
-    std::string id_;
-};
-
-// Selects unfinished rows without an active lease: a subscription may be consuming the dead letter.
-BulkStatements choose_dead(const Dialect& dialect, const Table& table, const Bulk& bulk) {
-    return bulk.choose([&](Writer& text) {
-        SqlBuilder(dialect, table).due(text, " AND ", "", Instants::unasked);
-    });
+Sql in_bulk_batch(const TableSql& t) {
+    const auto words = t.dialect.bulk_words();
+    return Sql(t.id) + words.before + words.rows + words.after;
 }
 
-// Writes the value that a redrive resets the column to. Returns false if it keeps its value.
-bool write_new(Writer& text, Role role) {
-    if (role == Role::attempt)
-        text << "1";
-    else if (role == Role::retry_after)
-        text << Parameter::now;
-    else if (role == Role::locked_until)
-        text << "NULL";
-    else
-        return false;
-    return true;
+// Applies `changes`, which lack their WHERE clause, to the rows that meet `condition`. Pages by id,
+// which is always indexed, so the table is scanned once however many rows remain.
+BulkStatements bulk_change(
+    const TableSql& t, const Sql& condition, const std::vector<Sql>& changes) {
+    const ResultColumns id{{t.id, Output::id}};
+    const auto find = [&](const Sql& range) {
+        return t.select(
+            id, t.name + where({"true", range, condition}) + " ORDER BY " + t.id + " LIMIT " +
+                    Parameter::limit);
+    };
+    const Sql locked =
+        t.name + where({in_bulk_batch(t), condition}) + t.dialect.bulk_words().locking;
+    BulkStatements statements{
+        find(""), find(t.id + " > " + Parameter::cursor_id), t.select(id, locked), {}};
+    for (const auto& change : changes)
+        statements.change.push_back(t.statement(change + " WHERE " + in_bulk_batch(t)));
+    return statements;
+}
+
+// Rows with an active lease are left alone: a subscription may be consuming the dead letter.
+Sql is_redrivable(const TableSql& t) {
+    return conjunction({in_queue(t), is_unfinished(t), has_no_active_lease(t)});
+}
+
+// The value that a redrive gives the column.
+Sql redriven_value(Role role, const std::string& column) {
+    if (role == Role::attempt) return "1";
+    if (role == Role::retry_after) return Parameter::now;
+    return role == Role::locked_until ? "NULL" : column;
 }
 
 } // namespace
 
-BulkStatements Dialect::purge(const Table& table, bool of_group) const {
-    const Bulk bulk(*this, table);
-    auto statements = bulk.choose([&](Writer& text) {
-        text << " AND " << quote(table.column(Role::processed_at)) << " <= " << Parameter::now;
-        if (of_group)
-            text << " AND " << quote(table.column(Role::queue)) << " = " << Parameter::group;
-    });
-    statements.change.push_back(bulk.remove());
-    return statements;
+BulkStatements Dialect::purge(const Table& table, bool one_queue) const {
+    const TableSql t{*this, table};
+    const Sql old = t.column(Role::processed_at) + " <= " + Parameter::now;
+    return bulk_change(
+        t, conjunction({old, one_queue ? in_queue(t) : ""}), {"DELETE FROM " + t.name});
 }
 
 BulkStatements Dialect::redrive(const Table& table) const {
-    const Bulk bulk(*this, table);
-    auto statements = choose_dead(*this, table, bulk);
-    Writer text(*this);
-    text << "UPDATE " << quote_table(table.name()) << " SET " << quote(table.column(Role::queue))
-         << " = " << Parameter::destination;
+    const TableSql t{*this, table};
+    Sql update =
+        "UPDATE " + t.name + " SET " + t.column(Role::queue) + " = " + Parameter::destination;
     for (const Role role : {Role::attempt, Role::retry_after, Role::locked_until}) {
-        if (!table.has(role)) continue;
-        text << ", " << quote(table.column(role)) << " = ";
-        write_new(text, role);
+        if (t.has(role)) update << ", " << t.column(role) << " = " << redriven_value(role, "");
     }
-    bulk.where_rows(text);
-    statements.change.push_back(text.done());
-    return statements;
+    return bulk_change(t, is_redrivable(t), {update});
 }
 
 BulkStatements Dialect::redrive(const Table& from, const Table& to, const Catalog& columns) const {
-    const Bulk bulk(*this, from);
-    auto statements = choose_dead(*this, from, bulk);
+    const TableSql t{*this, from};
     std::vector<std::string> names;
+    std::vector<Sql> values;
     for (const auto& column : columns.columns) {
-        if (!column.computed) names.push_back(column.name);
+        if (column.computed) continue;
+        const auto described = std::ranges::find(to.columns(), column.name, &TableColumn::name);
+        const Role role = described == to.columns().end() ? Role::data : described->role;
+        names.push_back(quote(column.name));
+        values.push_back(redriven_value(role, names.back()));
     }
-    Writer text(*this);
-    text << "INSERT INTO " << quote_table(to.name());
-    std::string_view glue = " (";
-    for (const auto& name : names) text << std::exchange(glue, ", ") << quote(name);
-    text << ")" << bulk_words().keeping_ids;
-    glue = " SELECT ";
-    for (const auto& name : names) {
-        text << std::exchange(glue, ", ");
-        const auto role = std::ranges::find(to.columns(), name, &TableColumn::name);
-        if (role == to.columns().end() || !write_new(text, role->role)) text << quote(name);
-    }
-    bulk.from_rows(text);
-    statements.change = {text.done(), bulk.remove()};
-    return statements;
+    const Sql copy = "INSERT INTO " + quote_table(to.name()) + " (" + joined(names, ", ") + ")" +
+                     Sql(bulk_words().override_ids) + " SELECT " + separated(values, ", ") +
+                     " FROM " + t.name;
+    return bulk_change(t, is_redrivable(t), {copy, "DELETE FROM " + t.name});
 }
 
 } // namespace rowq::detail::sql

@@ -3,7 +3,7 @@
 
 #include "db/kind.hpp"
 #include "sql/catalog.hpp"
-#include "sql/statement.hpp"
+#include "sql/plan.hpp"
 #include "table/description.hpp"
 
 #include <rowq/value.hpp>
@@ -26,7 +26,7 @@ struct InsertShape {
 
 // True for parameters that all rows of a multi-row insert share.
 [[nodiscard]] constexpr bool same_in_all_rows(Parameter parameter) noexcept {
-    return parameter == Parameter::group || parameter == Parameter::priority ||
+    return parameter == Parameter::queue || parameter == Parameter::priority ||
            parameter == Parameter::headers || parameter == Parameter::partition_key;
 }
 
@@ -52,22 +52,22 @@ struct Version {
 };
 
 struct IndexParts {
-    std::string ending;    // appended to the table name to form the index name
+    std::string suffix;    // appended to the table name to form the index name
     std::string columns;   // "(queue, id)"
     std::string predicate; // WHERE clause, if partial indexes are supported; may be empty
 };
 
 // Database-specific SQL fragments for bulk changes by id.
-struct BulkWords {
+struct BulkSyntax {
     std::string_view before; // follows the id column
     Parameter rows;          // `ids` for a list, or `id` to run the statement once per row
     std::string_view after;
-    std::string_view locking;     // clause that locks rows and skips those already locked
-    std::string_view keeping_ids; // clause that lets an insert override a generated id
+    std::string_view locking;      // clause that locks rows and skips those already locked
+    std::string_view override_ids; // clause that lets an insert override a generated id
 };
 
 // The SQL before and after a list parameter that together mean "is not in this list".
-struct ListWords {
+struct ListSyntax {
     std::string_view before;
     std::string_view after;
 };
@@ -111,11 +111,11 @@ public:
     [[nodiscard]] virtual std::string_view lacks(Isolation) const noexcept { return {}; }
     // Selects the name of the default isolation level that the application's own transactions use.
     // Empty if that level does not matter to rowq.
-    [[nodiscard]] virtual Statement default_isolation() const { return {}; }
+    [[nodiscard]] virtual std::optional<Statement> default_isolation() const { return {}; }
 
     // Builds all statements of a subscription. `dead_letter` names a queue if the table has a queue
     // column, otherwise a table. It is empty if no dead letter is configured.
-    [[nodiscard]] virtual Statements statements(
+    [[nodiscard]] virtual QueuePlan plan(
         const Table& table, const Catalog& catalog, std::string_view dead_letter) const = 0;
 
     // Builds an insert of `rows` rows that returns their ids in order, if returns_rows(). The first
@@ -136,30 +136,34 @@ public:
         std::span<const Id> ids, std::span<const Timestamp> tokens) const = 0;
 
     // Selects the server's current time. Empty if the database uses this host's clock.
-    [[nodiscard]] virtual Statement server_clock() const = 0;
+    [[nodiscard]] virtual std::optional<Statement> server_clock() const { return {}; }
 
     // Returns a row if the server is read-only. Empty for a database without a server.
-    [[nodiscard]] virtual Statement read_only() const { return {}; }
+    [[nodiscard]] virtual std::optional<Statement> read_only() const { return {}; }
 
     // Checks deferred constraints before the commit. Empty if the dialect has no such statement.
-    [[nodiscard]] virtual Statement check_constraints() const { return {}; }
+    [[nodiscard]] virtual std::optional<Statement> check_constraints() const { return {}; }
 
     // Notifies a channel's listeners that a queue has new jobs. Empty if the database has no
     // notifications.
-    [[nodiscard]] virtual Statement announce() const { return {}; }
-    [[nodiscard]] virtual Statement listen(std::string_view /*channel*/) const { return {}; }
+    [[nodiscard]] virtual std::optional<Statement> announce() const { return {}; }
+    [[nodiscard]] virtual std::optional<Statement> listen(std::string_view /*channel*/) const {
+        return {};
+    }
 
     // Selects the name and value of each enabled timeout that would end a session while it holds a
     // row lock or advisory lock. Empty if there is nothing to check.
-    [[nodiscard]] virtual Statement time_limits(ClaimStrategy strategy) const = 0;
+    [[nodiscard]] virtual std::optional<Statement> time_limits(ClaimStrategy) const { return {}; }
 
     // The GRANT needed to look up the table in its schema. Empty if none is needed.
-    [[nodiscard]] virtual std::string grant_to_look(const Table& table) const = 0;
+    [[nodiscard]] virtual std::string grant_to_look(const Table&) const { return {}; }
 
     // Selects GRANT statements for the privileges that the subscription needs and the user lacks.
     // Empty if the dialect does not check privileges.
-    [[nodiscard]] virtual Statement missing_privileges(
-        const Table& table, const Catalog& catalog, std::string_view dead_letter) const = 0;
+    [[nodiscard]] virtual std::optional<Statement> missing_privileges(
+        const Table&, const Catalog&, std::string_view /*dead_letter*/) const {
+        return {};
+    }
 
     // Returns one message per unsuitable column, naming the column, its type and the required type.
     [[nodiscard]] virtual std::vector<std::string> type_problems(
@@ -167,7 +171,7 @@ public:
 
     // Selects one message, including the fix, for each server setting or table property that would
     // break rowq's guarantees. Empty if there is nothing to check.
-    [[nodiscard]] virtual Statement obstacles(
+    [[nodiscard]] virtual std::optional<Statement> obstacles(
         const Table&, std::string_view /*dead_letter*/) const {
         return {};
     }
@@ -211,21 +215,21 @@ public:
     // the unfinished jobs of a dead letter and labels them so. Other values throw `invalid_config`.
     [[nodiscard]] Statement list(const Table& table, std::string_view state) const;
 
-    // Deletes jobs that finished at or before Parameter::now; with `of_group`, only in the queue
-    // Parameter::group. The table must have processed_at.
-    [[nodiscard]] BulkStatements purge(const Table& table, bool of_group) const;
+    // Deletes jobs that finished at or before Parameter::now; with `one_queue`, only in the queue
+    // Parameter::queue. The table must have processed_at.
+    [[nodiscard]] BulkStatements purge(const Table& table, bool one_queue) const;
 
     // Requeues dead jobs with attempt 1, due at Parameter::now. The first overload moves them from
-    // the queue Parameter::group to Parameter::destination; the second moves them between tables.
+    // the queue Parameter::queue to Parameter::destination; the second moves them between tables.
     [[nodiscard]] BulkStatements redrive(const Table& table) const;
     [[nodiscard]] BulkStatements redrive(
         const Table& from, const Table& to, const Catalog& columns) const;
 
-    [[nodiscard]] virtual BulkWords bulk_words() const noexcept = 0;
+    [[nodiscard]] virtual BulkSyntax bulk_words() const noexcept = 0;
 
-    [[nodiscard]] virtual ListWords not_listed() const noexcept = 0;
+    [[nodiscard]] virtual ListSyntax not_listed() const noexcept = 0;
     // Like not_listed(), for a list that has the type of the id column.
-    [[nodiscard]] virtual ListWords id_not_listed() const noexcept { return not_listed(); }
+    [[nodiscard]] virtual ListSyntax id_not_listed() const noexcept { return not_listed(); }
 
     // What directly follows the placeholder of a list that is compared with a column of this type.
     [[nodiscard]] virtual std::string_view list_suffix(std::string_view) const noexcept {
@@ -233,7 +237,7 @@ public:
     }
 
     // The SQL before and after a list parameter inside "IN (..)", for an id column of this type.
-    [[nodiscard]] virtual std::pair<std::string, std::string> each_of_list(
+    [[nodiscard]] virtual std::pair<std::string, std::string> list_elements(
         std::string_view type) const = 0;
 
     // The operator that compares locked_until with a lease token.
@@ -241,7 +245,7 @@ public:
 
     // An extra condition that addresses the row locked by this transaction directly, for databases
     // where an index lookup by id causes serialization conflicts. Empty if not needed.
-    [[nodiscard]] virtual std::string_view kept_row() const noexcept { return {}; }
+    [[nodiscard]] virtual std::string_view locked_row_condition() const noexcept { return {}; }
 
     // The type name to use in a CAST to text.
     [[nodiscard]] virtual std::string_view text_type() const noexcept { return "text"; }
@@ -249,10 +253,13 @@ public:
     // True if inserts return their ids through RETURNING. Otherwise the driver reports the first
     // auto-increment id, and id_step() selects the increment between ids.
     [[nodiscard]] virtual bool returns_rows() const noexcept { return true; }
-    [[nodiscard]] virtual Statement id_step() const { return {}; }
+    [[nodiscard]] virtual std::optional<Statement> id_step() const { return {}; }
 
     // "$3" or "?3": the placeholder of the n-th parameter, counted from 1.
     [[nodiscard]] virtual std::string placeholder(std::size_t number) const = 0;
+
+protected:
+    [[nodiscard]] IndexParts claim_index(const Table& table) const;
 };
 
 // The description of the recommended table.

@@ -75,7 +75,7 @@ private:
         const detail::query::Position start{
             std::int64_t{0}, Timestamp{}, std::int64_t{idle ? 0 : finished}};
         auto inputs = queue.inputs();
-        inputs.behind = &start;
+        inputs.cursor = &start;
         inputs.locks = queue.dialect.list_of({});
         const auto& s = queue.statements;
         std::vector searches{&s.free_groups, &s.last_group, &s.due_heads};
@@ -90,7 +90,7 @@ private:
             const bool lists_groups = search == &s.due_groups || search == &s.due_heads;
             const bool walks_groups =
                 search == &s.free_groups || search == &s.last_group || search == &s.due_heads;
-            inputs.group = walks_groups ? Value{} : Value{std::string("q")};
+            inputs.queue = walks_groups ? Value{} : Value{std::string("q")};
             inputs.ids = queue.dialect.list_of(std::vector<Id>(lists_groups ? 1 : 0, "q"));
             const auto before = reads(transaction->session());
             static_cast<void>(transaction->session().run(std::array{search->call(inputs)}));

@@ -121,7 +121,7 @@ TEST_P(PlansOnPostgres, avoid_sequential_scans_after_the_table_grows) {
 TEST_P(PlansOnPostgres, do_not_scan_the_index_of_leased_jobs) {
     session().run(
         "ALTER TABLE jobs SET (autovacuum_enabled = false);"
-        "CREATE INDEX jobs_in_work ON jobs(queue, locked_until) WHERE locked_until IS NOT NULL");
+        "CREATE INDEX jobs_in_flight ON jobs(queue, locked_until) WHERE locked_until IS NOT NULL");
     const int rows = scaled(10'000);
     insert_range(session(), 1, rows);
     session().run("ANALYZE jobs");
@@ -133,7 +133,7 @@ TEST_P(PlansOnPostgres, do_not_scan_the_index_of_leased_jobs) {
     // Wait until the sessions have flushed their statistics.
     ASSERT_TRUE(eventually(
         [&] { return session().number("SELECT idx_tup_read" + of_index + "claim'") >= rows; }));
-    EXPECT_EQ(session().number("SELECT idx_scan" + of_index + "in_work'"), 0);
+    EXPECT_EQ(session().number("SELECT idx_scan" + of_index + "in_flight'"), 0);
 }
 
 }} // namespace rowq::test

@@ -27,16 +27,17 @@ protected:
     [[nodiscard]] Session& session() { return database_->session(); }
     [[nodiscard]] std::unique_ptr<Session> connect() const { return database_->connect(); }
 
-    [[nodiscard]] detail::sql::Statements statements(
-        ClaimStrategy strategy, const Roles& roles = {}) {
+    template <class Plan>
+    [[nodiscard]] Plan statements(ClaimStrategy strategy, const Roles& roles = {}) {
         const detail::Table table(detail::Access::description(describe(strategy, roles)));
-        return detail::sql::dialect_for(Server::postgres)
-            .statements(table, read_catalog(session(), Server::postgres, table), "");
+        return std::get<Plan>(detail::sql::dialect_for(Server::postgres)
+                                  .plan(table, read_catalog(session(), Server::postgres, table), "")
+                                  .claim);
     }
-    static Rows claim(Session& by, const detail::sql::Statement& statement, std::size_t limit) {
+    static Rows claim(Session& by, const detail::sql::ClaimQuery& query, std::size_t limit) {
         return execute(
-            by, Server::postgres, statement,
-            {{Parameter::group, "q"},
+            by, Server::postgres, query.from_head,
+            {{Parameter::queue, "q"},
              {Parameter::now, now},
              {Parameter::limit, std::to_string(limit)},
              {Parameter::expiry, "2026-01-01 12:00:30.000000"}});
@@ -95,14 +96,18 @@ void under_hostile_plans(Session& session, Body body) {
 }
 
 TEST_F(PostgresPlans, lease_claim_respects_limit_and_order) {
-    const auto s = statements(ClaimStrategy::lease, {.processed_at = true});
+    const auto s = statements<detail::sql::LeasePlan>(ClaimStrategy::lease, {.processed_at = true});
     fill();
     const auto order = in_order();
     const auto worker = connect();
     under_hostile_plans(*worker, [&] {
         for (const std::size_t limit : {std::size_t{1}, std::size_t{10}, std::size_t{100}}) {
             session().run("UPDATE jobs SET locked_until = NULL");
-            const auto ids = column(claim(*worker, s.claim, limit), 0);
+            const auto ids = column(
+                claim(
+                    *worker, std::get<detail::sql::LeasePlan::UpdateReturning>(s.method).claim,
+                    limit),
+                0);
             const auto end = order.begin() + static_cast<std::ptrdiff_t>(limit);
             EXPECT_EQ(ids, std::vector<std::string>(order.begin(), end));
             EXPECT_EQ(
@@ -113,7 +118,8 @@ TEST_F(PostgresPlans, lease_claim_respects_limit_and_order) {
 }
 
 TEST_F(PostgresPlans, row_lock_claims_respect_the_limit_and_do_not_overlap) {
-    const auto s = statements(ClaimStrategy::row_lock, {.processed_at = true});
+    const auto s =
+        statements<detail::sql::RowLockPlan>(ClaimStrategy::row_lock, {.processed_at = true});
     fill();
     const auto order = in_order();
     const auto first = connect(), second = connect();
@@ -130,8 +136,8 @@ TEST_F(PostgresPlans, row_lock_claims_respect_the_limit_and_do_not_overlap) {
 TEST_F(PostgresPlans, advisory_claim_locks_only_the_first_free_key) {
     for (const bool counts : {true, false}) {
         SCOPED_TRACE(counts ? "with attempt" : "without attempt");
-        const auto s =
-            statements(ClaimStrategy::advisory, {.attempt = counts, .processed_at = true});
+        const auto s = statements<detail::sql::AdvisoryPlan>(
+            ClaimStrategy::advisory, {.attempt = counts, .processed_at = true});
         fill();
         const auto order = in_order();
         const auto worker = connect(), other = connect();
@@ -155,7 +161,8 @@ TEST_F(PostgresPlans, advisory_claim_locks_only_the_first_free_key) {
 }
 
 TEST_F(PostgresPlans, no_key_is_locked_where_all_are_held) {
-    const auto s = statements(ClaimStrategy::advisory, {.processed_at = true});
+    const auto s =
+        statements<detail::sql::AdvisoryPlan>(ClaimStrategy::advisory, {.processed_at = true});
     fill();
     const auto worker = connect(), other = connect();
     other->run("SELECT pg_advisory_lock(hashtextextended('accounts-' || account, 0)) FROM jobs");
@@ -170,7 +177,7 @@ TEST_F(PostgresPlans, no_key_is_locked_where_all_are_held) {
 }
 
 TEST_F(PostgresPlans, an_empty_queue_locks_no_key) {
-    const auto s = statements(ClaimStrategy::advisory);
+    const auto s = statements<detail::sql::AdvisoryPlan>(ClaimStrategy::advisory);
     const auto rows = claim(session(), s.claim, 64);
     ASSERT_EQ(rows.size(), 1U);
     EXPECT_EQ(rows[0].at(0), "NULL");
@@ -184,8 +191,8 @@ class PostgresRaces : public PostgresPlans, public testing::WithParamInterface<b
 protected:
     // Pauses a claim, commits `change` in another session, and returns the claim's only result row.
     std::vector<std::string> claim_under(const std::string& change) {
-        const auto s =
-            statements(ClaimStrategy::advisory, {.attempt = GetParam(), .processed_at = true});
+        const auto s = statements<detail::sql::AdvisoryPlan>(
+            ClaimStrategy::advisory, {.attempt = GetParam(), .processed_at = true});
         insert_range(session(), 1, 1);
         session().run(
             "CREATE TYPE slow AS (name text);"

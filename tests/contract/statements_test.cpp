@@ -35,9 +35,9 @@ protected:
     Rows run(const sql::Statement& statement, const Arguments& arguments) {
         return execute(session(), server(), statement, arguments);
     }
-    [[nodiscard]] sql::Statements statements(
+    [[nodiscard]] sql::QueuePlan statements(
         const detail::Table& table, std::string_view dead_letter = "") {
-        return dialect().statements(table, read_catalog(session(), server(), table), dead_letter);
+        return dialect().plan(table, read_catalog(session(), server(), table), dead_letter);
     }
     // Omits schema-qualified tables on MySQL and MariaDB, where a schema is a database that all
     // tests would share.
@@ -135,6 +135,26 @@ TEST_P(StatementsTest, aliases_do_not_collide_with_user_names) {
     }
 }
 
+// The statements that claim one job, in execution order.
+std::vector<sql::Statement> claim_steps(const sql::ClaimPlan& plan) {
+    const auto steps = [](sql::ClaimQuery claim) {
+        claim.setup.push_back(claim.from_head);
+        return claim.setup;
+    };
+    if (const auto* rows = std::get_if<sql::RowLockPlan>(&plan)) return steps(rows->claim);
+    if (const auto* keys = std::get_if<sql::AdvisoryPlan>(&plan)) return steps(keys->claim);
+    if (const auto* files = std::get_if<sql::FileLockPlan>(&plan)) {
+        if (!files->count_attempts) return {files->recheck};
+        return {files->recheck, *files->count_attempts};
+    }
+    const auto& lease = std::get<sql::LeasePlan>(plan);
+    if (const auto* method = std::get_if<sql::LeasePlan::SelectUpdate>(&lease.method))
+        return {lease.candidates.value().from_head, method->update};
+    if (const auto* method = std::get_if<sql::LeasePlan::SelectUpdateRead>(&lease.method))
+        return {method->update, method->read_jobs};
+    return steps(std::get<sql::LeasePlan::UpdateReturning>(lease.method).claim);
+}
+
 TEST_P(StatementsTest, claims_count_attempts_and_return_the_previous_value) {
     create_table(database());
     session().run("ALTER TABLE jobs RENAME COLUMN attempt TO old");
@@ -148,37 +168,23 @@ TEST_P(StatementsTest, claims_count_attempts_and_return_the_previous_value) {
         session().run("INSERT INTO jobs(id, account, attempt, retry_after, payload) VALUES "
                       "(2, 'a', NULL, '2020-01-02 00:00:00.000000', 'x')");
         const auto s = statements(detail::Table(detail::Access::description(describe(strategy))));
-        const bool by_list = s.claim.empty();
-        const bool read_when_taken = !s.taken.empty();
-        const auto& claim = !by_list                           ? s.claim
-                            : read_when_taken                  ? s.taken
-                            : strategy == ClaimStrategy::lease ? s.candidates
-                                                               : s.still_due;
-        const auto at = static_cast<std::size_t>(
-            std::find(claim.outputs.begin(), claim.outputs.end(), sql::Output::attempt) -
-            claim.outputs.begin());
         std::vector<std::string> told;
         for (const char* id : {"1", "2"}) {
             const Arguments arguments{
-                {Parameter::group, "q"},
+                {Parameter::queue, "q"},
                 {Parameter::now, now},
                 {Parameter::limit, "1"},
                 {Parameter::expiry, token},
-                {Parameter::key, "accounts-a"},
                 {Parameter::id, id},
-                {Parameter::behind_priority, "0"},
+                {Parameter::cursor_priority, "0"},
                 {Parameter::ids, dialect().list_of(std::vector<Id>{std::int64_t{std::stoll(id)}})}};
-            for (const auto& statement : s.before_claim)
-                static_cast<void>(run(statement, arguments));
-            const auto take = [&] {
-                if (!s.take.empty() && s.lock_next.empty())
-                    static_cast<void>(run(s.take, arguments));
-            };
-            if (read_when_taken) take();
-            told.push_back(run(claim, arguments).at(0).at(at));
-            if (strategy == ClaimStrategy::advisory && !s.before_claim.empty())
-                session().run("DO RELEASE_ALL_LOCKS()");
-            if (!read_when_taken) take();
+            for (const auto& step : claim_steps(s.claim)) {
+                const auto rows = run(step, arguments);
+                for (std::size_t i = 0; i < step.outputs.size(); ++i) {
+                    if (step.outputs[i] == sql::Output::attempt) told.push_back(rows.at(0).at(i));
+                }
+            }
+            if (!postgres() && server() != Server::sqlite) session().run("DO RELEASE_ALL_LOCKS()");
             session().run(std::string("UPDATE jobs SET queue = 'x' WHERE id = ") + id);
         }
         EXPECT_EQ(told, (std::vector<std::string>{"7", "1"})) << "NULL counts as 1";
@@ -211,8 +217,9 @@ TEST_P(StatementsOnMysql, candidate_query_locks_only_returned_rows) {
     const auto s =
         statements(detail::Table(detail::Access::description(describe(ClaimStrategy::lease))));
     session().run("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN");
-    const auto found = run(
-        s.candidates, {{Parameter::group, "q"}, {Parameter::now, now}, {Parameter::limit, "5"}});
+    const auto found =
+        run(std::get<sql::LeasePlan>(s.claim).candidates.value().from_head,
+            {{Parameter::queue, "q"}, {Parameter::now, now}, {Parameter::limit, "5"}});
     EXPECT_EQ(found.size(), 5U);
     const auto other = database().connect();
     EXPECT_EQ(other->number("SELECT COUNT(*) FROM jobs FOR UPDATE SKIP LOCKED"), 995);
@@ -233,8 +240,8 @@ TEST_P(StatementsOnSqlite, still_due_reads_the_current_row) {
         statements(detail::Table(detail::Access::description(describe(ClaimStrategy::advisory))));
     const auto looked_at = [&] {
         return run(
-            s.still_due,
-            {{Parameter::group, "q"}, {Parameter::now, now}, {Parameter::ids, "[2,1]"}});
+            std::get<sql::FileLockPlan>(s.claim).recheck,
+            {{Parameter::queue, "q"}, {Parameter::now, now}, {Parameter::ids, "[2,1]"}});
     };
     ASSERT_EQ(looked_at().size(), 1U);
     EXPECT_EQ(looked_at().at(0).back(), "accounts-b");
@@ -268,7 +275,8 @@ TEST_P(StatementsThatTell, renew_extends_only_leases_still_held) {
         dialect().list_of(names, std::vector<Timestamp>(4, detail::parse_timestamp(token).value()));
     const std::string expiry = "2026-01-01 12:02:00.000000";
     auto renewed = run(
-        s.renew, {{Parameter::ids, ids}, {Parameter::tokens, tokens}, {Parameter::expiry, expiry}});
+        std::get<sql::LeasePlan::RenewReturning>(std::get<sql::LeasePlan>(s.claim).renewal).update,
+        {{Parameter::ids, ids}, {Parameter::tokens, tokens}, {Parameter::expiry, expiry}});
     std::sort(renewed.begin(), renewed.end());
     ASSERT_EQ(renewed.size(), 2U);
     EXPECT_EQ(renewed[0][0], "a");
@@ -292,7 +300,7 @@ TEST_P(StatementsTest, dead_letter_preserves_all_columns_except_lease_and_attemp
                 "', 'acc', 21)");
         const auto s = statements(described.table, described.dead_letter);
         const auto move = [&](const std::string& with) {
-            for (const auto& statement : s.dead_letter)
+            for (const auto& statement : s.settlement.dead_letter)
                 run(statement, {{Parameter::id, "17"}, {Parameter::token, with}});
         };
         const bool lease = described.table.strategy() == detail::ClaimStrategy::lease;
@@ -330,7 +338,7 @@ TEST_P(StatementsTest, stats_and_list_give_each_job_one_state) {
     add(6, ", processed_at", at(now) + ", " + at(now));
     add(7, ", queue", at(later) + ", 'r'");
     const Arguments arguments{
-        {Parameter::now, now}, {Parameter::limit, "10"}, {Parameter::group, "r"}};
+        {Parameter::now, now}, {Parameter::limit, "10"}, {Parameter::queue, "r"}};
     const auto ids = [&](const detail::Table& table, std::string_view state) {
         std::string text;
         for (const auto& row : run(dialect().list(table, state), arguments))

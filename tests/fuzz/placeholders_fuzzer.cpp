@@ -52,7 +52,7 @@ void check_named(Kind kind, const std::string& opaque) {
     const std::string id = dialect.placeholder(1);
     const std::string kept = opaque.starts_with("--") ? "\n" : opaque;
     require(
-        custom_statement(dialect, "x " + opaque + " {id}", known).text == "x " + kept + " " + id,
+        custom_statement(dialect, "x " + opaque + " {id}", known).text() == "x " + kept + " " + id,
         "only real named parameters are replaced");
 }
 

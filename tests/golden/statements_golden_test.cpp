@@ -34,7 +34,7 @@ protected:
     [[nodiscard]] std::string text_of(const DescribedTable& described) const {
         const auto& dialect = detail::sql::dialect_for(server());
         std::string text = "---- " + described.name + "\n\n";
-        for (const auto& [event, statement] : named_statements(dialect.statements(
+        for (const auto& [event, statement] : named_statements(dialect.plan(
                  described.table, catalog_of(server(), described), described.dead_letter)))
             text += golden_text(event, statement, mark());
         if (!described.table.ordered_by_key()) // ordering by key affects subscriptions only
@@ -69,18 +69,18 @@ TEST_P(Golden, statements) {
 TEST_P(Golden, placeholders_match_parameters) {
     const auto& dialect = detail::sql::dialect_for(server());
     for (const auto& described : tables()) {
-        auto all = named_statements(dialect.statements(
-            described.table, catalog_of(server(), described), described.dead_letter));
+        auto all = named_statements(
+            dialect.plan(described.table, catalog_of(server(), described), described.dead_letter));
         for (auto& other : other_statements(dialect, described.table))
             all.push_back(std::move(other));
         for (const auto& [event, statement] : all) {
             std::size_t used = 0;
             for (std::size_t n = 1; n <= statement.parameters.size() + 1; ++n) {
                 const std::string placeholder = dialect.placeholder(n);
-                const auto at = statement.text.find(placeholder);
+                const auto at = statement.text().find(placeholder);
                 if (at == std::string::npos) continue;
                 const auto after = at + placeholder.size();
-                if (after < statement.text.size() && std::isdigit(statement.text[after]) != 0)
+                if (after < statement.text().size() && std::isdigit(statement.text()[after]) != 0)
                     continue;
                 ++used;
             }
@@ -116,12 +116,12 @@ TEST_P(GoldenTables, ddl_and_catalog) {
         text +=
             golden_text("the indexes of " + std::string(name), dialect.catalog_indexes(table), "");
     }
-    if (const auto clock = dialect.server_clock(); !clock.empty())
-        text += golden_text("the server's clock", clock, "");
+    if (const auto clock = dialect.server_clock(); clock)
+        text += golden_text("the server's clock", *clock, "");
     for (const auto strategy : {ClaimStrategy::row_lock, ClaimStrategy::advisory}) {
         const auto limits = dialect.time_limits(strategy);
-        if (!limits.empty())
-            text += golden_text("time limits, " + std::string(to_string(strategy)), limits, "");
+        if (limits)
+            text += golden_text("time limits, " + std::string(to_string(strategy)), *limits, "");
     }
     expect_golden(std::string(to_string(server)) + "_tables.sql", text);
 }

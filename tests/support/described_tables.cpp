@@ -182,9 +182,9 @@ std::string ddl_of(Server server, const DescribedTable& described) {
 }
 
 std::string_view to_string(detail::sql::Parameter parameter) noexcept {
-    static constexpr std::array<std::string_view, 32> names{
-        "group",
+    static constexpr std::array<std::string_view, 31> names{
         "queue",
+        "subscription queue",
         "channel",
         "now",
         "limit",
@@ -195,7 +195,6 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
         "destination",
         "ids",
         "tokens",
-        "key",
         "lock",
         "locks",
         "priority",
@@ -208,9 +207,9 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
         "partition keys",
         "excluded ids",
         "skipped ids",
-        "behind priority",
-        "behind retry_after",
-        "behind id",
+        "cursor priority",
+        "cursor retry_after",
+        "cursor id",
         "lease cutoff",
         "suspect threshold",
         "released lease",
@@ -221,51 +220,16 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
 std::string_view to_string(detail::sql::Output output) noexcept {
     static constexpr std::array<std::string_view, 16> names{
         "id",       "attempt",     "token",   "headers",        "payload",       "data",
-        "lock",     "key",         "seen",    "group",          "partition key", "awaited",
+        "lock",     "key",         "seen",    "queue",          "partition key", "awaited",
         "priority", "retry_after", "version", "crashed attempt"};
     return names.at(static_cast<std::size_t>(output));
 }
 
 std::vector<std::pair<std::string, detail::sql::Statement>> named_statements(
-    const detail::sql::Statements& statements) {
+    const detail::sql::QueuePlan& plan) {
     std::vector<std::pair<std::string, sql::Statement>> named;
-    for (const auto& statement : statements.before_claim)
-        named.emplace_back("before the claim", statement);
-    for (const auto& statement : statements.lock_next)
-        named.emplace_back("lock the next row", statement);
-    const std::vector<std::pair<std::string, sql::Statement>> others{
-        {"claim", statements.claim},
-        {"claim behind a row", statements.claim_behind},
-        {"claim a found row", statements.claim_found},
-        {"candidates", statements.candidates},
-        {"candidates behind a row", statements.candidates_behind},
-        {"next priority", statements.next_priority},
-        {"still due", statements.still_due},
-        {"taken", statements.taken},
-        {"take", statements.take},
-        {"free groups", statements.free_groups},
-        {"free groups behind one", statements.free_groups_behind},
-        {"free group", statements.free_group},
-        {"last group", statements.last_group},
-        {"due heads", statements.due_heads},
-        {"ack", statements.ack},
-        {"ack many", statements.ack_many},
-        {"ack found", statements.ack_found},
-        {"retry", statements.retry},
-        {"retry_after", statements.retry_after},
-        {"give_back", statements.release},
-        {"give_back_later", statements.release_later}};
-    named.insert(named.end(), others.begin(), others.end());
-    for (const auto& statement : statements.dead_letter)
-        named.emplace_back("dead_letter", statement);
-    named.emplace_back("look", statements.look);
-    named.emplace_back("renew", statements.renew);
-    named.emplace_back("renewable", statements.renewable);
-    named.emplace_back("due groups", statements.due_groups);
-    named.emplace_back("unfinished", statements.unfinished);
-    named.emplace_back("unreadable", statements.unreadable);
-    named.emplace_back("unlock", statements.unlock);
-    std::erase_if(named, [](const auto& each) { return each.second.empty(); });
+    for (const auto& [name, statement] : sql::list_statements(plan))
+        named.emplace_back(name, *statement);
     return named;
 }
 
@@ -286,7 +250,7 @@ std::vector<std::pair<std::string, detail::sql::Statement>> bulk_statements(
     std::vector<std::pair<std::string, sql::Statement>> named;
     const auto add = [&](const std::string& event, const sql::BulkStatements& statements) {
         named.emplace_back(event + ": find", statements.find);
-        named.emplace_back(event + ": find behind a row", statements.find_behind);
+        named.emplace_back(event + ": find after a row", statements.find_after);
         named.emplace_back(event + ": lock", statements.lock);
         for (const auto& statement : statements.change)
             named.emplace_back(event + ": change", statement);

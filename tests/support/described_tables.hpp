@@ -31,7 +31,7 @@ struct DescribedTable {
 
 // Returns labelled statements in a fixed order, omitting those that the strategy does not use.
 [[nodiscard]] std::vector<std::pair<std::string, detail::sql::Statement>> named_statements(
-    const detail::sql::Statements& statements);
+    const detail::sql::QueuePlan& plan);
 
 // Returns the statements of publishers and the CLI: insert, stats and list.
 [[nodiscard]] std::vector<std::pair<std::string, detail::sql::Statement>> other_statements(

@@ -99,7 +99,7 @@ std::string golden_text(
             .append(to_string(statement.parameters[i]));
     for (std::size_t i = 0; i < statement.outputs.size(); ++i)
         comment.append(i == 0 ? " -> " : ", ").append(to_string(statement.outputs[i]));
-    return comment + "\n" + folded(statement.text) + ";\n\n";
+    return comment + "\n" + folded(statement.text()) + ";\n\n";
 }
 
 } // namespace rowq::test

@@ -73,7 +73,7 @@ void order_by_account(TestDatabase& database) {
     require_account(database);
     database.session().run(
         "CREATE INDEX jobs_by_key ON jobs(queue, account, priority, retry_after, id);"
-        "CREATE INDEX jobs_key_in_work ON jobs(queue, account, locked_until)");
+        "CREATE INDEX jobs_key_in_flight ON jobs(queue, account, locked_until)");
 }
 
 rowq::Table<void> describe(ClaimStrategy strategy, const Roles& roles, std::string_view name) {

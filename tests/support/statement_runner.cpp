@@ -24,7 +24,7 @@ void replace_all(std::string& text, const std::string& part, const std::string& 
 
 // With "?" for each placeholder, as MySQL prepares it.
 std::string unnumbered(const detail::sql::Statement& statement) {
-    std::string text = statement.text;
+    std::string text = statement.text();
     for (std::size_t n = statement.parameters.size(); n > 0; --n) {
         replace_all(text, "?" + std::to_string(n) + "...", "?");
         replace_all(text, "?" + std::to_string(n) + "(...)", "(?, ?)");
@@ -35,7 +35,7 @@ std::string unnumbered(const detail::sql::Statement& statement) {
 
 // Substitutes the arguments in reverse order, so that ?1 does not match ?12. Lists are not quoted.
 std::string filled(const detail::sql::Statement& statement, const Arguments& arguments) {
-    std::string text = statement.text;
+    std::string text = statement.text();
     for (std::size_t n = statement.parameters.size(); n > 0; --n) {
         const std::string placeholder = "?" + std::to_string(n);
         const auto parameter = statement.parameters[n - 1];
@@ -70,9 +70,9 @@ std::vector<Value> values_of(const Rows& rows, std::string_view kinds) {
 
 void prepare(Session& session, Server server, const detail::sql::Statement& statement) {
     if (server == Server::postgres)
-        session.run("DEALLOCATE ALL; PREPARE rowq_test AS " + statement.text);
+        session.run("DEALLOCATE ALL; PREPARE rowq_test AS " + statement.text());
     else if (server == Server::sqlite)
-        session.run("EXPLAIN " + statement.text);
+        session.run("EXPLAIN " + statement.text());
     else
         session.run("PREPARE rowq_test FROM " + literal(unnumbered(statement)));
 }
@@ -84,7 +84,7 @@ Rows execute(
     std::string list;
     for (const auto parameter : statement.parameters)
         list += (list.empty() ? "" : ", ") + literal_of(parameter, arguments);
-    session.run("DEALLOCATE ALL; PREPARE rowq_test AS " + statement.text);
+    session.run("DEALLOCATE ALL; PREPARE rowq_test AS " + statement.text());
     return session.rows("EXECUTE rowq_test" + (list.empty() ? "" : "(" + list + ")"));
 }
 

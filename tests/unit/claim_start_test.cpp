@@ -12,88 +12,89 @@ const ClaimCursor::Time begun{1'000s};
 Position row(std::int64_t id) { return {std::int64_t{0}, std::string("2020"), Id{id}}; }
 
 // Returns the id after which a claim starts, or 0 for the head of the queue.
-std::int64_t behind(const ClaimCursor::Start& start) {
-    return start.behind ? std::get<std::int64_t>(start.behind->id) : 0;
+std::int64_t after(const ClaimCursor::Start& start) {
+    return start.after ? std::get<std::int64_t>(start.after->id) : 0;
 }
 
 // Returns a cursor on a long queue whose latest scan from the head found row `id`.
 ClaimCursor after_finding(std::int64_t id, std::chrono::milliseconds took = 0ms) {
-    ClaimCursor starts;
-    for (int i = 0; i < ClaimCursor::few; ++i) starts.found(starts.begin(begun), row(1), begun);
-    starts.found(starts.begin(begun), row(id), begun + took);
-    return starts;
+    ClaimCursor cursor;
+    for (int i = 0; i < ClaimCursor::min_streak; ++i)
+        cursor.found(cursor.begin(begun), row(1), begun);
+    cursor.found(cursor.begin(begun), row(id), begun + took);
+    return cursor;
 }
 
 TEST(ClaimCursor, StartsAtTheHeadThenResumesAfterTheLastRow) {
-    ClaimCursor starts;
-    for (int i = 0; i <= ClaimCursor::few; ++i) {
-        const auto start = starts.begin(begun);
-        EXPECT_EQ(behind(start), 0);
-        starts.found(start, row(7), begun);
+    ClaimCursor cursor;
+    for (int i = 0; i <= ClaimCursor::min_streak; ++i) {
+        const auto start = cursor.begin(begun);
+        EXPECT_EQ(after(start), 0);
+        cursor.found(start, row(7), begun);
     }
-    const auto next = starts.begin(begun);
-    EXPECT_EQ(behind(next), 7);
-    starts.found(next, row(8), begun);
-    EXPECT_EQ(behind(starts.begin(begun)), 8);
+    const auto next = cursor.begin(begun);
+    EXPECT_EQ(after(next), 7);
+    cursor.found(next, row(8), begun);
+    EXPECT_EQ(after(cursor.begin(begun)), 8);
 }
 
 TEST(ClaimCursor, RescansTheHeadOncePerInterval) {
-    auto starts = after_finding(7);
-    EXPECT_EQ(behind(starts.begin(begun + ClaimCursor::interval - 1us)), 7);
-    const auto look = starts.begin(begun + ClaimCursor::interval);
-    EXPECT_EQ(behind(look), 0);
-    EXPECT_EQ(behind(starts.begin(begun + 10s)), 7) << "the others go on meanwhile";
-    starts.found(look, row(3), begun + 10s);
-    EXPECT_EQ(behind(starts.begin(begun + 10s)), 3);
+    auto cursor = after_finding(7);
+    EXPECT_EQ(after(cursor.begin(begun + ClaimCursor::interval - 1us)), 7);
+    const auto rescan = cursor.begin(begun + ClaimCursor::interval);
+    EXPECT_EQ(after(rescan), 0);
+    EXPECT_EQ(after(cursor.begin(begun + 10s)), 7) << "the others go on meanwhile";
+    cursor.found(rescan, row(3), begun + 10s);
+    EXPECT_EQ(after(cursor.begin(begun + 10s)), 3);
 }
 
 TEST(ClaimCursor, AFreedRowTriggersAHeadScan) {
-    auto starts = after_finding(7);
-    starts.freed();
-    const auto look = starts.begin(begun);
-    EXPECT_EQ(behind(look), 0);
-    EXPECT_EQ(behind(starts.begin(begun)), 7);
-    starts.freed();
-    starts.found(look, row(3), begun);
-    EXPECT_EQ(behind(starts.begin(begun)), 0) << "it came free when that look had passed";
+    auto cursor = after_finding(7);
+    cursor.request_rescan();
+    const auto rescan = cursor.begin(begun);
+    EXPECT_EQ(after(rescan), 0);
+    EXPECT_EQ(after(cursor.begin(begun)), 7);
+    cursor.request_rescan();
+    cursor.found(rescan, row(3), begun);
+    EXPECT_EQ(after(cursor.begin(begun)), 0) << "it came free when that look had passed";
 }
 
 TEST(ClaimCursor, AnEmptyClaimResetsTheCursor) {
-    auto starts = after_finding(7);
-    starts.ended(starts.begin(begun), begun);
-    const auto first = starts.begin(begun);
-    EXPECT_EQ(behind(first), 0);
-    EXPECT_EQ(behind(starts.begin(begun)), 0);
-    starts.found(first, row(9), begun);
-    EXPECT_EQ(behind(starts.begin(begun)), 0);
+    auto cursor = after_finding(7);
+    cursor.ended(cursor.begin(begun), begun);
+    const auto first = cursor.begin(begun);
+    EXPECT_EQ(after(first), 0);
+    EXPECT_EQ(after(cursor.begin(begun)), 0);
+    cursor.found(first, row(9), begun);
+    EXPECT_EQ(after(cursor.begin(begun)), 0);
 }
 
 TEST(ClaimCursor, StaleClaimsDoNotOverrideAHeadScan) {
-    auto starts = after_finding(7);
-    const auto slow = starts.begin(begun), empty = starts.begin(begun);
-    starts.freed();
-    const auto look = starts.begin(begun);
-    const auto beside = starts.begin(begun);
-    starts.found(look, row(3), begun);
-    starts.found(slow, row(8), begun);
-    EXPECT_EQ(behind(starts.begin(begun)), 3);
-    starts.found(beside, row(9), begun);
-    EXPECT_EQ(behind(starts.begin(begun)), 3);
-    starts.ended(empty, begun);
-    EXPECT_EQ(behind(starts.begin(begun)), 3);
+    auto cursor = after_finding(7);
+    const auto slow = cursor.begin(begun), empty = cursor.begin(begun);
+    cursor.request_rescan();
+    const auto rescan = cursor.begin(begun);
+    const auto beside = cursor.begin(begun);
+    cursor.found(rescan, row(3), begun);
+    cursor.found(slow, row(8), begun);
+    EXPECT_EQ(after(cursor.begin(begun)), 3);
+    cursor.found(beside, row(9), begun);
+    EXPECT_EQ(after(cursor.begin(begun)), 3);
+    cursor.ended(empty, begun);
+    EXPECT_EQ(after(cursor.begin(begun)), 3);
 }
 
 TEST(ClaimCursor, ASlowHeadScanDelaysTheNextOne) {
-    auto starts = after_finding(7, 50ms);
-    EXPECT_EQ(behind(starts.begin(begun + 249ms)), 7);
-    EXPECT_EQ(behind(starts.begin(begun + 250ms)), 0);
-    starts = after_finding(7, 50ms);
-    starts.freed();
-    EXPECT_EQ(behind(starts.begin(begun + 50ms)), 0) << "it is worth one that is not that long";
-    starts = after_finding(7, 200ms);
-    starts.freed();
-    EXPECT_EQ(behind(starts.begin(begun + 999ms)), 7);
-    EXPECT_EQ(behind(starts.begin(begun + 1s)), 0);
+    auto cursor = after_finding(7, 50ms);
+    EXPECT_EQ(after(cursor.begin(begun + 249ms)), 7);
+    EXPECT_EQ(after(cursor.begin(begun + 250ms)), 0);
+    cursor = after_finding(7, 50ms);
+    cursor.request_rescan();
+    EXPECT_EQ(after(cursor.begin(begun + 50ms)), 0) << "it is worth one that is not that long";
+    cursor = after_finding(7, 200ms);
+    cursor.request_rescan();
+    EXPECT_EQ(after(cursor.begin(begun + 999ms)), 7);
+    EXPECT_EQ(after(cursor.begin(begun + 1s)), 0);
 }
 
 }} // namespace rowq::detail::claim

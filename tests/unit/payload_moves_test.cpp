@@ -1,5 +1,5 @@
 // Payloads can be large, so they must be moved, never copied, between database and handler.
-#include "query/prepared.hpp"
+#include "query/bind.hpp"
 
 #include <rowq/detail/batch_handler.hpp>
 
@@ -114,8 +114,8 @@ TEST_F(PayloadMoves, a_new_row_into_its_call) {
     const query::NewRow row{.values = values};
     query::Inputs inputs;
     inputs.row = &row;
-    const query::Prepared insert({"", {sql::Parameter::payload}, {}});
-    const auto call = insert.call(inputs);
+    const sql::Statement insert("", {sql::Parameter::payload}, {});
+    const auto call = query::bind(insert, inputs);
     EXPECT_EQ(std::get<std::string>(call.parameters[0]).data(), place);
 }
 

@@ -1,6 +1,6 @@
 // Tests parameter binding. A missing value is an error rather than NULL, as is an unknown database
 // kind.
-#include "query/prepared.hpp"
+#include "query/bind.hpp"
 #include "sql/dialect.hpp"
 
 #include <rowq/error.hpp>
@@ -14,26 +14,26 @@ TEST(StatementValues, insert_parameters_require_a_row) {
     for (const auto parameter :
          {Parameter::priority, Parameter::attempt, Parameter::headers, Parameter::payload,
           Parameter::data}) {
-        const query::Prepared statement({"SELECT $1", {parameter}, {}});
-        EXPECT_THROW(static_cast<void>(statement.call({})), Error);
+        const sql::Statement statement("SELECT $1", {parameter}, {});
+        EXPECT_THROW(static_cast<void>(query::bind(statement, {})), Error);
     }
 }
 
 TEST(StatementValues, of_a_new_row_are_taken_in_their_order) {
     using sql::Parameter;
-    const query::Prepared insert(
-        {"", {Parameter::id, Parameter::group, Parameter::attempt, Parameter::data}, {}});
+    const sql::Statement insert(
+        "", {Parameter::id, Parameter::queue, Parameter::attempt, Parameter::data}, {});
     std::vector<Value> values{std::int64_t{7}, "cents"};
     const query::NewRow row{.values = values};
     query::Inputs inputs;
-    inputs.group = "mail";
+    inputs.queue = "mail";
     inputs.row = &row;
     const std::vector<Value> expected{std::int64_t{7}, "mail", std::int64_t{1}, "cents"};
-    const auto call = insert.call(inputs);
+    const auto call = query::bind(insert, inputs);
     EXPECT_EQ(std::vector<Value>(call.parameters.begin(), call.parameters.end()), expected);
 
-    const query::Prepared greedy({"", {Parameter::data, Parameter::data, Parameter::data}, {}});
-    EXPECT_THROW(static_cast<void>(greedy.call(inputs)), Error);
+    const sql::Statement greedy("", {Parameter::data, Parameter::data, Parameter::data}, {});
+    EXPECT_THROW(static_cast<void>(query::bind(greedy, inputs)), Error);
 }
 
 TEST(StatementValues, keep_their_order_however_many_they_are) {

@@ -8,7 +8,7 @@
 namespace rowq::detail::claim { namespace {
 
 void poll_all_groups(WokenGroups& groups, bool finds = false) {
-    WokenGroups::Round round(groups);
+    WokenGroups::FullScan round(groups);
     if (!finds) round.found_none();
 }
 
@@ -30,7 +30,7 @@ TEST(WokenGroups, PollsAllGroupsUntilAFullScanIsEmpty) {
 TEST(WokenGroups, AWakeUpDuringAFullScanIsKept) {
     WokenGroups groups;
     {
-        WokenGroups::Round round(groups);
+        WokenGroups::FullScan round(groups);
         groups.woken("passed already");
         round.found_none();
     }

@@ -4,7 +4,7 @@
 
 #include "base/value_conversions.hpp"
 #include "claim/in_flight_locks.hpp"
-#include "claim/session.hpp"
+#include "claim/session_claim.hpp"
 #include "claim/settle/settlement.hpp"
 #include "claim/skipped_rows.hpp"
 #include "claim/unclaimable_rows.hpp"
@@ -29,10 +29,10 @@ namespace {
 
 // Initial limit on the rows that a claim scans. The scan stops at the first free key, and this is
 // nearly always enough to get past the locked ones.
-constexpr std::int64_t first_look = 1'000;
+constexpr std::int64_t initial_scan_limit = 1'000;
 // The initial limit for servers that read all candidates before trying the first lock.
-constexpr std::int64_t min_look = 8;
-constexpr std::int64_t widest_look = 1'000'000;
+constexpr std::int64_t initial_eager_scan_limit = 8;
+constexpr std::int64_t max_scan_limit = 1'000'000;
 
 // Converts a lock returned by a claim to a number: parses it if numeric, otherwise hashes it.
 std::uint64_t number_of(std::string_view lock) {
@@ -56,43 +56,47 @@ Error failed_unlock_error() {
         "check that `unlock` releases the lock that `lock` takes"};
 }
 
-class HeldByKey final : public HeldBySession {
+class AdvisoryClaim final : public SessionClaim {
 public:
-    using HeldBySession::HeldBySession;
+    using SessionClaim::SessionClaim;
 
     InFlightLocks::Entry entry;
 };
 
 class AdvisoryClaims final : public SettledAtOnce {
 public:
-    AdvisoryClaims(const Queue& queue, DisconnectMonitor& monitor, Reports reports)
-        : queue_(queue), monitor_(monitor), reports_(std::move(reports)) {}
+    AdvisoryClaims(
+        const Queue& queue, const sql::AdvisoryPlan& plan, DisconnectMonitor& monitor,
+        Reports reports)
+        : queue_(queue), plan_(plan), monitor_(monitor), reports_(std::move(reports)) {}
 
-    Claimed claim(std::size_t n, std::stop_token stop) override;
+    Claimed claim(const ClaimRequest& request) override;
     std::optional<Claimed> settle_and_claim(Finished finished, std::stop_token stop) override;
     void settle_now(Held& held, const Settlement& settlement) override;
     void release(Held& held, bool unstarted) override;
-    void wake(std::string_view) override { cursor_.freed(); }
+    void wake(std::string_view) override { cursor_.request_rescan(); }
 
 private:
-    using Begun = SharedClaimCursor::Begun;
+    using Scan = SharedClaimCursor::Scan;
 
     [[nodiscard]] Claimed claim_on(WatchedSession session, const std::stop_token& stop);
     [[nodiscard]] Claimed claim_from(
-        Begun& begun, WatchedSession& session, std::optional<ClaimedRow> found,
+        Scan& scan, WatchedSession& session, std::optional<ClaimedRow> found,
         const std::stop_token& stop);
-    [[nodiscard]] std::optional<ClaimedRow> take_first_free(
-        const Begun& begun, db::Connection& connection, std::optional<ClaimedRow> found,
-        const std::stop_token& stop, bool& passed_over);
-    using Calls = SmallVector<db::Call, 5>;
+    [[nodiscard]] std::optional<ClaimedRow> lock_first_free(
+        const Scan& scan, db::Connection& connection, std::optional<ClaimedRow> found,
+        const std::stop_token& stop, bool& blocked);
+    [[nodiscard]] bool tries_each_key() const noexcept {
+        return std::holds_alternative<sql::AdvisoryPlan::TryEachKey>(plan_.method);
+    }
     [[nodiscard]] std::int64_t first_limit() const noexcept {
-        return queue_.statements.before_claim.empty() ? first_look : min_look;
+        return tries_each_key() ? initial_scan_limit : initial_eager_scan_limit;
     }
     [[nodiscard]] Inputs claim_inputs(std::int64_t limit);
-    void look(const Begun& begun, std::int64_t limit, Calls& calls);
+    void append_calls(const Scan& scan, std::int64_t limit, ClaimCalls& calls);
     [[nodiscard]] bool claims_in_two_steps() const { return suspects_row_ || !skipped_.empty(); }
     [[nodiscard]] bool suspect_row(const Error& error);
-    [[nodiscard]] ClaimedRow lock_then_take(
+    [[nodiscard]] ClaimedRow lock_then_count(
         db::Connection& connection, std::int64_t limit, const std::stop_token& stop);
     [[nodiscard]] Claimed claim_first(const std::stop_token& stop);
     [[nodiscard]] bool has_custom_unlock() const { return !queue_.table.key_lock().unlock.empty(); }
@@ -100,22 +104,21 @@ private:
     void close_after_failed_unlock(WatchedSession& session, const Id& id) const;
     void release_key(db::Connection& connection, const Value& lock) const;
     [[nodiscard]] ClaimedRow read(db::Result& result);
-    void count_passed_over(ClaimedRow& none, db::Connection& connection, std::int64_t limit) const;
+    void count_candidates(ClaimedRow& none, db::Connection& connection, std::int64_t limit) const;
     [[nodiscard]] db::Call unlock(const Value& lock) const;
     [[nodiscard]] db::Ran settle_on(
         db::Connection& session, const Held& held, std::span<const db::Call> settling,
         db::LockWaitObserver* lock_wait);
-    // The statements that release a job and refund its attempt.
-    [[nodiscard]] std::vector<db::Call> return_calls(const Id& id) const;
-    void finish(
+    void settle_and_unlock(
         Held& held, std::span<const db::Call> settling, Outcome::Kind kind,
         db::LockWaitObserver* lock_wait);
 
     const Queue& queue_;
+    const sql::AdvisoryPlan& plan_;
     DisconnectMonitor& monitor_;
     Reports reports_;
     std::mutex acquire_mutex_; // serializes waiting for a pooled connection
-    SharedClaimCursor cursor_{queue_};
+    SharedClaimCursor cursor_{queue_, plan_.claim.after_cursor.has_value()};
     InFlightLocks in_flight_{cursor_};
     SkippedRows skipped_{queue_, reports_.error};
     std::atomic<bool> suspects_row_{false}; // a claim failed, probably because of one row
@@ -124,7 +127,7 @@ private:
 Inputs AdvisoryClaims::claim_inputs(std::int64_t limit) {
     auto inputs = queue_.inputs();
     inputs.limit = limit;
-    if (queue_.statements.before_claim.empty()) { // otherwise the server skips locked keys itself
+    if (tries_each_key()) { // otherwise the server skips locked keys itself
         std::vector<Id> ids, locks;
         for (auto& [lock, id] : in_flight_.rows()) {
             locks.emplace_back(static_cast<std::int64_t>(lock));
@@ -137,15 +140,14 @@ Inputs AdvisoryClaims::claim_inputs(std::int64_t limit) {
 }
 
 // Appends the statements that claim one row. The last of them returns the row.
-void AdvisoryClaims::look(const Begun& begun, std::int64_t limit, Calls& calls) {
+void AdvisoryClaims::append_calls(const Scan& scan, std::int64_t limit, ClaimCalls& calls) {
     auto inputs = claim_inputs(limit);
-    inputs.behind = begun.behind() ? &*begun.behind() : nullptr;
-    for (auto& call : queue_.calls(queue_.claim_from(begun.behind()), inputs))
-        calls.push_back(std::move(call));
+    inputs.cursor = scan.after() ? &*scan.after() : nullptr;
+    append_claim(calls, plan_.claim, inputs);
 }
 
 ClaimedRow AdvisoryClaims::read(db::Result& result) {
-    auto row = read_claimed(queue_.statements.claim.statement(), result, 0);
+    auto row = read_claimed(plan_.claim.from_head, result, 0);
     for (std::string_view rest = row.awaited; !rest.empty();) {
         const auto end = std::min(rest.find(','), rest.size());
         in_flight_.await(number_of(rest.substr(0, end)));
@@ -155,9 +157,7 @@ ClaimedRow AdvisoryClaims::read(db::Result& result) {
 }
 
 db::Call AdvisoryClaims::unlock(const Value& lock) const {
-    Inputs inputs;
-    inputs.lock = lock;
-    return queue_.statements.unlock.call(inputs);
+    return query::bind(plan_.unlock, {.lock = lock});
 }
 
 void AdvisoryClaims::release_key(db::Connection& connection, const Value& lock) const {
@@ -176,74 +176,74 @@ void AdvisoryClaims::close_after_failed_unlock(WatchedSession& session, const Id
 
 // Returns true if one row may have caused the error. The next claim then identifies that row.
 bool AdvisoryClaims::suspect_row(const Error& error) {
-    if (queue_.statements.lock_next.empty() || !is_rejected_update(queue_, error)) return false;
+    if (!plan_.two_steps || !is_rejected_update(queue_, error)) return false;
     suspects_row_ = true;
     return true;
 }
 
 // A claim in two round trips, which identifies and skips rows that cannot be updated.
-ClaimedRow AdvisoryClaims::lock_then_take(
+ClaimedRow AdvisoryClaims::lock_then_count(
     db::Connection& connection, std::int64_t limit, const std::stop_token& stop) {
     while (!stop.stop_requested()) {
         auto inputs = claim_inputs(limit);
         skipped_.exclude_from(inputs);
-        Calls calls;
-        for (const auto& statement : queue_.statements.lock_next)
-            calls.push_back(statement.call(inputs));
+        ClaimCalls calls;
+        append_claim(calls, plan_.two_steps.value().lock, inputs);
         auto row = read(connection.run(calls, {.begin = true}).back());
-        Calls update;
+        ClaimCalls update;
         inputs.id = row.content.id;
-        if (row.has_id) update.push_back(queue_.statements.take.call(inputs));
-        const auto taken = connection.try_run({update, {.commit = true}});
-        if (taken.error && !is_rejected_update(queue_, *taken.error)) throw Error(*taken.error);
-        if (!taken.error && !changed_nothing(taken.results)) {
+        if (row.has_id) update.push_back(query::bind(plan_.two_steps->count_attempt, inputs));
+        const auto counted = connection.try_run({update, {.commit = true}});
+        if (counted.error && !is_rejected_update(queue_, *counted.error))
+            throw Error(*counted.error);
+        if (!counted.error && !changed_nothing(counted.results)) {
             suspects_row_ = false;
             return row;
         }
-        skipped_.add(row.content.id, taken.error);
+        skipped_.add(row.content.id, counted.error);
         release_key(connection, row.lock.value());
     }
     return {};
 }
 
-void AdvisoryClaims::count_passed_over(
+void AdvisoryClaims::count_candidates(
     ClaimedRow& none, db::Connection& connection, std::int64_t limit) const {
-    const auto& statement = queue_.statements.passed_over;
-    if (statement.empty()) return; // the claim already returned the count
+    const auto* method = std::get_if<sql::AdvisoryPlan::FilterFreeKeys>(&plan_.method);
+    if (method == nullptr) return; // the claim already returned the count
     auto inputs = queue_.inputs();
     inputs.limit = limit;
     skipped_.exclude_from(inputs);
-    auto result = connection.run(std::array{statement.call(inputs)});
-    none.seen = read_claimed(statement.statement(), result.back(), 0).seen;
+    auto result = connection.run(std::array{query::bind(method->count_candidates, inputs)});
+    none.seen = read_claimed(method->count_candidates, result.back(), 0).seen;
 }
 
 // Claims the first row whose key is free, widening the scan as needed. `found` is the result of a
 // claim that was already sent together with a settlement, if any.
-std::optional<ClaimedRow> AdvisoryClaims::take_first_free(
-    const Begun& begun, db::Connection& connection, std::optional<ClaimedRow> found,
-    const std::stop_token& stop, bool& passed_over) {
+std::optional<ClaimedRow> AdvisoryClaims::lock_first_free(
+    const Scan& scan, db::Connection& connection, std::optional<ClaimedRow> found,
+    const std::stop_token& stop, bool& blocked) {
     std::int64_t limit = first_limit();
     bool two_steps = !found && claims_in_two_steps();
     while (found || !stop.stop_requested()) {
-        if (two_steps) found = lock_then_take(connection, limit, stop);
+        if (two_steps) found = lock_then_count(connection, limit, stop);
         if (!found) {
-            Calls calls;
-            look(begun, limit, calls);
+            ClaimCalls calls;
+            append_calls(scan, limit, calls);
             found = read(connection.run(calls).back());
         }
         auto row = std::move(*std::exchange(found, std::nullopt));
         if (row.lock && row.has_id) return row;
-        if (!row.lock) count_passed_over(row, connection, limit);
+        if (!row.lock) count_candidates(row, connection, limit);
         if (row.lock) release_key(connection, *row.lock);
-        if (row.lock && !two_steps && !queue_.statements.lock_next.empty()) {
+        if (row.lock && !two_steps && plan_.two_steps) {
             two_steps = true; // a trigger ignored the update
             continue;
         }
-        if (row.lock || row.seen < limit || limit >= widest_look) {
-            passed_over = row.lock || row.seen > 0;
+        if (row.lock || row.seen < limit || limit >= max_scan_limit) {
+            blocked = row.lock || row.seen > 0;
             return std::nullopt;
         }
-        limit = std::min(limit * 8, widest_look);
+        limit = std::min(limit * 8, max_scan_limit);
     }
     return std::nullopt;
 }
@@ -267,10 +267,11 @@ Claimed AdvisoryClaims::claim_first(const std::stop_token& stop) {
 
 // Builds a batch one job at a time. Each job needs its own connection, so the batch is smaller if
 // the pool has too few to spare.
-Claimed AdvisoryClaims::claim(std::size_t n, std::stop_token stop) {
+Claimed AdvisoryClaims::claim(const ClaimRequest& request) {
+    const auto& stop = request.stop;
     auto& pool = *queue_.database.pool();
     auto claimed = claim_first(stop);
-    while (!claimed.rows.empty() && claimed.rows.size() < n && !stop.stop_requested()) {
+    while (!claimed.rows.empty() && claimed.rows.size() < request.limit && !stop.stop_requested()) {
         try {
             auto connection = pool.try_acquire_spare();
             if (!connection) break;
@@ -288,29 +289,29 @@ Claimed AdvisoryClaims::claim(std::size_t n, std::stop_token stop) {
 
 Claimed AdvisoryClaims::claim_on(WatchedSession session, const std::stop_token& stop) {
     for (;;) {
-        auto begun = cursor_.begin();
-        auto claimed = claim_from(begun, session, std::nullopt, stop);
-        if (!claimed.rows.empty() || !begun.behind() || stop.stop_requested()) return claimed;
+        auto scan = cursor_.begin();
+        auto claimed = claim_from(scan, session, std::nullopt, stop);
+        if (!claimed.rows.empty() || !scan.after() || stop.stop_requested()) return claimed;
     }
 }
 
 // If a job is claimed, moves `session` into it.
 Claimed AdvisoryClaims::claim_from(
-    Begun& begun, WatchedSession& session, std::optional<ClaimedRow> found,
+    Scan& scan, WatchedSession& session, std::optional<ClaimedRow> found,
     const std::stop_token& stop) {
     Claimed claimed;
     std::optional<ClaimedRow> row;
     try {
-        row = take_first_free(begun, *session, std::move(found), stop, claimed.blocked);
+        row = lock_first_free(scan, *session, std::move(found), stop, claimed.blocked);
     } catch (...) {
         session.discard(); // a failed statement may have left an advisory lock behind
         throw;
     }
     if (!row) return claimed;
-    begun.found(place_of(*row));
-    row->content.queue = queue_.group;
+    scan.found(position_of(*row));
+    row->content.queue = queue_.name;
     auto held =
-        std::make_unique<HeldByKey>(std::move(row->content), std::move(session), reports_.lost);
+        std::make_unique<AdvisoryClaim>(std::move(row->content), std::move(session), reports_.lost);
     bool waits = false;
     held->entry = in_flight_.enter(number_of(*row->lock), held->content.id, waits);
     held->lock = std::move(row->lock);
@@ -332,38 +333,38 @@ std::optional<Claimed> AdvisoryClaims::settle_and_claim(Finished finished, std::
         return SettledAtOnce::settle_and_claim(std::move(finished), std::move(stop));
     WatchedSession session;
     db::Ran claimed;
-    auto& held = static_cast<HeldByKey&>(*finished.held);
+    auto& held = static_cast<AdvisoryClaim&>(*finished.held);
     held.entry.leave();
-    if (kind == Outcome::Kind::retry) cursor_.freed();
-    auto begun = cursor_.begin();
-    const auto refused = failure_of([&] {
+    if (kind == Outcome::Kind::retry) cursor_.request_rescan();
+    auto scan = cursor_.begin();
+    const auto failure = failure_of([&] {
         const auto settling = settlement_calls(queue_, held.content, finished.settlement);
-        session = held.take(queue_, kind);
-        Calls next{unlock(held.lock.value())};
-        look(begun, first_limit(), next);
+        session = held.take_session(queue_, kind);
+        ClaimCalls next{unlock(held.lock.value())};
+        append_calls(scan, first_limit(), next);
         db::Ran settled;
         LockWaitWarning warning(reports_, id, event_name(kind));
         std::tie(settled, claimed) = session->run_both(
             {settling, {.begin = true, .commit = true, .lock_wait = &warning}}, {next, {}});
         check_settled(queue_, *session, settled, kind, id);
     });
-    finished.owner->settled(refused);
+    finished.owner->settled(failure);
     if (claimed.results.empty()) {
         session.discard();
-        if (refused) return std::nullopt;
+        if (failure) return std::nullopt;
         if (suspect_row(claimed.error.value())) return claim_first(stop);
         throw Error(claimed.error.value());
     }
     if (!is_unlocked(claimed.results)) {
         if (const auto row = read(claimed.results.back()); row.has_id)
-            static_cast<void>(session->try_run({return_calls(row.content.id), {}}));
+            static_cast<void>(session->try_run({release_calls(queue_, row.content), {}}));
         close_after_failed_unlock(session, id);
         return claim_first(stop);
     }
     try {
-        auto next = claim_from(begun, session, read(claimed.results.back()), stop);
-        if (!next.rows.empty() || !begun.behind()) return next;
-        begun.ended();
+        auto next = claim_from(scan, session, read(claimed.results.back()), stop);
+        if (!next.rows.empty() || !scan.after()) return next;
+        scan.ended();
         return claim_on(std::move(session), stop);
     } catch (const Error& error) {
         if (!suspect_row(error)) throw;
@@ -386,59 +387,54 @@ db::Ran AdvisoryClaims::settle_on(
     if (!session.in_transaction()) return run(settling);
     auto settled = ack_with_writes(queue_, session, settling, held.content.id, lock_wait);
     if (settled.error && settled.error->cause() == ErrorCause::conflict)
-        static_cast<void>(run(return_calls(held.content.id)));
+        static_cast<void>(run(release_calls(queue_, held.content)));
     return settled;
 }
 
-std::vector<db::Call> AdvisoryClaims::return_calls(const Id& id) const {
-    if (queue_.statements.release.empty()) return {};
-    auto inputs = queue_.inputs();
-    inputs.id = id;
-    return {queue_.statements.release.call(inputs)};
-}
-
-void AdvisoryClaims::finish(
+void AdvisoryClaims::settle_and_unlock(
     Held& held, std::span<const db::Call> settling, Outcome::Kind kind,
     db::LockWaitObserver* lock_wait) {
-    auto& holder = static_cast<HeldByKey&>(held);
-    auto session = holder.take(queue_, kind);
-    const std::array freeing{unlock(holder.lock.value())};
+    auto& holder = static_cast<AdvisoryClaim&>(held);
+    auto session = holder.take_session(queue_, kind);
+    const std::array unlocking{unlock(holder.lock.value())};
     db::Ran settled, freed;
     if (queue_.table.isolation() || session->in_transaction()) {
         settled = settle_on(*session, held, settling, lock_wait);
-        freed = session->try_run({freeing, {}});
+        freed = session->try_run({unlocking, {}});
     } else {
         std::tie(settled, freed) = session->run_both(
-            {settling, {.begin = true, .commit = true, .lock_wait = lock_wait}}, {freeing, {}});
+            {settling, {.begin = true, .commit = true, .lock_wait = lock_wait}}, {unlocking, {}});
     }
-    const auto refused =
+    const auto failure =
         failure_of([&] { check_settled(queue_, *session, settled, kind, held.content.id); });
     if (freed.error)
         session.discard();
     else if (!is_unlocked(freed.results))
         close_after_failed_unlock(session, held.content.id);
-    if (freed.error && !refused && has_custom_unlock() && reports_.error)
+    if (freed.error && !failure && has_custom_unlock() && reports_.error)
         reports_.error(queue_.located(*freed.error, held.content.id));
     holder.entry.leave();
-    if (refused) std::rethrow_exception(refused);
+    if (failure) std::rethrow_exception(failure);
 }
 
 void AdvisoryClaims::settle_now(Held& held, const Settlement& settlement) {
     LockWaitWarning warning(reports_, held.content.id, event_name(settlement.kind));
-    finish(held, settlement_calls(queue_, held.content, settlement), settlement.kind, &warning);
+    settle_and_unlock(
+        held, settlement_calls(queue_, held.content, settlement), settlement.kind, &warning);
 }
 
 void AdvisoryClaims::release(Held& held, bool unstarted) {
-    finish(
-        held, unstarted ? return_calls(held.content.id) : std::vector<db::Call>(),
+    settle_and_unlock(
+        held, unstarted ? release_calls(queue_, held.content) : SettlementCalls(),
         Outcome::Kind::retry, nullptr);
 }
 
 } // namespace
 
 std::unique_ptr<Claims> advisory_claims(
-    const Queue& queue, DisconnectMonitor& monitor, Reports reports) {
-    return std::make_unique<AdvisoryClaims>(queue, monitor, std::move(reports));
+    const Queue& queue, const sql::AdvisoryPlan& plan, DisconnectMonitor& monitor,
+    Reports reports) {
+    return std::make_unique<AdvisoryClaims>(queue, plan, monitor, std::move(reports));
 }
 
 } // namespace rowq::detail::claim

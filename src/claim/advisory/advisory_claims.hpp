@@ -6,6 +6,6 @@
 namespace rowq::detail::claim {
 
 [[nodiscard]] std::unique_ptr<Claims> advisory_claims(
-    const Queue& queue, DisconnectMonitor& monitor, Reports reports);
+    const Queue& queue, const sql::AdvisoryPlan& plan, DisconnectMonitor& monitor, Reports reports);
 
 } // namespace rowq::detail::claim

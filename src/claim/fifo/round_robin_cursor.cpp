@@ -7,53 +7,53 @@
 
 namespace rowq::detail::claim {
 
-RoundRobinCursor::Way::Way(RoundRobinCursor& round, Ask ask)
-    : round_(round), ask_(std::move(ask)), behind_(round.place()), around_(!behind_) {}
+RoundRobinCursor::Pass::Pass(RoundRobinCursor& cursor, RunCall run)
+    : cursor_(cursor), run_(std::move(run)), after_(cursor.position()), wrapped_(!after_) {}
 
-std::vector<std::string> RoundRobinCursor::Way::next(std::size_t n) {
-    const auto& statements = round_.queue_.statements;
+std::vector<std::string> RoundRobinCursor::Pass::next(std::size_t n) {
     for (;;) {
-        looked_behind_ = behind_;
-        const auto found = ask_(round_.look(behind_, n));
+        scanned_after_ = after_;
+        const auto found = run_(cursor_.scan_call(after_, n));
         std::vector<std::string> groups;
         for (const Value& value : found.values) {
-            behind_ = as_text(value).value_or("");
-            if (seen_.insert(*behind_).second) groups.push_back(*behind_);
+            after_ = as_text(value).value_or("");
+            if (seen_.insert(*after_).second) groups.push_back(*after_);
         }
         if (!groups.empty() || found.rows() > 0) return groups;
-        if (!statements.last_group.empty()) {
-            const auto last = ask_(statements.last_group.call(round_.inputs(behind_, n)));
+        if (const auto* paged = std::get_if<sql::PagedGroupScan>(&cursor_.scan_)) {
+            const auto last = run_(query::bind(paged->last_of_page, cursor_.inputs(after_, n)));
             if (last.rows() > 0) {
-                behind_ = as_text(last.at(0, 0)).value_or("");
+                after_ = as_text(last.at(0, 0)).value_or("");
                 continue;
             }
         }
-        if (std::exchange(around_, true)) return {};
-        behind_.reset();
+        if (std::exchange(wrapped_, true)) return {};
+        after_.reset();
     }
 }
 
-db::Call RoundRobinCursor::look(const Place& behind, std::size_t n) const {
-    const auto& statements = queue_.statements;
-    const bool first = !behind || statements.free_groups_behind.empty();
-    return (first ? statements.free_groups : statements.free_groups_behind).call(inputs(behind, n));
+db::Call RoundRobinCursor::scan_call(const Group& after, std::size_t n) const {
+    if (const auto* paged = std::get_if<sql::PagedGroupScan>(&scan_))
+        return query::bind(paged->page, inputs(after, n));
+    const auto& scan = std::get<sql::RecursiveGroupScan>(scan_);
+    return query::bind(after ? scan.after_group : scan.from_first, inputs(after, n));
 }
 
-Inputs RoundRobinCursor::inputs(const Place& behind, std::size_t n) const {
+Inputs RoundRobinCursor::inputs(const Group& after, std::size_t n) const {
     auto inputs = queue_.inputs();
     inputs.limit = static_cast<std::int64_t>(n);
-    inputs.group = behind ? Value{*behind} : Value{Null{}};
+    inputs.queue = after ? Value{*after} : Value{Null{}};
     return inputs;
 }
 
-void RoundRobinCursor::came_to(Place place) {
+void RoundRobinCursor::move_to(Group position) {
     const std::lock_guard lock(mutex_);
-    place_ = std::move(place);
+    position_ = std::move(position);
 }
 
-RoundRobinCursor::Place RoundRobinCursor::place() {
+RoundRobinCursor::Group RoundRobinCursor::position() {
     const std::lock_guard lock(mutex_);
-    return place_;
+    return position_;
 }
 
 } // namespace rowq::detail::claim

@@ -19,52 +19,52 @@ namespace rowq::detail::claim {
 // cannot starve the others. Thread safe.
 class RoundRobinCursor {
 public:
-    using Ask = std::function<db::Result(const db::Call&)>;
-
-    explicit RoundRobinCursor(const Queue& queue) noexcept : queue_(queue) {}
+    RoundRobinCursor(const Queue& queue, const sql::GroupScan& scan) noexcept
+        : queue_(queue), scan_(scan) {}
 
     // One claim's iteration over all groups, which wraps around once.
-    class Way {
+    class Pass {
     public:
-        Way(RoundRobinCursor& round, Ask ask);
+        Pass(RoundRobinCursor& cursor, RunCall run);
 
         // Returns up to `n` groups with a claimable head, or none when the iteration is complete.
-        // Except on SQLite, the groups are locked for the transaction in which `ask` runs.
+        // Except on SQLite, the groups are locked for the transaction in which `run` runs.
         [[nodiscard]] std::vector<std::string> next(std::size_t n);
 
         // The group after which the most recent search started.
-        [[nodiscard]] const std::optional<std::string>& looked_behind() const noexcept {
-            return looked_behind_;
+        [[nodiscard]] const std::optional<std::string>& scanned_after() const noexcept {
+            return scanned_after_;
         }
 
         // Makes the next claim start after the last group found.
-        void end_here() const { round_.came_to(*behind_); }
+        void save_position() const { cursor_.move_to(*after_); }
 
     private:
-        RoundRobinCursor& round_;
-        Ask ask_;
-        std::optional<std::string> looked_behind_;
-        std::optional<std::string> behind_;
-        bool around_; // the search has started or restarted at the first group
+        RoundRobinCursor& cursor_;
+        RunCall run_;
+        std::optional<std::string> scanned_after_;
+        std::optional<std::string> after_;
+        bool wrapped_; // the search has started or restarted at the first group
         std::set<std::string> seen_;
     };
 
-    // Returns the first statement that a new Way would execute.
-    [[nodiscard]] db::Call first_look(std::size_t n) { return look(place(), n); }
+    // Returns the first statement that a new Pass would execute.
+    [[nodiscard]] db::Call first_scan_call(std::size_t n) { return scan_call(position(), n); }
 
-    using Place = std::optional<std::string>; // start after this group; empty: at the first
+    using Group = std::optional<std::string>; // start after this group; empty: at the first
 
     // Sets where the next claim starts.
-    void came_to(Place place);
-    [[nodiscard]] Place place();
+    void move_to(Group position);
+    [[nodiscard]] Group position();
 
 private:
-    [[nodiscard]] db::Call look(const Place& behind, std::size_t n) const;
-    [[nodiscard]] Inputs inputs(const Place& behind, std::size_t n) const;
+    [[nodiscard]] db::Call scan_call(const Group& after, std::size_t n) const;
+    [[nodiscard]] Inputs inputs(const Group& after, std::size_t n) const;
 
     const Queue& queue_;
+    const sql::GroupScan& scan_;
     std::mutex mutex_;
-    Place place_;
+    Group position_;
 };
 
 } // namespace rowq::detail::claim

@@ -32,7 +32,7 @@ bool WokenGroups::more() const {
     return any_ || !names_.empty();
 }
 
-WokenGroups::Round::Round(WokenGroups& groups) : groups_(groups) {
+WokenGroups::FullScan::FullScan(WokenGroups& groups) : groups_(groups) {
     const std::lock_guard lock(groups_.mutex_);
     groups_.names_.clear();
     groups_.any_ = false;

@@ -25,14 +25,14 @@ public:
     [[nodiscard]] bool more() const;
 
     // Scope of a full scan. Unless found_none() is called, the next claim also scans all groups.
-    class Round {
+    class FullScan {
     public:
-        explicit Round(WokenGroups& groups);
-        ~Round() {
+        explicit FullScan(WokenGroups& groups);
+        ~FullScan() {
             if (!found_none_) groups_.woken("");
         }
-        Round(const Round&) = delete;
-        Round& operator=(const Round&) = delete;
+        FullScan(const FullScan&) = delete;
+        FullScan& operator=(const FullScan&) = delete;
         void found_none() noexcept { found_none_ = true; }
 
     private:

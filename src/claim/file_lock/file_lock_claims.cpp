@@ -12,10 +12,9 @@
 #include "claim/unclaimable_rows.hpp"
 #include "db/file_locks.hpp"
 #include "db/retrying.hpp"
-#include "sql/sql_builder.hpp"
+#include "sql/text.hpp"
 
 #include <algorithm>
-#include <array>
 #include <optional>
 #include <set>
 #include <span>
@@ -33,137 +32,134 @@ constexpr std::int64_t largest_page = 1'024;
 
 // Once a claim has a job, it skips at most this many rows in search of more, because thousands may
 // be waiting for one key.
-constexpr std::size_t max_passed = 100;
-
-// SQLite identifiers are case-insensitive for ASCII letters only.
-std::string lower(std::string_view name) {
-    std::string text(name);
-    for (char& c : text) {
-        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    }
-    return text;
-}
+constexpr std::size_t max_skipped_rows = 100;
 
 // Member order matters: release the file lock before notifying waiters.
-struct Holding {
+struct TrackedLock {
     InFlightLocks::Entry entry;
-    db::FileLock hold;
+    db::FileLock file;
 };
 
-class HeldByFileLock final : public DetachedClaim {
+class FileLockClaim final : public DetachedClaim {
 public:
-    HeldByFileLock(Content&& c, const Queue& queue, Holding h)
-        : DetachedClaim(std::move(c), queue), holding(std::move(h)) {}
-    Holding holding;
+    FileLockClaim(Content&& c, const Queue& queue, TrackedLock h)
+        : DetachedClaim(std::move(c), queue), lock(std::move(h)) {}
+    TrackedLock lock;
 };
 
-struct HeldCandidate {
+struct LockedCandidate {
     ClaimedRow row;
-    Holding holding;
-    bool due = false;  // still claimable after it was locked
-    bool kept = false; // the database ignored or rejected the update
+    TrackedLock lock;
+    bool due = false;         // still claimable after it was locked
+    bool unclaimable = false; // the database ignored or rejected the update
 };
-using HeldCandidates = std::vector<HeldCandidate>;
+using LockedCandidates = std::vector<LockedCandidate>;
 
 class FileLockClaims final : public Claims {
 public:
-    FileLockClaims(const Queue& queue, Settler& settler, const Reports& reports)
+    FileLockClaims(
+        const Queue& queue, const sql::FileLockPlan& plan, Settler& settler, const Reports& reports)
         : queue_(queue),
-          table_(lower(queue.table.relation())),
+          plan_(plan),
+          table_(sql::lower(queue.table.relation())),
           skipped_(queue, reports.error),
           reports_(reports),
-          outcomes_(settler, queue, reports_) {}
+          outcomes_(settler, queue, reports_) {
+        if (plan.groups) group_cursor_.emplace(queue, *plan.groups);
+    }
 
-    Claimed claim(std::size_t n, std::stop_token stop) override;
+    Claimed claim(const ClaimRequest& request) override;
     // Limited because the kernel scans all locks on the file for each lock or unlock.
     std::size_t max_prefetch() const noexcept override { return 100; }
     void settle(Finished finished, bool flush_now) override;
     void settle_batch(std::vector<Finished> batch, bool flush_now) override;
     void release(Held& held, bool unstarted) override;
-    void wake(std::string_view) override { cursor_.freed(); }
+    void wake(std::string_view) override { cursor_.request_rescan(); }
     void abandon() noexcept override { outcomes_.abandon(); }
 
 private:
-    using Ask = Candidates::Ask;
-
     using Ids = std::set<Id>;
     void claim_from(
-        SharedClaimCursor::Begun& begun, std::size_t n, const std::stop_token& stop, Ids& kept,
+        SharedClaimCursor::Scan& scan, std::size_t n, const std::stop_token& stop, Ids& unclaimable,
         Claimed& claimed);
     void claim_heads(std::size_t n, const std::stop_token& stop, Claimed& claimed);
-    [[nodiscard]] db::Result read(const db::Call& call) const;
     [[nodiscard]] std::uint64_t number_of(const ClaimedRow& candidate) const;
-    struct Wanted {
+    struct ScanLimits {
         std::size_t rows;
-        std::size_t& passed; // number of rows skipped so far
-        const Ids& kept;
+        std::size_t& skipped; // number of rows skipped so far
+        const Ids& unclaimable;
     };
-    [[nodiscard]] Position hold(
-        db::Result& page, std::size_t& row, Wanted wanted, Claimed& claimed, HeldCandidates& held);
-    [[nodiscard]] Holding hold(const ClaimedRow& candidate, bool& blocked);
-    void keep(HeldCandidates& held, SmallVector<std::unique_ptr<Held>, 1>& rows) const;
-    void take(std::span<HeldCandidate> held);
-    void take_together(std::span<HeldCandidate> held);
-    void look_again(std::span<HeldCandidate> held, const Ask& ask) const;
-    void count_attempts(std::span<HeldCandidate> held, const Ask& ask) const;
-    [[nodiscard]] bool is_counted(const ClaimedRow& row, Inputs inputs, const Ask& ask) const;
+    [[nodiscard]] Position lock_page(
+        db::Result& page, std::size_t& row, ScanLimits limits, Claimed& claimed,
+        LockedCandidates& held);
+    [[nodiscard]] TrackedLock try_lock(const ClaimedRow& candidate, bool& blocked);
+    void collect_due(LockedCandidates& held, SmallVector<std::unique_ptr<Held>, 1>& rows) const;
+    void claim_locked(std::span<LockedCandidate> held);
+    void claim_together(std::span<LockedCandidate> held);
+    void recheck(std::span<LockedCandidate> held, const RunCall& run) const;
+    void count_attempts(std::span<LockedCandidate> held, const RunCall& run) const;
+    [[nodiscard]] bool is_counted(const ClaimedRow& row, Inputs inputs, const RunCall& run) const;
 
     const Queue& queue_;
+    const sql::FileLockPlan& plan_;
+    const RunCall read_ = [this](const db::Call& call) {
+        return std::move(queue_.database.read({&call, 1}).front());
+    };
     std::string table_; // lower-cased, so that all spellings share the same locks
-    SharedClaimCursor cursor_{queue_};
-    RoundRobinCursor round_{queue_};
+    SharedClaimCursor cursor_{queue_, plan_.candidates.after_cursor.has_value()};
+    std::optional<RoundRobinCursor> group_cursor_; // for subscriptions to all FIFO groups
     InFlightLocks in_flight_{cursor_};
     SkippedRows skipped_;
     const Reports reports_;
     Settler::SettleQueue outcomes_; // declared last: pending outcomes refer to in_flight_
 };
 
-Claimed FileLockClaims::claim(std::size_t n, std::stop_token stop) {
-    if (queue_.table.all_groups()) {
+Claimed FileLockClaims::claim(const ClaimRequest& request) {
+    const auto& stop = request.stop;
+    if (group_cursor_) {
         Claimed claimed;
-        claim_heads(n, stop, claimed);
+        claim_heads(request.limit, stop, claimed);
         return claimed;
     }
     const auto skipped = skipped_.ids();
     // Unclaimable rows are not locked, so that later jobs with the same key can run.
-    Ids kept(skipped.begin(), skipped.end());
+    Ids unclaimable(skipped.begin(), skipped.end());
     for (;;) {
         Claimed claimed;
-        auto begun = cursor_.begin();
+        auto scan = cursor_.begin();
         try {
-            claim_from(begun, n, stop, kept, claimed);
+            claim_from(scan, request.limit, stop, unclaimable, claimed);
         } catch (const Error&) {
             // Keep the jobs claimed so far. The next claim reports the error if it persists.
             if (claimed.rows.empty()) throw;
         }
-        claimed.full = claimed.full || begun.behind();
+        claimed.full = claimed.full || scan.after();
         if (!claimed.rows.empty() || !claimed.full || stop.stop_requested()) return claimed;
     }
 }
 
 // Scans from the cursor. Sets `claimed.full` if it stops before the end of the queue.
 void FileLockClaims::claim_from(
-    SharedClaimCursor::Begun& begun, std::size_t n, const std::stop_token& stop, Ids& kept,
+    SharedClaimCursor::Scan& scan, std::size_t n, const std::stop_token& stop, Ids& unclaimable,
     Claimed& claimed) {
-    Candidates candidates(
-        queue_, [&](const db::Call& call) { return read(call); }, begun.behind());
+    Candidates candidates(queue_, plan_.candidates, read_, scan.after());
     const auto freed = in_flight_.freed();
-    std::size_t passed = 0;
+    std::size_t skipped = 0;
     for (auto size = std::clamp(static_cast<std::int64_t>(n), smallest_page, largest_page);
          !stop.stop_requested(); size = std::min(size * 4, largest_page)) {
         auto page = candidates.next(size);
         if (page.rows() == 0) return;
         for (std::size_t row = 0; row < page.rows();) {
             const auto reached = SharedClaimCursor::Time::clock::now();
-            HeldCandidates held;
-            auto last = hold(page, row, {n, passed, kept}, claimed, held);
-            take(held);
+            LockedCandidates held;
+            auto last = lock_page(page, row, {n, skipped, unclaimable}, claimed, held);
+            claim_locked(held);
             for (const auto& candidate : held) {
-                if (candidate.kept) kept.insert(candidate.row.content.id);
+                if (candidate.unclaimable) unclaimable.insert(candidate.row.content.id);
             }
-            keep(held, claimed.rows);
-            claimed.full = claimed.rows.size() == n || passed >= max_passed;
-            if (claimed.full) return begun.found(std::move(last), reached);
+            collect_due(held, claimed.rows);
+            claimed.full = claimed.rows.size() == n || skipped >= max_skipped_rows;
+            if (claimed.full) return scan.found(std::move(last), reached);
         }
         // Restart if a skipped key was released: its next job precedes the rest of this scan.
         claimed.full = claimed.rows.empty() && in_flight_.freed() != freed;
@@ -174,63 +170,62 @@ void FileLockClaims::claim_from(
 // For subscriptions to all FIFO groups: locks each group with a due head, then rechecks the head.
 // The table does not show which jobs are in flight, so busy groups are detected by their locks.
 void FileLockClaims::claim_heads(std::size_t n, const std::stop_token& stop, Claimed& claimed) {
-    RoundRobinCursor::Way way(round_, [&](const db::Call& call) { return read(call); });
+    RoundRobinCursor::Pass pass(*group_cursor_, read_);
     while (claimed.rows.size() < n && !stop.stop_requested()) {
-        const auto groups = way.next(n - claimed.rows.size());
+        const auto groups = pass.next(n - claimed.rows.size());
         if (groups.empty()) return;
-        HeldCandidates held;
+        LockedCandidates held;
         auto inputs = queue_.inputs();
         for (const auto& group : groups) {
-            inputs.group = group;
-            auto found = read(queue_.statements.candidates.call(inputs));
+            inputs.queue = group;
+            auto found = read_(query::bind(plan_.candidates.from_head, inputs));
             if (found.rows() == 0) continue;
-            auto candidate = read_claimed(queue_.statements.candidates.statement(), found, 0);
-            auto holding = hold(candidate, claimed.blocked);
-            if (holding.hold) held.push_back({std::move(candidate), std::move(holding)});
+            auto candidate = read_claimed(plan_.candidates.from_head, found, 0);
+            auto lock = try_lock(candidate, claimed.blocked);
+            if (lock.file) held.push_back({std::move(candidate), std::move(lock)});
         }
-        take(held);
-        keep(held, claimed.rows);
-        way.end_here();
+        claim_locked(held);
+        collect_due(held, claimed.rows);
+        pass.save_position();
     }
     claimed.full = true;
 }
 
 // Locks candidates from `page`, starting at `row`, until it has enough or has skipped `max_passed`
 // rows. Returns the position of the last row examined.
-Position FileLockClaims::hold(
-    db::Result& page, std::size_t& row, Wanted wanted, Claimed& claimed, HeldCandidates& held) {
-    const auto& statement = queue_.statements.candidates.statement();
+Position FileLockClaims::lock_page(
+    db::Result& page, std::size_t& row, ScanLimits limits, Claimed& claimed,
+    LockedCandidates& held) {
+    const auto& statement = plan_.candidates.from_head;
     const std::size_t before = claimed.rows.size();
-    held.reserve(std::min(page.rows() - row, wanted.rows - before));
+    held.reserve(std::min(page.rows() - row, limits.rows - before));
     ClaimedRow last;
     bool last_is_held = false;
-    while (row < page.rows() && before + held.size() < wanted.rows && wanted.passed < max_passed) {
+    while (row < page.rows() && before + held.size() < limits.rows &&
+           limits.skipped < max_skipped_rows) {
         auto candidate = read_claimed(statement, page, row++);
-        auto holding = wanted.kept.contains(candidate.content.id)
-                           ? Holding{}
-                           : hold(candidate, claimed.blocked);
-        last_is_held = bool(holding.hold);
+        auto lock = limits.unclaimable.contains(candidate.content.id)
+                        ? TrackedLock{}
+                        : try_lock(candidate, claimed.blocked);
+        last_is_held = bool(lock.file);
         if (last_is_held) {
-            held.push_back({std::move(candidate), std::move(holding)});
+            held.push_back({std::move(candidate), std::move(lock)});
         } else {
             last = std::move(candidate);
-            if (before + held.size() > 0) ++wanted.passed;
+            if (before + held.size() > 0) ++limits.skipped;
         }
     }
-    return place_of(last_is_held ? held.back().row : last);
+    return position_of(last_is_held ? held.back().row : last);
 }
 
-void FileLockClaims::keep(HeldCandidates& held, SmallVector<std::unique_ptr<Held>, 1>& rows) const {
-    for (auto& [row, holding, due, kept] : held) {
+void FileLockClaims::collect_due(
+    LockedCandidates& held, SmallVector<std::unique_ptr<Held>, 1>& rows) const {
+    for (auto& [row, lock, due, unclaimable] : held) {
         if (!due) continue;
-        if (!queue_.group.empty()) row.content.queue = queue_.group;
+        if (!queue_.name.empty()) row.content.queue = queue_.name;
         rows.push_back(
-            std::make_unique<HeldByFileLock>(std::move(row.content), queue_, std::move(holding)));
+            std::make_unique<FileLockClaim>(std::move(row.content), queue_, std::move(lock)));
     }
-}
-
-db::Result FileLockClaims::read(const db::Call& call) const {
-    return std::move(queue_.database.read(std::span(&call, 1)).front());
 }
 
 // Lower-cases a group name and trims trailing spaces, so that names that a collation treats as
@@ -245,90 +240,87 @@ std::uint64_t FileLockClaims::number_of(const ClaimedRow& candidate) const {
         return lock_number({"key:", candidate.key});
     if (queue_.table.ordered_by_key())
         return lock_number(
-            {"key:", table_, "\n", folded(queue_.group), "\n",
+            {"key:", table_, "\n", folded(queue_.name), "\n",
              folded(candidate.content.partition_key.value_or(""))});
     if (queue_.table.fifo()) {
-        const auto& group = queue_.group.empty() ? candidate.content.queue : queue_.group;
+        const auto& group = queue_.name.empty() ? candidate.content.queue : queue_.name;
         return lock_number({"group:", table_, "\n", folded(group)});
     }
     return lock_number({"row:", table_, "\n", rowq::to_string(candidate.content.id)});
 }
 
 // Tries to lock the candidate. The result has no lock if it is already taken.
-Holding FileLockClaims::hold(const ClaimedRow& candidate, bool& blocked) {
+TrackedLock FileLockClaims::try_lock(const ClaimedRow& candidate, bool& blocked) {
     const std::uint64_t number = number_of(candidate);
     bool waits = false;
-    Holding holding{in_flight_.enter(number, candidate.content.id, waits), {}};
+    TrackedLock lock{in_flight_.enter(number, candidate.content.id, waits), {}};
     blocked |= waits;
-    if (!holding.entry) return {};
-    auto hold = queue_.database.file_locks()->try_lock(number);
-    blocked |= !hold;
-    if (hold) holding.hold = std::move(*hold);
-    return holding;
+    if (!lock.entry) return {};
+    auto file = queue_.database.file_locks()->try_lock(number);
+    blocked |= !file;
+    if (file) lock.file = std::move(*file);
+    return lock;
 }
 
 // If the database rejects the update, bisects the rows to find and skip those at fault.
-void FileLockClaims::take(std::span<HeldCandidate> held) {
+void FileLockClaims::claim_locked(std::span<LockedCandidate> held) {
     try {
-        return take_together(held);
+        return claim_together(held);
     } catch (const Error& error) {
-        if (queue_.statements.take.empty() || !is_rejected_update(queue_, error)) throw;
+        if (!plan_.count_attempts || !is_rejected_update(queue_, error)) throw;
         if (held.size() == 1) {
             held[0].due = false;
-            held[0].kept = true;
+            held[0].unclaimable = true;
             return skipped_.add(held[0].row.content.id, error);
         }
     }
-    take(held.first(held.size() / 2));
-    take(held.subspan(held.size() / 2));
+    claim_locked(held.first(held.size() / 2));
+    claim_locked(held.subspan(held.size() / 2));
 }
 
-void FileLockClaims::take_together(std::span<HeldCandidate> held) {
+void FileLockClaims::claim_together(std::span<LockedCandidate> held) {
     if (held.empty()) return;
-    if (queue_.statements.take.empty())
-        return look_again(held, [&](const db::Call& call) { return read(call); });
+    if (!plan_.count_attempts) return recheck(held, read_);
     db::retrying(queue_.database, [&] {
         return queue_.database.transact([&](db::Transaction& transaction) {
-            const auto ask = [&](const db::Call& call) {
-                return std::move(transaction.run(std::span(&call, 1)).front());
-            };
-            look_again(held, ask);
-            count_attempts(held, ask);
+            const auto run = query::run_in(transaction);
+            recheck(held, run);
+            count_attempts(held, run);
             return transaction.finish({});
         });
     });
 }
 
 // Reads the locked candidates again and marks those that are still due.
-void FileLockClaims::look_again(std::span<HeldCandidate> held, const Ask& ask) const {
+void FileLockClaims::recheck(std::span<LockedCandidate> held, const RunCall& run) const {
     std::vector<Id> ids;
     ids.reserve(held.size());
     for (auto& candidate : held) {
-        candidate.due = candidate.kept = false;
+        candidate.due = candidate.unclaimable = false;
         ids.push_back(candidate.row.content.id);
     }
     auto inputs = queue_.inputs();
     inputs.ids = queue_.dialect.list_of(ids);
-    const auto& statement = queue_.statements.still_due;
-    auto found = ask(statement.call(inputs));
-    auto place = held.begin();
+    const auto& statement = plan_.recheck;
+    auto found = run(query::bind(statement, inputs));
+    auto match = held.begin();
     for (std::size_t i = 0; i < found.rows(); ++i) {
-        auto row = read_claimed(statement.statement(), found, i);
+        auto row = read_claimed(statement, found, i);
         // Results are usually in candidate order, so search from the previous match.
         const auto is_it = [&](const auto& c) { return c.row.content.id == row.content.id; };
-        place = std::find_if(place, held.end(), is_it);
-        if (place == held.end()) place = std::find_if(held.begin(), held.end(), is_it);
-        if (place == held.end() || place->row.key != row.key ||
-            place->row.content.queue != row.content.queue ||
+        match = std::find_if(match, held.end(), is_it);
+        if (match == held.end()) match = std::find_if(held.begin(), held.end(), is_it);
+        if (match == held.end() || match->row.key != row.key ||
+            match->row.content.queue != row.content.queue ||
             (queue_.table.ordered_by_key() &&
-             place->row.content.partition_key != row.content.partition_key))
+             match->row.content.partition_key != row.content.partition_key))
             continue;
-        place->row.content = std::move(row.content);
-        place->due = true;
+        match->row.content = std::move(row.content);
+        match->due = true;
     }
 }
 
-void FileLockClaims::count_attempts(std::span<HeldCandidate> held, const Ask& ask) const {
+void FileLockClaims::count_attempts(std::span<LockedCandidate> held, const RunCall& run) const {
     std::vector<Id> ids;
     ids.reserve(held.size());
     for (const auto& candidate : held) {
@@ -337,22 +329,22 @@ void FileLockClaims::count_attempts(std::span<HeldCandidate> held, const Ask& as
     if (ids.empty()) return;
     auto inputs = queue_.inputs();
     inputs.ids = queue_.dialect.list_of(ids);
-    const auto taken = ask(queue_.statements.take.call(inputs));
-    if (taken.affected == static_cast<std::int64_t>(ids.size())) return;
+    const auto counted = run(query::bind(plan_.count_attempts.value(), inputs));
+    if (counted.affected == static_cast<std::int64_t>(ids.size())) return;
     for (auto& candidate : held) {
         if (!candidate.due) continue;
-        candidate.due = is_counted(candidate.row, inputs, ask);
-        candidate.kept = !candidate.due;
+        candidate.due = is_counted(candidate.row, inputs, run);
+        candidate.unclaimable = !candidate.due;
     }
 }
 
 // Checks that the attempt was incremented; a trigger may have ignored the update.
-bool FileLockClaims::is_counted(const ClaimedRow& row, Inputs inputs, const Ask& ask) const {
+bool FileLockClaims::is_counted(const ClaimedRow& row, Inputs inputs, const RunCall& run) const {
     inputs.ids = queue_.dialect.list_of(std::span(&row.content.id, 1));
-    const auto& statement = queue_.statements.still_due;
-    auto found = ask(statement.call(inputs));
+    const auto& statement = plan_.recheck;
+    auto found = run(query::bind(statement, inputs));
     return found.rows() > 0 &&
-           read_claimed(statement.statement(), found, 0).content.attempt > row.content.attempt;
+           read_claimed(statement, found, 0).content.attempt > row.content.attempt;
 }
 
 // If the database is unavailable, the settlement is retried for the length of a lease.
@@ -372,20 +364,18 @@ void FileLockClaims::settle_batch(std::vector<Finished> batch, bool flush_now) {
 }
 
 void FileLockClaims::release(Held& held, bool unstarted) {
-    static_cast<HeldByFileLock&>(held).loan.reset();
-    const Holding holding = std::move(static_cast<HeldByFileLock&>(held).holding);
-    if (!unstarted || queue_.statements.release.empty()) return;
-    auto inputs = queue_.inputs();
-    inputs.id = held.content.id;
-    const std::array calls{queue_.statements.release.call(inputs)};
-    static_cast<void>(queue_.database.write(calls));
+    static_cast<FileLockClaim&>(held).pooled_transaction.reset();
+    const TrackedLock lock = std::move(static_cast<FileLockClaim&>(held).lock);
+    if (!unstarted) return;
+    const auto calls = release_calls(queue_, held.content);
+    if (!calls.empty()) static_cast<void>(queue_.database.write(calls));
 }
 
 } // namespace
 
 std::unique_ptr<Claims> file_lock_claims(
-    const Queue& queue, Settler& settler, const Reports& reports) {
-    return std::make_unique<FileLockClaims>(queue, settler, reports);
+    const Queue& queue, const sql::FileLockPlan& plan, Settler& settler, const Reports& reports) {
+    return std::make_unique<FileLockClaims>(queue, plan, settler, reports);
 }
 
 std::uint64_t lock_number(std::initializer_list<std::string_view> text) noexcept {

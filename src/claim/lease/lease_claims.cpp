@@ -3,8 +3,8 @@
 
 #include "claim/candidates.hpp"
 #include "claim/detached_claim.hpp"
-#include "claim/fifo/heads.hpp"
 #include "claim/fifo/round_robin_cursor.hpp"
+#include "claim/fifo/unclaimable_heads.hpp"
 #include "claim/lease/lease_renewer.hpp"
 #include "claim/settle/settlement.hpp"
 #include "claim/settle/settler.hpp"
@@ -15,7 +15,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <iterator>
 #include <map>
@@ -30,21 +29,21 @@ namespace {
 // the lock timeout applies to table locks.
 constexpr db::Limits claim_limits{.lock = std::chrono::milliseconds(250), .spare = true};
 
-class HeldByLease final : public DetachedClaim {
+class LeaseClaim final : public DetachedClaim {
 public:
-    HeldByLease(Content&& c, const Queue& queue, LeaseRenewer::LeaseSet& l)
+    LeaseClaim(Content&& c, const Queue& queue, LeaseRenewer::LeaseSet& l)
         : DetachedClaim(std::move(c), queue), leases(l) {}
-    ~HeldByLease() override { leases.forget(number); }
-    bool ended(Timestamp now) override { return first_end <= now && leases.ended(number, now); }
+    ~LeaseClaim() override { leases.forget(number); }
+    bool ended(Timestamp now) override { return first_expiry <= now && leases.ended(number, now); }
 
     LeaseRenewer::LeaseSet& leases;
-    Timestamp first_end; // the expiry written by the claim, before any renewal
+    Timestamp first_expiry; // the expiry written by the claim, before any renewal
     LeaseTable::Number number = 0;
 
 private:
     // Suspends renewal while the handler holds SQLite's write lock. A renewal would block, and no
     // other worker can claim the row meanwhile.
-    void before_others_wait() override { static_cast<void>(leases.begin_settling(number)); }
+    void before_write_lock() override { static_cast<void>(leases.begin_settling(number)); }
 };
 
 // Mirrors the condition under which the claim statement counts no attempt.
@@ -55,183 +54,237 @@ void mark_spared(std::vector<ClaimedRow>& rows, int suspect_threshold) {
             row.content.lease_expired && row.content.attempt >= suspect_threshold;
 }
 
+// Appends the rows that a claim returned, except those whose lease a trigger prevented.
+void append_leased(
+    std::vector<ClaimedRow>& rows, const sql::ClaimQuery& claim, db::Results& results,
+    Timestamp now) {
+    query::append_claimed(rows, claim.from_head, std::move(results.back()));
+    std::erase_if(rows, [&](const ClaimedRow& row) { return row.token <= now; });
+}
+
 class LeaseClaims final : public Claims {
 public:
-    LeaseClaims(const Queue& queue, Settler& settler, LeaseRenewer& renewer, Reports reports)
+    LeaseClaims(
+        const Queue& queue, const sql::LeasePlan& plan, Settler& settler, LeaseRenewer& renewer,
+        Reports reports)
         : queue_(queue),
-          refused_heads_(queue, claim_limits, reports.error, round_),
-          refused_(queue, claim_limits, reports.error),
+          plan_(plan),
+          unclaimable_rows_(queue, plan, claim_limits, reports.error),
           reports_(std::move(reports)),
           leases_(renewer, queue, reports_),
-          outcomes_(settler, queue, reports_, &leases_) {}
+          outcomes_(settler, queue, reports_, &leases_) {
+        if (!plan.groups) return;
+        group_cursor_.emplace(queue, *plan.groups);
+        unclaimable_heads_.emplace(queue, claim_limits, reports_.error, *group_cursor_);
+    }
 
-    Claimed claim(std::size_t n, std::stop_token stop) override;
+    Claimed claim(const ClaimRequest& request) override;
     std::size_t max_prefetch() const noexcept override { return SIZE_MAX; }
     void settle(Finished finished, bool flush_now) override;
     void settle_batch(std::vector<Finished> batch, bool flush_now) override;
     void release(Held& held, bool unstarted) override;
-    void wake(std::string_view) override { cursor_.freed(); }
+    void wake(std::string_view) override { cursor_.request_rescan(); }
     void abandon() noexcept override {
         leases_.abandon();
         outcomes_.abandon();
     }
 
 private:
-    using Ask = Candidates::Ask;
+    using Plan = sql::LeasePlan;
+    using Rows = std::vector<ClaimedRow>;
 
-    using Behind = std::optional<Position>; // start after this position; empty: at the head
+    // One transaction of a claim, and the rows that it has leased so far.
+    struct ClaimTransaction {
+        db::Transaction& transaction;
+        Inputs inputs;
+        Rows& rows;
+        RunCall run = query::run_in(transaction);
+    };
 
-    [[nodiscard]] Inputs inputs_now() const;
-    [[nodiscard]] std::vector<ClaimedRow> take(const Behind& behind, std::size_t n);
-    void read_and_take(
-        const Ask& ask, const Behind& behind, std::size_t n, std::vector<ClaimedRow>& rows) const;
-    [[nodiscard]] std::vector<ClaimedRow> take_heads(std::size_t n);
-    void read_taken(std::vector<ClaimedRow>& rows);
-    void return_unread(const std::vector<ClaimedRow>& rows) noexcept;
-    [[nodiscard]] Inputs inputs_of(const std::vector<ClaimedRow>& rows) const;
-    [[nodiscard]] std::vector<ClaimedRow> read(Candidates& due, std::size_t n) const;
-    void take(std::vector<ClaimedRow>& rows, Inputs inputs, const Ask& ask) const;
-    [[nodiscard]] bool is_taken(const ClaimedRow& row, const Ask& ask) const;
-    [[nodiscard]] Claimed keep(std::vector<ClaimedRow> rows, bool full);
-    void refuse_late(const std::vector<ClaimedRow>& rows);
+    [[nodiscard]] Rows lease(const Cursor& cursor, std::size_t n, int suspect_threshold);
+    void lease_due(
+        const Plan::UpdateReturning& method, ClaimTransaction& tx, const Cursor& cursor,
+        std::size_t n) const;
+    void lease_due(
+        const Plan::SelectUpdate& method, ClaimTransaction& tx, const Cursor& cursor,
+        std::size_t n) const;
+    void lease_heads(const Plan::UpdateReturning& method, ClaimTransaction& tx, std::size_t n);
+    void lease_heads(const Plan::SelectUpdate& method, ClaimTransaction& tx, std::size_t n);
+    [[nodiscard]] Rows read_heads(
+        const Plan::SelectUpdate& method, ClaimTransaction& tx, const RoundRobinCursor::Pass& pass,
+        const std::vector<std::string>& groups) const;
+    void write_leases(const Plan::SelectUpdate& method, ClaimTransaction& tx, Rows rows) const;
+    void load_contents(const Plan::SelectUpdateRead& method, Rows& rows);
+    void release_unread(const Rows& rows) noexcept;
+    [[nodiscard]] std::string id_list(const Rows& rows) const;
+    [[nodiscard]] Claimed to_jobs(std::vector<ClaimedRow> rows, bool full);
+    void throw_if_expired(const std::vector<ClaimedRow>& rows);
     void release(const Content& job, Timestamp token, bool unstarted);
 
     const Queue& queue_;
-    std::mutex turn_; // serializes claims, which would otherwise contend for the same rows
-    SharedClaimCursor cursor_{queue_};
-    RoundRobinCursor round_{queue_};
-    UnclaimableHeads refused_heads_;
-    UnclaimableRows refused_; // guarded by turn_
+    const sql::LeasePlan& plan_;
+    std::mutex claim_mutex_; // serializes claims, which would otherwise contend for the same rows
+    SharedClaimCursor cursor_{queue_, plan_.candidates&& plan_.candidates->after_cursor};
+    std::optional<RoundRobinCursor>
+        group_cursor_; // these two serve subscriptions to all FIFO groups
+    std::optional<UnclaimableHeads> unclaimable_heads_;
+    UnclaimableRows unclaimable_rows_; // guarded by claim_mutex_
     const Reports reports_;
     LeaseRenewer::LeaseSet leases_;
     Settler::SettleQueue outcomes_; // declared last: pending outcomes refer to leases_
 };
 
-// Reads the clock for a claim. Call after acquiring the connection, so that waiting for it does not
-// shorten the lease.
-Inputs LeaseClaims::inputs_now() const {
-    auto inputs = queue_.inputs();
-    inputs.expiry = queue_.end_of_lease(inputs.now);
-    inputs.suspect_threshold = *queue_.suspect_threshold;
-    refused_.skipped().exclude_from(inputs);
-    return inputs;
-}
-
-Inputs LeaseClaims::inputs_of(const std::vector<ClaimedRow>& rows) const {
+std::string LeaseClaims::id_list(const Rows& rows) const {
     std::vector<Id> ids;
     for (const auto& row : rows) ids.push_back(row.content.id);
-    Inputs inputs;
-    inputs.ids = queue_.dialect.list_of(ids);
-    return inputs;
+    return queue_.dialect.list_of(ids);
 }
 
-std::vector<ClaimedRow> LeaseClaims::take(const Behind& behind, std::size_t n) {
-    std::vector<ClaimedRow> rows;
-    if (queue_.statements.claim.empty()) {
-        const auto work = [&](db::Transaction& transaction) {
-            const auto ask = [&](const db::Call& call) {
-                return std::move(transaction.run(std::span(&call, 1)).front());
-            };
-            for (const auto& statement : queue_.statements.before_claim)
-                static_cast<void>(ask(statement.call(queue_.inputs())));
-            read_and_take(ask, behind, n, rows);
-            return transaction.finish({});
-        };
-        db::retrying(queue_.database, [&] { return queue_.database.transact(work, claim_limits); });
-        if (!queue_.statements.taken.empty() && !rows.empty()) read_taken(rows);
-        return rows;
-    }
-    const auto& claim = queue_.claim_from(behind);
-    Timestamp now;
+// Leases up to `n` rows in one transaction.
+LeaseClaims::Rows LeaseClaims::lease(const Cursor& cursor, std::size_t n, int suspect_threshold) {
+    Rows rows;
     const auto work = [&](db::Transaction& transaction) {
-        auto inputs = inputs_now();
-        now = inputs.now;
-        inputs.limit = static_cast<std::int64_t>(n);
-        inputs.behind = behind ? &*behind : nullptr;
-        return transaction.finish(queue_.calls(claim, inputs));
+        rows.clear(); // discard the results of a rolled-back try
+        // The clock is read only now, so that waiting for the connection does not shorten the
+        // lease.
+        ClaimTransaction tx{transaction, queue_.inputs(), rows};
+        tx.inputs.expiry = queue_.end_of_lease(tx.inputs.now);
+        tx.inputs.suspect_threshold = suspect_threshold;
+        unclaimable_rows_.skipped().exclude_from(tx.inputs);
+        if (group_cursor_)
+            std::visit([&](const auto& method) { lease_heads(method, tx, n); }, plan_.method);
+        else
+            std::visit([&](const auto& method) { lease_due(method, tx, cursor, n); }, plan_.method);
+        return db::Results();
     };
-    auto found = std::move(db::retrying(queue_.database, [&] {
-                               return queue_.database.transact(work, claim_limits);
-                           }).back());
-    add_leased(rows, claim.statement(), found, now);
-    mark_spared(rows, *queue_.suspect_threshold);
+    db::retrying(queue_.database, [&] { return queue_.database.transact(work, claim_limits); });
+    mark_spared(rows, suspect_threshold);
+    const auto* method = std::get_if<Plan::SelectUpdateRead>(&plan_.method);
+    if (method != nullptr && !rows.empty()) load_contents(*method, rows);
     return rows;
 }
 
-// Selects rows and leases them in separate statements, for databases where a single statement is
-// slow or impossible.
-void LeaseClaims::read_and_take(
-    const Ask& ask, const Behind& behind, std::size_t n, std::vector<ClaimedRow>& rows) const {
-    const auto inputs = inputs_now();
-    Candidates due(queue_, ask, behind);
-    due.exclude(refused_.skipped());
-    rows.clear(); // discard the results of a rolled-back try
-    while (rows.size() < n) {
-        auto found = read(due, n - rows.size());
-        if (found.empty()) return;
-        take(found, inputs, ask);
-        if (rows.empty())
-            rows = std::move(found);
-        else
-            std::move(found.begin(), found.end(), std::back_inserter(rows));
+void LeaseClaims::lease_due(
+    const Plan::UpdateReturning& method, ClaimTransaction& tx, const Cursor& cursor,
+    std::size_t n) const {
+    tx.inputs.limit = static_cast<std::int64_t>(n);
+    tx.inputs.cursor = cursor ? &*cursor : nullptr;
+    ClaimCalls calls;
+    append_claim(calls, method.claim, tx.inputs);
+    auto results = tx.transaction.finish(calls);
+    append_leased(tx.rows, method.claim, results, tx.inputs.now);
+}
+
+void LeaseClaims::lease_due(
+    const Plan::SelectUpdate& method, ClaimTransaction& tx, const Cursor& cursor,
+    std::size_t n) const {
+    for (const auto& statement : method.setup) tx.run(query::bind(statement, tx.inputs));
+    if (!method.setup.empty()) tx.inputs.expiry = queue_.end_of_lease(queue_.clock.now());
+    const auto& scan = plan_.candidates.value();
+    Candidates due(queue_, scan, tx.run, cursor);
+    due.exclude(unclaimable_rows_.skipped());
+    while (tx.rows.size() < n) {
+        Rows found;
+        while (tx.rows.size() + found.size() < n) {
+            auto page = due.next(static_cast<std::int64_t>(n - tx.rows.size() - found.size()));
+            if (page.rows() == 0) break;
+            query::append_claimed(found, scan.from_head, std::move(page));
+        }
+        if (found.empty()) break;
+        write_leases(method, tx, std::move(found));
     }
+    static_cast<void>(tx.transaction.finish({}));
 }
 
 // For subscriptions to all FIFO groups: finds groups with a claimable head and leases those heads.
 // Skips any that turn out to be unavailable.
-std::vector<ClaimedRow> LeaseClaims::take_heads(std::size_t n) {
-    std::vector<ClaimedRow> rows;
-    const auto work = [&](db::Transaction& transaction) {
-        rows.clear();
-        const Ask ask = [&](const db::Call& call) {
-            return std::move(transaction.run(std::span(&call, 1)).front());
-        };
-        const auto inputs = inputs_now();
-        const auto& statements = queue_.statements;
-        const Ask look_and_claim = [&](const db::Call& look) {
-            auto results = transaction.run(queue_.calls(statements.claim, inputs, look));
-            auto& heads = results.back();
-            add_leased(rows, statements.claim.statement(), heads, inputs.now);
-            return std::move(results.front());
-        };
-        RoundRobinCursor::Way way(round_, statements.claims_found_groups ? look_and_claim : ask);
-        while (rows.size() < n) {
-            const auto groups = way.next(n - rows.size());
-            if (groups.empty()) break;
-            way.end_here();
-            if (statements.claims_found_groups) continue;
-            auto heads = read_heads(queue_, transaction, way, groups, inputs);
-            if (statements.claim.empty() && !heads.empty()) take(heads, inputs, ask);
-            std::move(heads.begin(), heads.end(), std::back_inserter(rows));
-        }
-        return transaction.finish({});
-    };
-    db::retrying(queue_.database, [&] { return queue_.database.transact(work, claim_limits); });
-    if (!queue_.statements.taken.empty() && !rows.empty()) read_taken(rows);
-    return rows;
+void LeaseClaims::lease_heads(
+    const Plan::UpdateReturning& method, ClaimTransaction& tx, std::size_t n) {
+    RoundRobinCursor::Pass pass(*group_cursor_, [&](const db::Call& group_scan) {
+        ClaimCalls calls{group_scan};
+        append_claim(calls, method.claim, tx.inputs);
+        auto results = tx.transaction.run(calls);
+        append_leased(tx.rows, method.claim, results, tx.inputs.now);
+        return std::move(results.front());
+    });
+    while (tx.rows.size() < n && !pass.next(n - tx.rows.size()).empty()) pass.save_position();
+    static_cast<void>(tx.transaction.finish({}));
+}
+
+void LeaseClaims::lease_heads(
+    const Plan::SelectUpdate& method, ClaimTransaction& tx, std::size_t n) {
+    RoundRobinCursor::Pass pass(*group_cursor_, tx.run);
+    while (tx.rows.size() < n) {
+        const auto groups = pass.next(n - tx.rows.size());
+        if (groups.empty()) break;
+        pass.save_position();
+        auto heads = read_heads(method, tx, pass, groups);
+        if (!heads.empty()) write_leases(method, tx, std::move(heads));
+    }
+    static_cast<void>(tx.transaction.finish({}));
+}
+
+// MySQL tries one statement for all groups. It misses any group with an expired lease, which looks
+// busy until the lease is cleared. In that rare case, all heads are read again one by one.
+LeaseClaims::Rows LeaseClaims::read_heads(
+    const Plan::SelectUpdate& method, ClaimTransaction& tx, const RoundRobinCursor::Pass& pass,
+    const std::vector<std::string>& groups) const {
+    Rows heads;
+    if (const auto* locking = std::get_if<Plan::SelectUpdateRead>(&plan_.method)) {
+        auto inputs = tx.inputs;
+        inputs.now = queue_.clock.now(); // must not be earlier than the time of the group scan
+        inputs.queue = pass.scanned_after() ? Value{*pass.scanned_after()} : Value{Null{}};
+        inputs.ids = queue_.dialect.list_of(std::vector<Id>(groups.begin(), groups.end()));
+        const auto& statement = locking->lock_heads.value();
+        query::append_claimed(heads, statement, tx.run(query::bind(statement, inputs)));
+        if (heads.size() >= groups.size()) return heads;
+        heads.clear();
+    }
+    const auto& head = plan_.candidates.value().from_head;
+    std::vector<db::Call> calls;
+    for (const auto& group : groups) {
+        tx.inputs.queue = group;
+        for (const auto& step : method.setup) calls.push_back(query::bind(step, tx.inputs));
+        calls.push_back(query::bind(head, tx.inputs));
+    }
+    auto results = tx.transaction.run(calls);
+    for (auto i = method.setup.size(); i < results.size(); i += method.setup.size() + 1)
+        query::append_claimed(heads, head, std::move(results[i]));
+    return heads;
+}
+
+// Leases the candidates and adds them to the claim, except those whose update a trigger ignored.
+void LeaseClaims::write_leases(
+    const Plan::SelectUpdate& method, ClaimTransaction& tx, Rows rows) const {
+    for (auto& row : rows) row.token = tx.inputs.expiry;
+    tx.inputs.ids = id_list(rows);
+    if (tx.run(query::bind(method.update, tx.inputs)).affected != std::ssize(rows)) {
+        const auto& find_row = queue_.plan.inspection.find_row;
+        std::erase_if(rows, [&](const ClaimedRow& row) {
+            auto found = tx.run(query::bind(find_row, {.id = row.content.id}));
+            return found.rows() == 0 || read_claimed(find_row, found, 0).token != row.token;
+        });
+    }
+    if (tx.rows.empty())
+        tx.rows = std::move(rows);
+    else
+        std::ranges::move(rows, std::back_inserter(tx.rows));
 }
 
 // Loads the contents of newly leased rows. Removes rows whose update a trigger ignored.
-void LeaseClaims::read_taken(std::vector<ClaimedRow>& rows) {
-    auto inputs = inputs_of(rows);
-    inputs.expiry = rows.front().token.value();
-    const auto& taken = queue_.statements.taken;
-    db::Result found;
+void LeaseClaims::load_contents(const Plan::SelectUpdateRead& method, Rows& rows) {
+    const Inputs inputs{.expiry = rows.front().token.value(), .ids = id_list(rows)};
+    std::map<Id, Content> contents;
     try {
-        found = query::ask(queue_.database, taken, inputs);
+        contents = query::read_jobs(queue_.database, method.read_jobs, inputs);
     } catch (...) {
-        return_unread(rows);
+        release_unread(rows);
         throw;
     }
-    std::map<Id, Content> contents;
-    for (std::size_t i = 0; i < found.rows(); ++i) {
-        auto content = read_claimed(taken.statement(), found, i).content;
-        contents.emplace(content.id, std::move(content));
-    }
     std::erase_if(rows, [&](ClaimedRow& row) {
-        const auto place = contents.find(row.content.id);
-        if (place == contents.end()) return true;
-        Content& content = place->second;
+        const auto found = contents.find(row.content.id);
+        if (found == contents.end()) return true;
+        Content& content = found->second;
         content.lease_expired = row.content.lease_expired;
         content.attempt_spared = row.content.attempt_spared;
         if (content.attempt_spared) content.attempt = row.content.attempt;
@@ -242,80 +295,53 @@ void LeaseClaims::read_taken(std::vector<ClaimedRow>& rows) {
 
 // Releases rows whose contents could not be loaded and refunds their attempts. If that fails too,
 // the jobs are redelivered when their leases expire.
-void LeaseClaims::return_unread(const std::vector<ClaimedRow>& rows) noexcept try {
+void LeaseClaims::release_unread(const std::vector<ClaimedRow>& rows) noexcept try {
     for (const auto& row : rows) release(row.content, row.token.value(), true);
 } catch (...) {
     return;
 }
 
-std::vector<ClaimedRow> LeaseClaims::read(Candidates& due, std::size_t n) const {
-    std::vector<ClaimedRow> rows;
-    while (rows.size() < n) {
-        auto page = due.next(static_cast<std::int64_t>(n - rows.size()));
-        if (page.rows() == 0) break;
-        rows.reserve(rows.size() + page.rows());
-        for (std::size_t i = 0; i < page.rows(); ++i)
-            rows.push_back(read_claimed(queue_.statements.candidates.statement(), page, i));
-    }
-    return rows;
-}
-
-void LeaseClaims::take(std::vector<ClaimedRow>& rows, Inputs inputs, const Ask& ask) const {
-    for (auto& row : rows) row.token = inputs.expiry;
-    mark_spared(rows, inputs.suspect_threshold);
-    inputs.ids = inputs_of(rows).ids;
-    const auto taken = ask(queue_.statements.take.call(inputs));
-    if (taken.affected == static_cast<std::int64_t>(rows.size())) return;
-    std::erase_if(rows, [&](const ClaimedRow& row) { return !is_taken(row, ask); });
-}
-
-// Checks that the lease was written; a trigger may have ignored the update.
-bool LeaseClaims::is_taken(const ClaimedRow& row, const Ask& ask) const {
-    Inputs inputs;
-    inputs.id = row.content.id;
-    const auto& look = queue_.statements.look;
-    auto found = ask(look.call(inputs));
-    return found.rows() > 0 && read_claimed(look.statement(), found, 0).token == row.token;
-}
-
 // A short claim that started at the cursor may have missed rows at the head. It is therefore
 // reported as full, or repeated from the head if it found nothing.
-Claimed LeaseClaims::claim(std::size_t n, std::stop_token stop) {
-    if (queue_.table.all_groups()) {
+Claimed LeaseClaims::claim(const ClaimRequest& request) {
+    std::size_t n = request.limit;
+    if (unclaimable_heads_) {
         auto rows = queue_.gate->pass([&] {
-            return refused_heads_.pass(n, [&](std::size_t most) { return take_heads(most); });
+            return unclaimable_heads_->claim(
+                n, [&](std::size_t limit) { return lease({}, limit, 0); });
         });
         const bool full = rows.size() >= n;
-        return keep(std::move(rows), full);
+        return to_jobs(std::move(rows), full);
     }
     for (;;) {
-        std::unique_lock turn(turn_);
-        if (stop.stop_requested()) return {};
-        auto begun = cursor_.begin();
+        std::unique_lock lock(claim_mutex_);
+        if (request.stop.stop_requested()) return {};
+        auto scan = cursor_.begin();
         auto rows = queue_.gate->pass([&] {
-            return refused_.pass(begun.behind(), n, [&](const auto& behind, std::size_t most) {
-                return take(behind, most);
-            });
+            return unclaimable_rows_.claim(
+                scan.after(), n, [&](const auto& cursor, std::size_t limit) {
+                    return lease(cursor, limit, request.suspect_threshold);
+                });
         });
         const bool full = rows.size() >= n;
         if (full)
-            begun.found(place_of(rows.back()));
+            scan.found(position_of(rows.back()));
         else
-            begun.ended();
-        turn.unlock();
-        if (!rows.empty() || !begun.behind()) return keep(std::move(rows), full || begun.behind());
+            scan.ended();
+        lock.unlock();
+        if (!rows.empty() || !scan.after()) return to_jobs(std::move(rows), full || scan.after());
     }
 }
 
-Claimed LeaseClaims::keep(std::vector<ClaimedRow> rows, bool full) {
-    refuse_late(rows);
+Claimed LeaseClaims::to_jobs(std::vector<ClaimedRow> rows, bool full) {
+    throw_if_expired(rows);
     Claimed claimed;
     claimed.full = full;
     for (auto& row : rows) {
-        if (!queue_.group.empty()) row.content.queue = queue_.group;
-        auto held = std::make_unique<HeldByLease>(std::move(row.content), queue_, leases_);
-        held->first_end = row.token.value();
-        held->number = leases_.keep(held->content.id, held->first_end, held->signal);
+        if (!queue_.name.empty()) row.content.queue = queue_.name;
+        auto held = std::make_unique<LeaseClaim>(std::move(row.content), queue_, leases_);
+        held->first_expiry = row.token.value();
+        held->number = leases_.keep(held->content.id, held->first_expiry, held->signal);
         claimed.rows.push_back(std::move(held));
     }
     return claimed;
@@ -323,7 +349,7 @@ Claimed LeaseClaims::keep(std::vector<ClaimedRow> rows, bool full) {
 
 // Throws if the claim took so long that the lease, which is the same for all its rows, has already
 // expired. First releases the rows that no other worker has claimed, and refunds their attempts.
-void LeaseClaims::refuse_late(const std::vector<ClaimedRow>& rows) {
+void LeaseClaims::throw_if_expired(const std::vector<ClaimedRow>& rows) {
     if (rows.empty() || rows.front().token > queue_.clock.now()) return;
     for (const auto& row : rows) {
         if (row.has_id && row.token) release(row.content, *row.token, true);
@@ -337,7 +363,7 @@ void LeaseClaims::refuse_late(const std::vector<ClaimedRow>& rows) {
 }
 
 void LeaseClaims::settle(Finished finished, bool flush_now) {
-    const auto number = static_cast<HeldByLease&>(*finished.held).number;
+    const auto number = static_cast<LeaseClaim&>(*finished.held).number;
     if (finished.held->wrote()) {
         const auto release_held = [&](Held& held, bool unstarted) { release(held, unstarted); };
         if (settle_with_writes(
@@ -352,26 +378,23 @@ void LeaseClaims::settle_batch(std::vector<Finished> batch, bool flush_now) {
     std::vector<Settler::SettleQueue::Arrival> outcomes;
     outcomes.reserve(batch.size());
     for (auto& finished : batch) {
-        const auto number = static_cast<HeldByLease&>(*finished.held).number;
+        const auto number = static_cast<LeaseClaim&>(*finished.held).number;
         outcomes.push_back({std::move(finished), {}, number});
     }
     outcomes_.add(std::move(outcomes), flush_now);
 }
 
 void LeaseClaims::release(Held& held, bool unstarted) {
-    static_cast<HeldByLease&>(held).loan.reset();
-    for (const auto token : leases_.begin_settling(static_cast<HeldByLease&>(held).number))
+    static_cast<LeaseClaim&>(held).pooled_transaction.reset();
+    for (const auto token : leases_.begin_settling(static_cast<LeaseClaim&>(held).number))
         release(held.content, token, unstarted);
 }
 
 void LeaseClaims::release(const Content& job, Timestamp token, bool unstarted) {
-    auto inputs = queue_.inputs();
-    inputs.id = job.id;
-    inputs.token = token;
-    const auto calls =
-        unstarted ? settlement_calls(
-                        queue_, job, {.kind = Outcome::Kind::retry, .unstarted = true}, token)
-                  : SettlementCalls{queue_.statements.retry.call(inputs)};
+    const auto& retry = queue_.plan.settlement.retry.front(); // never the custom statement
+    const auto calls = unstarted
+                           ? release_calls(queue_, job, token)
+                           : SettlementCalls{query::bind(retry, {.id = job.id, .token = token})};
     // After a lock timeout, the job is redelivered when its lease expires.
     const db::Limits limits{.lock = std::chrono::seconds(1)};
     static_cast<void>(queue_.database.write(calls, limits));
@@ -380,8 +403,9 @@ void LeaseClaims::release(const Content& job, Timestamp token, bool unstarted) {
 } // namespace
 
 std::unique_ptr<Claims> lease_claims(
-    const Queue& queue, Settler& settler, LeaseRenewer& renewer, Reports reports) {
-    return std::make_unique<LeaseClaims>(queue, settler, renewer, std::move(reports));
+    const Queue& queue, const sql::LeasePlan& plan, Settler& settler, LeaseRenewer& renewer,
+    Reports reports) {
+    return std::make_unique<LeaseClaims>(queue, plan, settler, renewer, std::move(reports));
 }
 
 } // namespace rowq::detail::claim

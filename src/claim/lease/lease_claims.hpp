@@ -7,6 +7,7 @@
 namespace rowq::detail::claim {
 
 [[nodiscard]] std::unique_ptr<Claims> lease_claims(
-    const Queue& queue, Settler& settler, LeaseRenewer& renewer, Reports reports);
+    const Queue& queue, const sql::LeasePlan& plan, Settler& settler, LeaseRenewer& renewer,
+    Reports reports);
 
 } // namespace rowq::detail::claim

@@ -80,7 +80,7 @@ public:
         [[nodiscard]] std::vector<Id> free_of(
             const Round& round, db::Transaction& transaction, const Inputs& inputs) const;
         [[nodiscard]] static std::map<Id, Timestamp> read_tokens(
-            const Prepared& statement, db::Result& result);
+            const sql::Statement& statement, db::Result& result);
         void answered(Lock& lock, const Round& round, const std::map<Id, Timestamp>& tokens);
         void failed(Lock& lock, const Round& round, const Error& error, Timestamp expiry);
         void end_round();

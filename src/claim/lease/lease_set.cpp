@@ -17,6 +17,12 @@ namespace {
 // Lock timeout for renewals. They skip locked rows, so it applies mainly to table locks.
 constexpr auto wait_for_table = 100ms;
 
+using LockThenRenew = sql::LeasePlan::LockThenRenew;
+
+const auto& renewal_plan(const Queue& queue) {
+    return std::get<sql::LeasePlan>(queue.plan.claim).renewal;
+}
+
 } // namespace
 
 LeaseRenewer::LeaseSet::LeaseSet(LeaseRenewer& renewer, const Queue& queue, Reports reports)
@@ -173,20 +179,19 @@ Inputs LeaseRenewer::LeaseSet::inputs_of(const Round& round) const {
 // quarter of the lease (at least 1 s), because other leases cannot be renewed meanwhile.
 std::map<Id, Timestamp> LeaseRenewer::LeaseSet::send(
     const Round& round, Timestamp& expiry, std::chrono::milliseconds extra) const {
-    if (!queue_.statements.custom_renew.empty()) {
+    if (queue_.plan.custom.renew) {
         expiry = queue_.end_of_lease(queue_.clock.now() + extra);
         return send_own(round, expiry);
     }
     auto inputs = inputs_of(round);
-    const auto& renew = queue_.statements.renew;
+    const auto* returning = std::get_if<sql::LeasePlan::RenewReturning>(&renewal_plan(queue_));
     std::map<Id, Timestamp> tokens;
     queue_.database.transact(
         [&](db::Transaction& transaction) {
             inputs.expiry = expiry = queue_.end_of_lease(queue_.clock.now() + extra);
-            if (!queue_.statements.tokens.empty())
-                return renew_free(round, transaction, inputs, tokens);
-            auto results = transaction.finish(std::array{renew.call(inputs)});
-            tokens = read_tokens(renew, results.back());
+            if (returning == nullptr) return renew_free(round, transaction, inputs, tokens);
+            auto results = transaction.finish(std::array{query::bind(returning->update, inputs)});
+            tokens = read_tokens(returning->update, results.back());
             return results;
         },
         // An extension is part of a settlement and has its timeout.
@@ -205,17 +210,18 @@ db::Limits LeaseRenewer::LeaseSet::limits() const {
 db::Results LeaseRenewer::LeaseSet::renew_free(
     const Round& round, db::Transaction& transaction, Inputs inputs,
     std::map<Id, Timestamp>& tokens) const {
+    const auto& plan = std::get<LockThenRenew>(renewal_plan(queue_));
     tokens.clear(); // discard the results of a rolled-back try
     const auto free = free_of(round, transaction, inputs);
     for (const auto& id : free) tokens.emplace(id, inputs.expiry);
     const bool look = free.size() < round.size();
     std::vector<db::Call> calls;
-    if (look) calls.push_back(queue_.statements.tokens.call(inputs));
+    if (look) calls.push_back(query::bind(plan.read_tokens, inputs));
     inputs.ids = queue_.dialect.list_of(free);
-    if (!free.empty()) calls.push_back(queue_.statements.renew.call(inputs));
+    if (!free.empty()) calls.push_back(query::bind(plan.update, inputs));
     auto results = transaction.finish(calls);
     if (!look) return results;
-    const auto found = read_tokens(queue_.statements.tokens, results.front());
+    const auto found = read_tokens(plan.read_tokens, results.front());
     for (const auto& renewal : round) {
         const auto place = found.find(renewal.id);
         if (place != found.end() && place->second == renewal.token) tokens.insert(*place);
@@ -253,23 +259,23 @@ std::map<Id, Timestamp> LeaseRenewer::LeaseSet::send_own(
 // only if the statement changed a row; otherwise another worker has claimed the job.
 std::map<Id, Timestamp> LeaseRenewer::LeaseSet::renew_with_custom_sql(
     const Round& round, Timestamp expiry) const {
-    const auto& own = queue_.statements.custom_renew;
-    const auto& look = queue_.statements.look;
+    const auto& own = queue_.plan.custom.renew.value();
+    const auto& look = queue_.plan.inspection.find_row;
     std::map<Id, Timestamp> tokens;
     const auto work = [&](db::Transaction& transaction) {
         tokens.clear(); // discard the results of a rolled-back try
         auto inputs = inputs_of(round);
         inputs.expiry = expiry;
         // Whether the renewal waits for locked rows instead of skipping them.
-        const bool waits = queue_.statements.tokens.empty();
+        const bool waits = !std::holds_alternative<LockThenRenew>(renewal_plan(queue_));
         const auto free = waits ? std::vector<Id>() : free_of(round, transaction, inputs);
         std::vector<db::Call> calls;
         for (const auto& renewal : round) {
             inputs.id = renewal.id;
             inputs.token = renewal.token;
             if (waits || std::ranges::find(free, renewal.id) != free.end())
-                calls.push_back(own.call(inputs));
-            calls.push_back(look.call(inputs));
+                calls.push_back(query::bind(own, inputs));
+            calls.push_back(query::bind(look, inputs));
         }
         auto results = transaction.finish(calls);
         auto renewal = round.begin();
@@ -294,8 +300,8 @@ std::map<Id, Timestamp> LeaseRenewer::LeaseSet::renew_with_custom_sql(
 // Locks and returns the rows that still have our token and are not locked by another session.
 std::vector<Id> LeaseRenewer::LeaseSet::free_of(
     const Round& round, db::Transaction& transaction, const Inputs& inputs) const {
-    const auto& renewable = queue_.statements.renewable;
-    auto found = transaction.run(std::array{renewable.call(inputs)});
+    const auto& renewable = std::get<LockThenRenew>(renewal_plan(queue_)).lock_rows;
+    auto found = transaction.run(std::array{query::bind(renewable, inputs)});
     const auto tokens = read_tokens(renewable, found.front());
     std::vector<Id> free;
     for (const auto& renewal : round) {
@@ -306,10 +312,10 @@ std::vector<Id> LeaseRenewer::LeaseSet::free_of(
 }
 
 std::map<Id, Timestamp> LeaseRenewer::LeaseSet::read_tokens(
-    const Prepared& statement, db::Result& result) {
+    const sql::Statement& statement, db::Result& result) {
     std::map<Id, Timestamp> tokens;
     for (std::size_t i = 0; i < result.rows(); ++i) {
-        auto row = read_claimed(statement.statement(), result, i);
+        auto row = read_claimed(statement, result, i);
         if (row.has_id && row.token) tokens.emplace(std::move(row.content.id), *row.token);
     }
     return tokens;

@@ -2,7 +2,7 @@
 #include "claim/row_lock/batch_claims.hpp"
 
 #include "claim/row_lock/row_locks.hpp"
-#include "claim/session.hpp"
+#include "claim/session_claim.hpp"
 #include "claim/settle/settlement.hpp"
 
 #include <exception>
@@ -18,9 +18,9 @@ namespace {
 // Shared by the jobs of a batch. The transaction ends when the last reference is dropped.
 using SharedSession = std::shared_ptr<WatchedSession>;
 
-class HeldInBatch final : public Held {
+class BatchClaim final : public Held {
 public:
-    HeldInBatch(Content&& c, SharedSession s) : Held(std::move(c)), session(std::move(s)) {}
+    BatchClaim(Content&& c, SharedSession s) : Held(std::move(c)), session(std::move(s)) {}
     void open_transaction() override {
         throw Error(ErrorCode::invalid_config, "batch handlers cannot use a transaction");
     }
@@ -29,27 +29,29 @@ public:
 };
 
 SharedSession& session_of(const Finished& finished) {
-    return static_cast<HeldInBatch&>(*finished.held).session;
+    return static_cast<BatchClaim&>(*finished.held).session;
 }
 
 class RowLockBatches final : public Claims {
 public:
-    RowLockBatches(const Queue& queue, DisconnectMonitor& monitor, Reports reports)
-        : queue_(queue), monitor_(monitor), reports_(std::move(reports)) {}
+    RowLockBatches(
+        const Queue& queue, const sql::RowLockPlan& plan, DisconnectMonitor& monitor,
+        Reports reports)
+        : queue_(queue), monitor_(monitor), reports_(std::move(reports)), locks_(queue, plan) {}
 
-    Claimed claim(std::size_t n, std::stop_token stop) override;
+    Claimed claim(const ClaimRequest& request) override;
     void settle(Finished finished, bool flush_now) override;
     void settle_batch(std::vector<Finished> batch, bool flush_now) override;
-    void release(Held& held, bool) override { static_cast<HeldInBatch&>(held).session.reset(); }
-    void wake(std::string_view) override { locks_.freed(""); }
+    void release(Held& held, bool) override { static_cast<BatchClaim&>(held).session.reset(); }
+    void wake(std::string_view) override { locks_.wake(""); }
 
 private:
     // One error per job; empty if the job was settled.
-    using Refusals = std::span<std::optional<Error>>;
+    using Errors = std::span<std::optional<Error>>;
 
-    [[nodiscard]] std::optional<Error> commit(std::span<const Finished> batch, Refusals refusals);
+    [[nodiscard]] std::optional<Error> commit(std::span<const Finished> batch, Errors errors);
     void settle(
-        db::Connection& session, std::span<const Finished> rows, Refusals refusals,
+        db::Connection& session, std::span<const Finished> rows, Errors errors,
         LockWaitWarning& warning);
     [[nodiscard]] std::optional<Error> check(
         db::Connection& session, const Finished& row, const db::Result& changed) const;
@@ -58,19 +60,19 @@ private:
     DisconnectMonitor& monitor_;
     Reports reports_;
     std::mutex acquire_mutex_; // serializes waiting for a pooled connection
-    RowLocks locks_{queue_};
-    const Prepared check_constraints_{queue_.dialect.check_constraints()};
+    RowLocks locks_;
+    const std::optional<sql::Statement> check_constraints_{queue_.dialect.check_constraints()};
 };
 
-Claimed RowLockBatches::claim(std::size_t n, std::stop_token stop) {
+Claimed RowLockBatches::claim(const ClaimRequest& request) {
     const auto session = std::make_shared<WatchedSession>(
-        queue_.database.pool()->acquire_spare(acquire_mutex_, std::move(stop)), monitor_);
-    auto rows = locks_.take(**session, n).rows;
+        queue_.database.pool()->acquire_spare(acquire_mutex_, request.stop), monitor_);
+    auto rows = locks_.lock(**session, request.limit).rows;
     Claimed claimed;
-    claimed.full = rows.size() >= n;
+    claimed.full = rows.size() >= request.limit;
     std::vector<std::pair<Id, std::shared_ptr<Cancellation>>> signals;
     for (auto& row : rows) {
-        claimed.rows.push_back(std::make_unique<HeldInBatch>(std::move(row.content), session));
+        claimed.rows.push_back(std::make_unique<BatchClaim>(std::move(row.content), session));
         const auto& held = *claimed.rows.back();
         signals.emplace_back(held.content.id, held.signal);
     }
@@ -94,20 +96,20 @@ void RowLockBatches::settle(Finished finished, bool flush_now) {
 }
 
 void RowLockBatches::settle_batch(std::vector<Finished> batch, bool) {
-    std::vector<std::optional<Error>> refusals(batch.size());
-    const auto lost = commit(batch, refusals);
+    std::vector<std::optional<Error>> errors(batch.size());
+    const auto lost = commit(batch, errors);
     for (std::size_t i = 0; i < batch.size(); ++i) {
-        auto& refusal = refusals[i];
-        if (!refusal && lost) refusal = queue_.located(*lost, batch[i].held->content.id);
+        auto& error = errors[i];
+        if (!error && lost) error = queue_.located(*lost, batch[i].held->content.id);
         batch[i].held.reset();
-        batch[i].owner->settled(refusal ? std::make_exception_ptr(*refusal) : nullptr);
+        batch[i].owner->settled(error ? std::make_exception_ptr(*error) : nullptr);
     }
 }
 
-// Returns the error that affects the whole batch, if any. Errors of single jobs go to `refusals`.
-std::optional<Error> RowLockBatches::commit(std::span<const Finished> batch, Refusals refusals) {
+// Returns the error that affects the whole batch, if any. Errors of single jobs go to `errors`.
+std::optional<Error> RowLockBatches::commit(std::span<const Finished> batch, Errors errors) {
     auto session = std::move(*session_of(batch.front()));
-    session.rest();
+    session.pause_watch();
     if (!session || !session->usable()) {
         session.discard();
         return Error(
@@ -117,7 +119,7 @@ std::optional<Error> RowLockBatches::commit(std::span<const Finished> batch, Ref
     }
     LockWaitWarning warning(reports_, batch.front().held->content.id, "settling the batch");
     const auto ran = db::ran([&] {
-        settle(*session, batch, refusals, warning);
+        settle(*session, batch, errors, warning);
         return session->run({}, {.commit = true, .lock_wait = &warning});
     });
     if (!ran.error) return std::nullopt;
@@ -134,7 +136,7 @@ std::optional<Error> RowLockBatches::commit(std::span<const Finished> batch, Ref
 // Settles all rows under one savepoint. On failure, bisects them, so that only the jobs that cause
 // the error return to the queue.
 void RowLockBatches::settle(
-    db::Connection& session, std::span<const Finished> rows, Refusals refusals,
+    db::Connection& session, std::span<const Finished> rows, Errors errors,
     LockWaitWarning& warning) {
     std::vector<db::Call> calls;
     std::vector<std::size_t> first; // index of each row's first call
@@ -145,26 +147,26 @@ void RowLockBatches::settle(
     }
     first.push_back(calls.size());
     if (calls.empty()) return;
-    if (!check_constraints_.empty()) calls.push_back(check_constraints_.call({}));
+    if (check_constraints_) calls.push_back(query::bind(*check_constraints_, {}));
     session.savepoint();
     const auto settled = session.try_run({calls, {.lock_wait = &warning}});
     if (!settled.error) {
         for (std::size_t i = 0; i < rows.size(); ++i) {
             if (first[i] < first[i + 1])
-                refusals[i] = check(session, rows[i], settled.results[first[i]]);
+                errors[i] = check(session, rows[i], settled.results[first[i]]);
         }
         return;
     }
     if (db::ran([&] { return session.rollback_to_savepoint(), db::Results(); }).error)
         throw Error(*settled.error); // the error aborted the whole transaction
     if (rows.size() == 1) {
-        refusals[0] = settlement_error(
+        errors[0] = settlement_error(
             queue_, *settled.error, rows[0].settlement.kind, rows[0].held->content.id);
         return;
     }
     const std::size_t half = rows.size() / 2;
-    settle(session, rows.first(half), refusals.first(half), warning);
-    settle(session, rows.subspan(half), refusals.subspan(half), warning);
+    settle(session, rows.first(half), errors.first(half), warning);
+    settle(session, rows.subspan(half), errors.subspan(half), warning);
 }
 
 std::optional<Error> RowLockBatches::check(
@@ -177,8 +179,8 @@ std::optional<Error> RowLockBatches::check(
 } // namespace
 
 std::unique_ptr<Claims> row_lock_batches(
-    const Queue& queue, DisconnectMonitor& monitor, Reports reports) {
-    return std::make_unique<RowLockBatches>(queue, monitor, std::move(reports));
+    const Queue& queue, const sql::RowLockPlan& plan, DisconnectMonitor& monitor, Reports reports) {
+    return std::make_unique<RowLockBatches>(queue, plan, monitor, std::move(reports));
 }
 
 } // namespace rowq::detail::claim

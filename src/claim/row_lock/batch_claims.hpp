@@ -9,6 +9,6 @@ namespace rowq::detail::claim {
 
 // Requires a database with native row locks.
 [[nodiscard]] std::unique_ptr<Claims> row_lock_batches(
-    const Queue& queue, DisconnectMonitor& monitor, Reports reports);
+    const Queue& queue, const sql::RowLockPlan& plan, DisconnectMonitor& monitor, Reports reports);
 
 } // namespace rowq::detail::claim

@@ -3,7 +3,7 @@
 #include "claim/row_lock/row_lock_claims.hpp"
 
 #include "claim/row_lock/row_locks.hpp"
-#include "claim/session.hpp"
+#include "claim/session_claim.hpp"
 #include "claim/settle/settlement.hpp"
 
 #include <mutex>
@@ -17,45 +17,47 @@ namespace {
 
 class RowLockClaims final : public SettledAtOnce {
 public:
-    RowLockClaims(const Queue& queue, DisconnectMonitor& monitor, Reports reports)
-        : queue_(queue), monitor_(monitor), reports_(std::move(reports)) {}
+    RowLockClaims(
+        const Queue& queue, const sql::RowLockPlan& plan, DisconnectMonitor& monitor,
+        Reports reports)
+        : queue_(queue), monitor_(monitor), reports_(std::move(reports)), locks_(queue, plan) {}
 
-    Claimed claim(std::size_t n, std::stop_token stop) override;
+    Claimed claim(const ClaimRequest& request) override;
     std::optional<Claimed> settle_and_claim(Finished finished, std::stop_token stop) override;
     void settle_now(Held& held, const Settlement& settlement) override;
     void release(Held& held, bool unstarted) override;
-    void wake(std::string_view group) override { locks_.freed(group); }
+    void wake(std::string_view group) override { locks_.wake(group); }
     void poll_all_groups() override { locks_.poll_all_groups(); }
 
 private:
     [[nodiscard]] db::Ran settle_again(
-        db::Connection& session, const HeldBySession& held, std::span<const db::Call> settling,
+        db::Connection& session, const SessionClaim& held, std::span<const db::Call> settling,
         LockWaitWarning& warning);
-    [[nodiscard]] Claimed keep(RowLocks::Taken taken, WatchedSession session);
+    [[nodiscard]] Claimed to_jobs(RowLocks::Locked locked, WatchedSession session);
 
     const Queue& queue_;
     DisconnectMonitor& monitor_;
     Reports reports_;
     std::mutex acquire_mutex_; // serializes waiting for a pooled connection
-    RowLocks locks_{queue_};
+    RowLocks locks_;
 };
 
 // Claims at most one job, because each job in flight needs its own transaction.
-Claimed RowLockClaims::claim(std::size_t, std::stop_token stop) {
+Claimed RowLockClaims::claim(const ClaimRequest& request) {
     WatchedSession session(
-        queue_.database.pool()->acquire_spare(acquire_mutex_, std::move(stop)), monitor_);
-    auto taken = locks_.take(*session);
-    return keep(std::move(taken), std::move(session));
+        queue_.database.pool()->acquire_spare(acquire_mutex_, request.stop), monitor_);
+    auto locked = locks_.lock(*session);
+    return to_jobs(std::move(locked), std::move(session));
 }
 
-Claimed RowLockClaims::keep(RowLocks::Taken taken, WatchedSession session) {
+Claimed RowLockClaims::to_jobs(RowLocks::Locked locked, WatchedSession session) {
     Claimed claimed;
-    claimed.everywhere = taken.everywhere;
-    claimed.full = taken.everywhere ? !taken.rows.empty() : locks_.more();
-    if (taken.rows.empty()) return claimed;
-    auto& row = taken.rows.front();
+    claimed.everywhere = locked.everywhere;
+    claimed.full = locked.everywhere ? !locked.rows.empty() : locks_.more();
+    if (locked.rows.empty()) return claimed;
+    auto& row = locked.rows.front();
     auto held =
-        std::make_unique<HeldBySession>(std::move(row.content), std::move(session), reports_.lost);
+        std::make_unique<SessionClaim>(std::move(row.content), std::move(session), reports_.lost);
     held->version = std::move(row.version);
     claimed.rows.push_back(std::move(held));
     return claimed;
@@ -66,18 +68,17 @@ Claimed RowLockClaims::keep(RowLocks::Taken taken, WatchedSession session) {
 std::optional<Claimed> RowLockClaims::settle_and_claim(Finished finished, std::stop_token stop) {
     const Id& id = finished.held->content.id;
     const auto kind = finished.settlement.kind;
-    const bool looks_first = queue_.table.all_groups() && !queue_.statements.claims_found_groups;
-    if (queue_.database.pool()->waiting() > 0 || looks_first || queue_.table.locks_separately() ||
+    if (queue_.database.pool()->waiting() > 0 || !locks_.takes_one_round_trip() ||
         finished.held->wrote())
         return SettledAtOnce::settle_and_claim(std::move(finished), std::move(stop));
     WatchedSession session;
     db::Ran claimed;
-    if (kind == Outcome::Kind::retry) locks_.freed("");
-    auto begun = locks_.begin();
-    const auto refused = failure_of([&] {
+    if (kind == Outcome::Kind::retry) locks_.wake("");
+    auto scan = locks_.begin();
+    const auto failure = failure_of([&] {
         const auto settling = settlement_calls(queue_, finished.held->content, finished.settlement);
-        session = static_cast<HeldBySession&>(*finished.held).take(queue_, kind);
-        const auto claiming = locks_.calls(begun);
+        session = static_cast<SessionClaim&>(*finished.held).take_session(queue_, kind);
+        const auto claiming = locks_.calls(scan);
         db::Ran settled;
         LockWaitWarning warning(reports_, id, event_name(kind));
         std::tie(settled, claimed) = session->run_both(
@@ -85,24 +86,24 @@ std::optional<Claimed> RowLockClaims::settle_and_claim(Finished finished, std::s
             {claiming, {.begin = true, .limits = queue_.limits()}});
         check_settled(queue_, *session, settled, kind, id);
     });
-    finished.owner->settled(refused);
-    if (refused) return std::nullopt;
+    finished.owner->settled(failure);
+    if (failure) return std::nullopt;
     const bool conflict = claimed.error && claimed.error->cause() == ErrorCause::conflict;
     if (claimed.error && !conflict) throw Error(*claimed.error);
-    RowLocks::Taken taken;
-    if (!conflict) taken.rows = locks_.read(claimed.results, begun);
+    RowLocks::Locked locked;
+    if (!conflict) locked.rows = locks_.read(claimed.results, scan);
     const bool all_groups = queue_.table.all_groups();
-    if (taken.rows.empty() &&
-        (conflict || begun.behind() || all_groups)) { // due rows may remain at the head
-        begun.ended();
+    if (locked.rows.empty() &&
+        (conflict || scan.after() || all_groups)) { // due rows may remain at the head
+        scan.ended();
         const bool holds_group = !conflict && claimed.results.front().rows() > 0;
-        taken = locks_.take(*session, 1, all_groups && !conflict && !holds_group);
+        locked = locks_.lock(*session, 1, all_groups && !conflict && !holds_group);
     }
-    return keep(std::move(taken), std::move(session));
+    return to_jobs(std::move(locked), std::move(session));
 }
 
 void RowLockClaims::settle_now(Held& held, const Settlement& settlement) {
-    auto session = static_cast<HeldBySession&>(held).take(queue_, settlement.kind);
+    auto session = static_cast<SessionClaim&>(held).take_session(queue_, settlement.kind);
     const auto calls = settlement_calls(queue_, held.content, settlement);
     if (calls.empty()) return session->rollback();
     const bool commits_writes = held.wrote() && settlement.kind == Outcome::Kind::ack;
@@ -112,21 +113,21 @@ void RowLockClaims::settle_now(Held& held, const Settlement& settlement) {
                        : session->try_run({calls, {.commit = true, .lock_wait = &warning}});
     if (settled.error && settled.error->cause() == ErrorCause::conflict &&
         queue_.table.locks_separately() && !commits_writes)
-        settled = settle_again(*session, static_cast<HeldBySession&>(held), calls, warning);
+        settled = settle_again(*session, static_cast<SessionClaim&>(held), calls, warning);
     check_settled(queue_, *session, settled, settlement.kind, held.content.id);
 }
 
 // Recovers after a conflict aborted the claim's transaction: locks the row again and repeats the
 // settlement. In the rare case that another worker claims the row first, the job runs again.
 db::Ran RowLockClaims::settle_again(
-    db::Connection& session, const HeldBySession& held, std::span<const db::Call> settling,
+    db::Connection& session, const SessionClaim& held, std::span<const db::Call> settling,
     LockWaitWarning& warning) {
     constexpr int tries = 5;
     for (int attempt = 1;; ++attempt) {
         queue_.database.met_conflict();
         auto settled = db::ran([&] {
-            auto locked = locks_.take_found(session, held.content.id, held.version);
-            const auto& statement = queue_.statements.claim_found.statement();
+            auto locked = locks_.lock_by_id(session, held.content.id, held.version);
+            const auto& statement = locks_.plan().claim.from_head;
             if (locked.back().rows() == 0 ||
                 read_claimed(statement, locked.back(), 0).content.attempt != held.content.attempt)
                 throw Error(
@@ -142,14 +143,14 @@ db::Ran RowLockClaims::settle_again(
 }
 
 void RowLockClaims::release(Held& held, bool) {
-    static_cast<HeldBySession&>(held).take(queue_)->rollback();
+    static_cast<SessionClaim&>(held).take_session(queue_)->rollback();
 }
 
 } // namespace
 
 std::unique_ptr<Claims> row_lock_claims(
-    const Queue& queue, DisconnectMonitor& monitor, Reports reports) {
-    return std::make_unique<RowLockClaims>(queue, monitor, std::move(reports));
+    const Queue& queue, const sql::RowLockPlan& plan, DisconnectMonitor& monitor, Reports reports) {
+    return std::make_unique<RowLockClaims>(queue, plan, monitor, std::move(reports));
 }
 
 } // namespace rowq::detail::claim

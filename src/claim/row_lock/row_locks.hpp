@@ -15,33 +15,41 @@ namespace rowq::detail::claim {
 // Thread safe, provided that each thread uses its own session.
 class RowLocks {
 public:
-    using Begun = SharedClaimCursor::Begun;
+    using Scan = SharedClaimCursor::Scan;
     using Rows = SmallVector<ClaimedRow, 1>;
+    using Plan = sql::RowLockPlan;
 
-    explicit RowLocks(const Queue& queue) : queue_(queue) {}
+    RowLocks(const Queue& queue, const Plan& plan);
 
-    struct Taken {
+    [[nodiscard]] const Plan& plan() const noexcept { return plan_; }
+    [[nodiscard]] bool takes_one_round_trip() const noexcept {
+        return uses<Plan::LockDirectly>() || uses<Plan::GroupWithHead>();
+    }
+
+    struct Locked {
         Rows rows;              // at most the requested number, in claim order
         bool everywhere = true; // false: only notified FIFO groups were searched
     };
 
     // Locks up to `n` rows and leaves their transaction open. Retries serialization failures and
-    // deadlocks. Pass `begun` if the session already has an open transaction that holds no locks.
-    [[nodiscard]] Taken take(db::Connection& session, std::size_t n = 1, bool begun = false);
+    // deadlocks. Pass `in_transaction` if the session already has an open transaction that holds no
+    // locks.
+    [[nodiscard]] Locked lock(
+        db::Connection& session, std::size_t n = 1, bool in_transaction = false);
 
-    // The separate steps of take(), for a claim that shares a round trip with a settlement.
-    [[nodiscard]] Begun begin() { return cursor_.begin(); }
-    [[nodiscard]] Queue::ClaimCalls calls(const Begun& begun, std::size_t n = 1);
-    [[nodiscard]] Rows read(db::Results& results, Begun& begun, bool everywhere = true);
+    // The separate steps of lock(), for a claim that shares a round trip with a settlement.
+    [[nodiscard]] Scan begin() { return cursor_.begin(); }
+    [[nodiscard]] ClaimCalls calls(const Scan& scan, std::size_t n = 1);
+    [[nodiscard]] Rows read(db::Results& results, Scan& scan, bool everywhere = true);
 
     // Locks a previously found row again. Returns one result, which has no row if the row changed.
-    [[nodiscard]] db::Results take_found(
+    [[nodiscard]] db::Results lock_by_id(
         db::Connection& session, const Id& id, const Value& version) const;
 
     // Call when a job may have been added or returned to the queue.
-    void freed(std::string_view group) {
-        cursor_.freed();
-        if (queue_.statements.claims_found_groups) woken_.woken(group);
+    void wake(std::string_view group) {
+        cursor_.request_rescan();
+        if (uses<Plan::GroupWithHead>()) woken_.woken(group);
     }
 
     void poll_all_groups() { woken_.woken(""); }
@@ -50,15 +58,21 @@ public:
     [[nodiscard]] bool more() const { return woken_.more(); }
 
 private:
-    [[nodiscard]] db::Results take_apart(db::Connection& session, const Begun& begun);
-    [[nodiscard]] db::Results take_head(db::Connection& session);
-    [[nodiscard]] db::Results take_woken_head(db::Connection& session);
-    [[nodiscard]] db::Results take_found_head(db::Connection& session);
-    void look_and_claim(db::Connection& session, const db::Call& look, db::Results& results) const;
+    template <class Method>
+    [[nodiscard]] bool uses() const noexcept {
+        return std::holds_alternative<Method>(plan_.method);
+    }
+    [[nodiscard]] db::Results find_then_lock(db::Connection& session, const Scan& scan);
+    [[nodiscard]] db::Results lock_group_then_head(db::Connection& session);
+    [[nodiscard]] db::Results lock_woken_head(db::Connection& session);
+    [[nodiscard]] db::Results lock_group_with_head(db::Connection& session);
+    void scan_and_claim(
+        db::Connection& session, const db::Call& group_scan, db::Results& results) const;
 
     const Queue& queue_;
-    SharedClaimCursor cursor_{queue_};
-    RoundRobinCursor round_{queue_};
+    const Plan& plan_;
+    SharedClaimCursor cursor_{queue_, plan_.claim.after_cursor.has_value()};
+    std::optional<RoundRobinCursor> group_cursor_; // for subscriptions to all FIFO groups
     WokenGroups woken_;
 };
 

@@ -13,23 +13,17 @@ namespace rowq::detail::claim {
 namespace {
 
 // Returns no statements if releasing the lock is enough.
-std::span<const Prepared> statements_for(
-    const QueueStatements& statements, const Settlement& settlement) {
-    const auto one = [](const Prepared& statement) {
-        return std::span(&statement, statement.empty() ? 0 : 1);
-    };
-    if (const auto* own = custom_settlement(statements, settlement)) return one(*own);
-    if (settlement.unstarted && settlement.kind == Outcome::Kind::retry_after &&
-        !statements.release_later.empty())
-        return one(statements.release_later);
-    if (settlement.unstarted) return one(statements.release);
+std::span<const sql::Statement> statements_for(const Queue& queue, const Settlement& settlement) {
+    const auto& plan = queue.plan.settlement;
+    if (const auto* custom = custom_settlement(queue, settlement)) return {custom, 1};
+    if (settlement.unstarted)
+        return settlement.kind == Outcome::Kind::retry_after ? plan.release_later : plan.release;
     switch (settlement.kind) {
     case Outcome::Kind::ack:
-    case Outcome::Kind::drop: return one(statements.ack);
-    case Outcome::Kind::retry: return one(statements.retry);
-    case Outcome::Kind::retry_after:
-        return one(statements.retry_after.empty() ? statements.retry : statements.retry_after);
-    case Outcome::Kind::dead_letter: return statements.dead_letter;
+    case Outcome::Kind::drop: return plan.ack;
+    case Outcome::Kind::retry: return plan.retry;
+    case Outcome::Kind::retry_after: return plan.retry_after;
+    case Outcome::Kind::dead_letter: return plan.dead_letter;
     }
     return {};
 }
@@ -39,7 +33,7 @@ std::span<const Prepared> statements_for(
 // Skips the claim if the settlement failed, because the subscription then backs off.
 std::optional<Claimed> SettledAtOnce::settle_and_claim(Finished finished, std::stop_token stop) {
     if (!settled(std::move(finished))) return std::nullopt;
-    return claim(1, std::move(stop));
+    return claim({1, std::move(stop)});
 }
 
 bool SettledAtOnce::settled(Finished finished) {
@@ -80,7 +74,7 @@ SettlementCalls settlement_calls(
     std::optional<Timestamp> token) {
     if (settlement.kind == Outcome::Kind::dead_letter) queue.schema->refresh_columns(queue);
     Inputs inputs = queue.inputs();
-    if (queue.group.empty()) inputs.group = content.queue;
+    if (queue.name.empty()) inputs.queue = content.queue;
     inputs.id = content.id;
     inputs.due_at = settlement.due_at;
     // A release undoes the claim exactly, so the evidence of a crash stays for the next claim.
@@ -88,8 +82,8 @@ SettlementCalls settlement_calls(
     inputs.refunds_attempt = !content.attempt_spared;
     if (token) inputs.token = *token;
     SettlementCalls calls;
-    for (const auto& statement : statements_for(queue.statements, settlement)) {
-        calls.push_back(statement.call(inputs));
+    for (const auto& statement : statements_for(queue, settlement)) {
+        calls.push_back(query::bind(statement, inputs));
         calls.back().completes_move = calls.size() > 1;
     }
     return calls;
@@ -107,7 +101,7 @@ bool changed_nothing(const db::Results& results) noexcept {
 std::vector<db::Call> look_at(const Queue& queue, const Id& id) {
     Inputs inputs;
     inputs.id = id;
-    return {queue.statements.look.call(inputs)};
+    return {query::bind(queue.plan.inspection.find_row, inputs)};
 }
 
 Error unchanged_error(
@@ -120,7 +114,7 @@ Error unchanged_error(
     };
     const auto lost = lease ? ErrorCode::lease_lost : ErrorCode::lock_lost;
     if (looked.front().rows() == 0) return error(lost, "the row is gone");
-    const auto row = read_claimed(queue.statements.look.statement(), looked.front(), 0);
+    const auto row = read_claimed(queue.plan.inspection.find_row, looked.front(), 0);
     if (lease &&
         (!row.token || std::find(tokens.begin(), tokens.end(), *row.token) == tokens.end()))
         return error(lost, "the lease expired and another worker claimed the job");

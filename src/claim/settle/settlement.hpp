@@ -47,6 +47,13 @@ using SettlementCalls = SmallVector<db::Call, 2>;
     const Queue& queue, const Content& content, const Settlement& settlement,
     std::optional<Timestamp> token = std::nullopt);
 
+// The statements that release an unstarted job and refund its attempt.
+[[nodiscard]] inline SettlementCalls release_calls(
+    const Queue& queue, const Content& content, std::optional<Timestamp> token = std::nullopt) {
+    return settlement_calls(
+        queue, content, {.kind = Outcome::Kind::retry, .unstarted = true}, token);
+}
+
 // Adds the outcome's name and the job's id to `error`.
 [[nodiscard]] Error settlement_error(
     const Queue& queue, const Error& error, Outcome::Kind kind, const Id& id);

@@ -22,9 +22,10 @@ void SettlementBatch::add(
     Timestamp token) {
     ++count_;
     const bool ack =
-        !settlement.unstarted && custom_settlement(queue.statements, settlement) == nullptr &&
+        !settlement.unstarted && custom_settlement(queue, settlement) == nullptr &&
         (settlement.kind == Outcome::Kind::ack || settlement.kind == Outcome::Kind::drop);
-    if (!ack || queue.statements.ack_many.empty()) {
+    const auto* by_list = std::get_if<sql::SettlementPlan::ByList>(&queue.plan.settlement.batching);
+    if (!ack || by_list == nullptr) {
         auto calls = settlement_calls(queue, content, settlement, token);
         singles_.push_back({number, calls.size()});
         std::move(calls.begin(), calls.end(), std::back_inserter(calls_));
@@ -32,9 +33,10 @@ void SettlementBatch::add(
     }
     auto found = std::find_if(acks_.begin(), acks_.end(), [&](const Acks& acks) {
         return acks.queue == &queue ||
-               acks.queue->statements.ack_many.query() == queue.statements.ack_many.query();
+               std::ranges::equal(
+                   acks.steps, by_list->ack, {}, &sql::Statement::query, &sql::Statement::query);
     });
-    if (found == acks_.end()) found = acks_.insert(acks_.end(), {&queue, {}, {}, {}});
+    if (found == acks_.end()) found = acks_.insert(acks_.end(), {&queue, by_list->ack, {}, {}, {}});
     found->numbers.push_back(number);
     found->ids.push_back(content.id);
     found->tokens.push_back(token);
@@ -45,9 +47,7 @@ std::span<const db::Call> SettlementBatch::calls() {
         auto inputs = acks.queue->inputs();
         inputs.ids = acks.queue->dialect.list_of(acks.ids);
         inputs.tokens = acks.queue->dialect.list_of(acks.ids, acks.tokens);
-        calls_.push_back(acks.queue->statements.ack_many.call(inputs));
-        if (!acks.queue->statements.ack_found.empty())
-            calls_.push_back(acks.queue->statements.ack_found.call(inputs));
+        for (const auto& step : acks.steps) calls_.push_back(query::bind(step, inputs));
     }
     return calls_;
 }
@@ -60,14 +60,14 @@ std::vector<bool> SettlementBatch::changed(db::Results results) const {
         call += single.calls;
     }
     for (const auto& acks : acks_) {
-        auto& result = results.at(call++);
-        if (!acks.queue->statements.ack_found.empty()) ++call;
+        auto& result = results.at(call);
+        call += acks.steps.size();
         const bool all = result.rows() == 1 && std::holds_alternative<Null>(result.at(0, 0));
         if (all || result.rows() == acks.ids.size()) continue;
         // Match the token too: the batch may also contain an ack from an older lease on the row.
         std::set<std::pair<Id, Timestamp>> settled;
         for (std::size_t i = 0; i < result.rows(); ++i) {
-            auto row = query::read_claimed(acks.queue->statements.ack_many.statement(), result, i);
+            auto row = query::read_claimed(acks.steps.front(), result, i);
             settled.emplace(std::move(row.content.id), row.token.value());
         }
         for (std::size_t i = 0; i < acks.ids.size(); ++i)

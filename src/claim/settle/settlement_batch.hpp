@@ -32,6 +32,7 @@ public:
 private:
     struct Acks {
         const Queue* queue; // the first of the queues that share this ack statement
+        std::span<const sql::Statement> steps;
         std::vector<std::size_t> numbers;
         std::vector<Id> ids;
         std::vector<Timestamp> tokens;

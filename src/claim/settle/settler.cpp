@@ -418,7 +418,10 @@ constexpr int max_waits = 3; // lock timeouts tolerated per table and round
 std::span<Settler::Item> Settler::pass_locked(
     std::span<Item> items, const std::shared_ptr<const Error>& locked, Round& round) {
     const SettleQueue& line = *items[0].line;
-    if (line.queue_.statements.renewable.empty() || line.abandoned_) return items;
+    if (std::holds_alternative<sql::SettlementPlan::RowByRow>(
+            line.queue_.plan.settlement.batching) ||
+        line.abandoned_)
+        return items;
     std::vector<bool> are;
     try {
         are = are_locked(items);
@@ -443,17 +446,19 @@ std::span<Settler::Item> Settler::pass_locked(
 // is locked.
 std::vector<bool> Settler::are_locked(std::span<const Item> items) const {
     const auto& queue = items[0].line->queue_;
-    const auto& renewable = queue.statements.renewable;
+    const auto& renewable =
+        std::get<sql::SettlementPlan::ByList>(queue.plan.settlement.batching).lock_rows;
     std::vector<Id> ids;
     for (const auto& item : items) ids.push_back(item.held->content.id);
     auto inputs = queue.inputs();
     inputs.ids = queue.dialect.list_of(ids);
     auto limits = queue.limits();
     limits.lock = wait_for_lock;
-    auto found = std::move(database_.write(std::array{renewable.call(inputs)}, limits).back());
+    auto found =
+        std::move(database_.write(std::array{query::bind(renewable, inputs)}, limits).back());
     std::set<Id> free;
     for (std::size_t i = 0; i < found.rows(); ++i)
-        free.insert(read_claimed(renewable.statement(), found, i).content.id);
+        free.insert(read_claimed(renewable, found, i).content.id);
     std::vector<bool> locked;
     std::vector<db::Call> looks;
     for (const auto& id : ids) {

@@ -1,7 +1,7 @@
 // MySQL and MariaDB: catalog queries for columns and indexes, and column type checks.
 #include "sql/mysql/catalog.hpp"
 
-#include "sql/sql_builder.hpp"
+#include "sql/text.hpp"
 #include "sql/type_check.hpp"
 
 #include <rowq/table.hpp>
@@ -10,14 +10,14 @@ namespace rowq::detail::sql {
 
 namespace {
 
-void where_table(Writer& text, const Table& table) {
+void where_table(Sql& text, const Table& table) {
     text << " WHERE table_name = " << literal(table.relation()) << " AND table_schema = "
          << (table.schema().empty() ? "DATABASE()" : literal(table.schema()));
 }
 
 // Reports a table that does not use InnoDB. rowq needs row locks, and transactions to roll back a
 // partial dead-letter move.
-void other_engine(Writer& text, const Dialect& dialect, const Table& table) {
+void other_engine(Sql& text, const Dialect& dialect, const Table& table) {
     const std::string name = dialect.quote_table(table.name());
     text << "SELECT CONCAT(" << literal(name + " uses the storage engine ")
          << ", engine, ', which has no transactions: ', "
@@ -30,31 +30,31 @@ void other_engine(Writer& text, const Dialect& dialect, const Table& table) {
 } // namespace
 
 Statement mysql_columns(const Dialect& dialect, const Table& table) {
-    Writer text(dialect);
+    Sql text;
     text << "SELECT column_name, column_type, is_nullable = 'YES',"
             " COALESCE(generation_expression, '') <> '' FROM information_schema.columns";
     where_table(text, table);
     text << " ORDER BY ordinal_position";
-    return text.done();
+    return text.build(dialect);
 }
 
 // A prefix index cannot sort by its column. A disabled index cannot be named in a hint; the natural
 // join filters on `is_visible` (MySQL) or `ignored` (MariaDB).
 Statement mysql_indexes(const Dialect& dialect, const Table& table) {
-    Writer text(dialect);
+    Sql text;
     text << "SELECT index_name, seq_in_index, CASE WHEN sub_part IS NULL THEN column_name END,"
             " COALESCE(collation, 'A') = 'D', '' FROM information_schema.statistics"
             " NATURAL JOIN (SELECT 'YES' AS is_visible, 'NO' AS ignored) AS rowq_usable";
     where_table(text, table);
     text << " AND index_type = 'BTREE' ORDER BY index_name, seq_in_index";
-    return text.done();
+    return text.build(dialect);
 }
 
 // Each branch of the UNION selects a message if its check fails, and no row otherwise.
 Statement mysql_obstacles(
     const Dialect& dialect, const Table& table, std::string_view dead_letter) {
     const std::string alter = "ALTER TABLE " + dialect.quote_table(table.name());
-    Writer text(dialect);
+    Sql text;
     other_engine(text, dialect, table);
     if (!dead_letter.empty() && !table.has(Role::queue))
         other_engine(text, dialect, Table(Access::description(rowq::table(dead_letter).id("id"))));
@@ -65,7 +65,7 @@ Statement mysql_obstacles(
     for (const Role role : {Role::retry_after, Role::locked_until, Role::processed_at}) {
         if (table.has(role)) columns.push_back(literal(table.column(role)));
     }
-    if (columns.empty()) return text.done();
+    if (columns.empty()) return text.build(dialect);
     text
         << " UNION ALL SELECT CONCAT('column \"', column_name, '\" is overwritten whenever its row "
            "changes: ', "
@@ -73,7 +73,7 @@ Statement mysql_obstacles(
         << ", column_name, ' datetime(6)') FROM information_schema.columns";
     where_table(text, table);
     text << " AND extra LIKE '%on update%' AND column_name IN (" << joined(columns, ", ") << ")";
-    return text.done();
+    return text.build(dialect);
 }
 
 std::vector<std::string> mysql_type_problems(const Table& table, const Catalog& catalog) {

@@ -3,8 +3,8 @@
 #include "base/value_conversions.hpp"
 #include "db/mysql_literal.hpp"
 #include "sql/mysql/catalog.hpp"
-#include "sql/mysql/claim.hpp"
-#include "sql/sql_builder.hpp"
+#include "sql/mysql/plan.hpp"
+#include "sql/text.hpp"
 
 #include <utility>
 
@@ -17,8 +17,8 @@ class Mysql final : public Dialect {
     static constexpr std::size_t max_name = 64;
 
 public:
-    Mysql(std::string_view name, Version oldest, bool claims_from_a_place)
-        : name_(name), oldest_(oldest), claims_from_a_place_(claims_from_a_place) {}
+    Mysql(std::string_view name, Version oldest, bool row_lock_cursor)
+        : name_(name), oldest_(oldest), row_lock_cursor_(row_lock_cursor) {}
 
     std::string_view name() const noexcept override { return name_; }
     Syntax syntax() const noexcept override {
@@ -36,17 +36,21 @@ public:
     }
     std::string_view text_type() const noexcept override { return "char"; }
     bool returns_rows() const noexcept override { return false; }
-    Statement id_step() const override { return {"SELECT @@auto_increment_increment", {}, {}}; }
+    std::optional<Statement> id_step() const override {
+        return Statement("SELECT @@auto_increment_increment");
+    }
     // Bulk changes use one statement per id. With a list, the server may scan the whole table and
     // wait for every row that other sessions have locked.
-    BulkWords bulk_words() const noexcept override {
+    BulkSyntax bulk_words() const noexcept override {
         return {" = ", Parameter::id, "", " FOR UPDATE SKIP LOCKED", ""};
     }
 
-    ListWords not_listed() const noexcept override { return {" NOT IN (", "...)"}; }
+    ListSyntax not_listed() const noexcept override { return {" NOT IN (", "...)"}; }
 
-    Statements statements(
-        const Table& table, const Catalog& catalog, std::string_view dead_letter) const override;
+    QueuePlan plan(
+        const Table& table, const Catalog& catalog, std::string_view dead_letter) const override {
+        return mysql_plan({*this, table, catalog, dead_letter}, row_lock_cursor_);
+    }
     Statement catalog_columns(const Table& table) const override {
         return mysql_columns(*this, table);
     }
@@ -68,28 +72,24 @@ public:
         return type.starts_with("bigint") && type.find("unsigned") != std::string_view::npos ? "u"
                                                                                              : "";
     }
-    std::pair<std::string, std::string> each_of_list(std::string_view type) const override {
+    std::pair<std::string, std::string> list_elements(std::string_view type) const override {
         return {"", std::string(list_suffix(type)) + "..."};
     }
     std::string list_of(std::span<const Id> ids, std::span<const Timestamp> tokens) const override;
-    Statement read_only() const override {
+    std::optional<Statement> read_only() const override {
         // read_only is an enumeration in newer versions of MariaDB.
-        return {
-            "SELECT 1 FROM DUAL WHERE CONCAT(@@read_only) NOT IN ('0', 'OFF') OR @@innodb_read_only",
-            {},
-            {}};
+        return Statement(
+            "SELECT 1 FROM DUAL WHERE CONCAT(@@read_only) NOT IN ('0', 'OFF') OR @@innodb_read_only");
     }
-    Statement server_clock() const override { return {"SELECT UTC_TIMESTAMP(6)", {}, {}}; }
-    Statement time_limits(ClaimStrategy) const override { return {}; }
-    std::string grant_to_look(const Table&) const override { return {}; }
-    Statement missing_privileges(const Table&, const Catalog&, std::string_view) const override {
-        return {};
+    std::optional<Statement> server_clock() const override {
+        return Statement("SELECT UTC_TIMESTAMP(6)");
     }
     std::vector<std::string> type_problems(
         const Table& table, const Catalog& catalog) const override {
         return mysql_type_problems(table, catalog);
     }
-    Statement obstacles(const Table& table, std::string_view dead_letter) const override {
+    std::optional<Statement> obstacles(
+        const Table& table, std::string_view dead_letter) const override {
         return mysql_obstacles(*this, table, dead_letter);
     }
     std::vector<std::string> advice(const Table& table, const Catalog& catalog) const override;
@@ -97,12 +97,9 @@ public:
     std::vector<std::string> init_ddl(const InitOptions& options) const override;
 
 private:
-    Statement due_groups(
-        const Table& table, const Catalog& catalog, std::string_view dead_letter) const;
-
     std::string_view name_;
     Version oldest_;
-    bool claims_from_a_place_;
+    bool row_lock_cursor_;
 };
 
 void append_id(std::string& list, const Id& id) {
@@ -134,46 +131,6 @@ std::string Mysql::list_of(std::span<const Id> ids, std::span<const Timestamp> t
     return list.empty() ? "(NULL,NULL)" : list;
 }
 
-Statement Mysql::due_groups(
-    const Table& table, const Catalog& catalog, std::string_view dead_letter) const {
-    const SqlBuilder builder(*this, table, catalog, true);
-    const auto instants = builder.undated() ? Instants::any : Instants::given;
-    Writer text(*this);
-    if (!table.named_column().empty()) {
-        const std::string group = quote(table.named_column());
-        text << "SELECT DISTINCT FIELD(" << group << ", " << Parameter::ids << "...) - 1 FROM "
-             << builder.pending_rows() << " WHERE " << group << " IN (" << Parameter::ids << "...)";
-        builder.due_in_group(text, " AND ", "", instants);
-    } else {
-        text << "SELECT 0 FROM " << builder.pending_rows();
-        builder.of_subscription(dead_letter).due(text, " WHERE ", "", instants);
-        text << " LIMIT 1";
-    }
-    return text.returns({Output::seen}).done();
-}
-
-Statements Mysql::statements(
-    const Table& table, const Catalog& catalog, std::string_view dead_letter) const {
-    const SqlBuilder builder(*this, table, catalog, true);
-    Statements s;
-    add_mysql_claims(s, *this, table, catalog, dead_letter, claims_from_a_place_);
-    s.ack = builder.ack();
-    s.retry = builder.retry();
-    s.retry_after = builder.retry_after();
-    s.release = builder.release();
-    s.release_later = builder.release_later();
-    s.look = builder.look();
-    s.unfinished = builder.of_subscription(dead_letter).unfinished("");
-    s.due_groups = due_groups(table, catalog, dead_letter);
-    if (!dead_letter.empty()) {
-        if (table.moves_dead_letters_to_queue())
-            s.dead_letter.push_back(builder.dead_letter_to_queue());
-        else
-            s.dead_letter = builder.dead_letter_to_table(catalog, dead_letter);
-    }
-    return s;
-}
-
 std::vector<std::string> Mysql::advice(const Table& table, const Catalog& catalog) const {
     auto texts = index_advice(table, catalog);
     if (!serves_claim_order(*this, table, catalog) && table.strategy() != ClaimStrategy::advisory)
@@ -194,7 +151,7 @@ std::vector<std::string> Mysql::advice(const Table& table, const Catalog& catalo
 
 // Ignores the predicate, because MySQL and MariaDB have no partial indexes.
 std::string Mysql::index_ddl(const Table& table, const IndexParts& index) const {
-    return "CREATE INDEX " + quote(index_name(table.relation(), index.ending, max_name)) + " ON " +
+    return "CREATE INDEX " + quote(index_name(table.relation(), index.suffix, max_name)) + " ON " +
            quote_table(table.name()) + " " + index.columns;
 }
 
@@ -202,7 +159,7 @@ std::string Mysql::index_ddl(const Table& table, const IndexParts& index) const 
 // index is declared inline because MySQL has no CREATE INDEX IF NOT EXISTS.
 std::vector<std::string> Mysql::init_ddl(const InitOptions& options) const {
     const Table table(init_description(options));
-    const auto index = SqlBuilder(*this, table).claim_index();
+    const auto index = claim_index(table);
     std::string text = "CREATE TABLE IF NOT EXISTS " + quote_table(options.table) +
                        " (\n"
                        "    id bigint NOT NULL AUTO_INCREMENT PRIMARY KEY,\n"
@@ -215,7 +172,7 @@ std::vector<std::string> Mysql::init_ddl(const InitOptions& options) const {
             "    payload longtext NOT NULL,\n"
             "    created_at datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),\n"
             "    INDEX " +
-            quote(index_name(table.relation(), index.ending, max_name)) + " " + index.columns +
+            quote(index_name(table.relation(), index.suffix, max_name)) + " " + index.columns +
             "\n) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin";
     return {std::move(text)};
 }

@@ -1,7 +1,7 @@
 // PostgreSQL: catalog queries for columns and indexes, and column type checks.
 #include "sql/postgres/catalog.hpp"
 
-#include "sql/sql_builder.hpp"
+#include "sql/text.hpp"
 #include "sql/type_check.hpp"
 
 #include <algorithm>
@@ -11,7 +11,7 @@ namespace rowq::detail::sql {
 
 // Reports a domain as its base type. Returns no rows if the table does not exist.
 Statement postgres_columns(const Dialect& dialect, const Table& table) {
-    Writer text(dialect);
+    Sql text;
     text << "SELECT CAST(a.attname AS text), CASE WHEN t.typtype = 'd'"
             " THEN format_type(t.typbasetype, t.typtypmod)"
             " ELSE format_type(a.atttypid, a.atttypmod) END,"
@@ -20,12 +20,12 @@ Statement postgres_columns(const Dialect& dialect, const Table& table) {
             " WHERE a.attrelid = to_regclass("
          << literal(dialect.quote_table(table.name()))
          << ") AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum";
-    return text.done();
+    return text.build(dialect);
 }
 
 // Reports any column order other than ASC NULLS LAST as descending, because it too forces a sort.
 Statement postgres_indexes(const Dialect& dialect, const Table& table) {
-    Writer text(dialect);
+    Sql text;
     text << "SELECT CAST(c.relname AS text), k.position, CAST(a.attname AS text),"
             " i.indoption[CAST(k.position AS integer) - 1] <> 0,"
             " pg_get_expr(i.indpred, i.indrelid)"
@@ -38,7 +38,7 @@ Statement postgres_indexes(const Dialect& dialect, const Table& table) {
             " WHERE i.indrelid = to_regclass("
          << literal(dialect.quote_table(table.name()))
          << ") AND i.indisvalid AND k.position <= i.indnkeyatts ORDER BY 1, 2";
-    return text.done();
+    return text.build(dialect);
 }
 
 std::vector<std::string> postgres_type_problems(const Table& table, const Catalog& catalog) {

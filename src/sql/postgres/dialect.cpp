@@ -1,12 +1,10 @@
 // The PostgreSQL dialect. Needs version 12 for MATERIALIZED (and 11 for hashtextextended).
-#include "sql/custom_sql.hpp"
 #include "sql/postgres/catalog.hpp"
-#include "sql/postgres/claim.hpp"
-#include "sql/postgres/fifo.hpp"
 #include "sql/postgres/lists.hpp"
 #include "sql/postgres/notify_trigger.hpp"
+#include "sql/postgres/plan.hpp"
 #include "sql/postgres/privileges.hpp"
-#include "sql/sql_builder.hpp"
+#include "sql/text.hpp"
 
 #include <utility>
 
@@ -33,16 +31,14 @@ public:
                    : "";
     }
     // reset_val is the value from before rowq configured the session.
-    Statement default_isolation() const override {
-        return {
-            "SELECT reset_val FROM pg_settings WHERE name = 'default_transaction_isolation'",
-            {},
-            {}};
+    std::optional<Statement> default_isolation() const override {
+        return Statement(
+            "SELECT reset_val FROM pg_settings WHERE name = 'default_transaction_isolation'");
     }
     // With "=", the planner could choose the index of leased rows, which looks empty in the
     // statistics but is full of dead tuples.
     std::string_view token_equals() const noexcept override { return " IS NOT DISTINCT FROM "; }
-    std::string_view kept_row() const noexcept override { return postgres_kept_row; }
+    std::string_view locked_row_condition() const noexcept override { return postgres_saved_ctid; }
     std::string placeholder(std::size_t number) const override {
         return "$" + std::to_string(number);
     }
@@ -50,16 +46,18 @@ public:
         return quoted(name, max_name, "PostgreSQL");
     }
 
-    BulkWords bulk_words() const noexcept override {
+    BulkSyntax bulk_words() const noexcept override {
         return {
             " = ANY(", Parameter::ids, ")", " FOR UPDATE SKIP LOCKED", " OVERRIDING SYSTEM VALUE"};
     }
 
-    ListWords not_listed() const noexcept override { return {" <> ALL(CAST(", " AS text[]))"}; }
-    ListWords id_not_listed() const noexcept override { return {" <> ALL(", ")"}; }
+    ListSyntax not_listed() const noexcept override { return {" <> ALL(CAST(", " AS text[]))"}; }
+    ListSyntax id_not_listed() const noexcept override { return {" <> ALL(", ")"}; }
 
-    Statements statements(
-        const Table& table, const Catalog& catalog, std::string_view dead_letter) const override;
+    QueuePlan plan(
+        const Table& table, const Catalog& catalog, std::string_view dead_letter) const override {
+        return postgres_plan({*this, table, catalog, dead_letter});
+    }
     Statement catalog_columns(const Table& table) const override {
         return postgres_columns(*this, table);
     }
@@ -70,31 +68,33 @@ public:
     std::string list_of(std::span<const Id>, std::span<const Timestamp> tokens) const override {
         return postgres_list(tokens);
     }
-    Statement read_only() const override {
-        return {"SELECT 1 WHERE current_setting('transaction_read_only') = 'on'", {}, {}};
+    std::optional<Statement> read_only() const override {
+        return Statement("SELECT 1 WHERE current_setting('transaction_read_only') = 'on'");
     }
-    Statement server_clock() const override { return {"SELECT clock_timestamp()", {}, {}}; }
-    Statement check_constraints() const override {
-        return {"SET CONSTRAINTS ALL IMMEDIATE", {}, {}};
+    std::optional<Statement> server_clock() const override {
+        return Statement("SELECT clock_timestamp()");
     }
-    std::pair<std::string, std::string> each_of_list(std::string_view type) const override {
+    std::optional<Statement> check_constraints() const override {
+        return Statement("SET CONSTRAINTS ALL IMMEDIATE");
+    }
+    std::pair<std::string, std::string> list_elements(std::string_view type) const override {
         const CatalogColumn column{"", std::string(type)};
-        return {"SELECT unnest(CAST(", " AS " + postgres_any_length(&column) + "[]))"};
+        return {"SELECT unnest(CAST(", " AS " + postgres_widest_type(&column) + "[]))"};
     }
     std::string drop_schema(std::string_view name) const override {
         return Dialect::drop_schema(name) + " CASCADE";
     }
-    Statement announce() const override {
-        return {"SELECT pg_notify($1, $2)", {Parameter::channel, Parameter::group}, {}};
+    std::optional<Statement> announce() const override {
+        return Statement("SELECT pg_notify($1, $2)", {Parameter::channel, Parameter::queue});
     }
-    Statement listen(std::string_view channel) const override {
-        return {"LISTEN " + quote(channel), {}, {}};
+    std::optional<Statement> listen(std::string_view channel) const override {
+        return Statement("LISTEN " + quote(channel));
     }
-    Statement time_limits(ClaimStrategy strategy) const override;
+    std::optional<Statement> time_limits(ClaimStrategy strategy) const override;
     std::string grant_to_look(const Table& table) const override {
         return table.schema().empty() ? "" : "GRANT USAGE ON SCHEMA " + quote(table.schema());
     }
-    Statement missing_privileges(
+    std::optional<Statement> missing_privileges(
         const Table& table, const Catalog& catalog, std::string_view dead_letter) const override {
         return postgres_missing_privileges(*this, table, catalog, dead_letter);
     }
@@ -104,89 +104,23 @@ public:
     }
     std::string index_ddl(const Table& table, const IndexParts& index) const override;
     std::vector<std::string> init_ddl(const InitOptions& options) const override;
-
-private:
-    Statement dead_letter_to_table(
-        const Table& table, const Catalog& catalog, std::string_view destination) const;
-    Statement unlock() const;
 };
 
 // Row locks are held by an idle transaction, advisory locks by an idle session. Older servers
 // return no row for settings that they lack.
-Statement Postgres::time_limits(ClaimStrategy strategy) const {
+std::optional<Statement> Postgres::time_limits(ClaimStrategy strategy) const {
     if (strategy == ClaimStrategy::lease) return {};
     const std::string names = strategy == ClaimStrategy::advisory
                                   ? "'idle_session_timeout'"
                                   : "'idle_in_transaction_session_timeout', 'transaction_timeout'";
-    return {
+    return Statement(
         "SELECT name, setting || ' ' || unit FROM pg_settings WHERE setting <> '0' AND name IN (" +
-            names + ") ORDER BY name",
-        {},
-        {}};
-}
-
-// If the move would lose data, the statement fails, which rolls back the delete. Plain SQL cannot
-// raise an error, so the statement casts the error message to integer.
-Statement Postgres::dead_letter_to_table(
-    const Table& table, const Catalog& catalog, std::string_view destination) const {
-    const SqlBuilder builder(*this, table);
-    const auto [names, values] = builder.moved(catalog);
-    const std::string list = joined(names, ", ");
-    Writer text(*this);
-    text << "WITH rowq_gone AS (DELETE FROM " << builder.table();
-    builder.where_row(text);
-    text << " RETURNING " << list << "), rowq_moved AS (INSERT INTO " << quote_table(destination)
-         << " (" << list << ") OVERRIDING SYSTEM VALUE SELECT " << joined(values, ", ")
-         << " FROM rowq_gone RETURNING 1) SELECT CASE WHEN NOT " << builder.same_columns(catalog)
-         << " THEN CAST(concat('rowq: ', " << literal(builder.table())
-         << ", ' changed its columns during the move') AS integer)"
-            " WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', "
-         << literal(quote_table(destination))
-         << ", ' did not store the moved row; check its triggers and rules') AS integer) END"
-            " FROM rowq_gone";
-    return text.done();
-}
-
-Statement Postgres::unlock() const {
-    Writer text(*this);
-    text << "SELECT pg_advisory_unlock(" << Parameter::lock << ")";
-    return text.done();
-}
-
-Statements Postgres::statements(
-    const Table& table, const Catalog& catalog, std::string_view dead_letter) const {
-    const SqlBuilder builder(*this, table);
-    Statements s;
-    add_postgres_claims(s, *this, table, catalog);
-    s.ack = builder.ack();
-    s.retry = builder.retry();
-    s.retry_after = builder.retry_after();
-    s.release = builder.release();
-    s.release_later = builder.release_later();
-    s.look = table.locks_separately() ? builder.look(postgres_keep_row) : builder.look();
-    s.unfinished = builder.of_subscription(dead_letter).unfinished("");
-    s.due_groups = postgres_due_groups(*this, table, catalog, dead_letter);
-    if (table.all_groups()) add_postgres_groups(s, *this, table, catalog, dead_letter);
-    if (!dead_letter.empty())
-        s.dead_letter.push_back(
-            table.moves_dead_letters_to_queue()
-                ? builder.dead_letter_to_queue()
-                : dead_letter_to_table(table, catalog, dead_letter));
-    if (table.strategy() == ClaimStrategy::lease) {
-        s.ack_many = postgres_ack_many(*this, table, catalog);
-        s.renew = postgres_renew(*this, table, catalog);
-        s.renewable = postgres_renewable(*this, table, catalog);
-    }
-    if (table.strategy() == ClaimStrategy::advisory)
-        s.unlock = table.key_lock().unlock.empty()
-                       ? unlock()
-                       : custom_unlock(*this, table.key_lock().unlock, "bigint");
-    return s;
+        names + ") ORDER BY name");
 }
 
 std::string Postgres::index_ddl(const Table& table, const IndexParts& index) const {
     return "CREATE INDEX IF NOT EXISTS " +
-           quote(index_name(table.relation(), index.ending, max_name)) + " ON " +
+           quote(index_name(table.relation(), index.suffix, max_name)) + " ON " +
            quote_table(table.name()) + " " + index.columns +
            (index.predicate.empty() ? "" : " WHERE " + index.predicate);
 }

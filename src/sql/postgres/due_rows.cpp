@@ -1,141 +1,111 @@
 // PostgreSQL: builds the index range scans for due rows, per priority or after a cursor.
 #include "sql/postgres/due_rows.hpp"
 
-#include "sql/postgres/fifo.hpp"
-
-#include <functional>
-#include <vector>
+#include "sql/postgres/lists.hpp"
+#include "sql/predicates.hpp"
 
 namespace rowq::detail::sql {
 
 namespace {
 
 // The number of priorities that get their own index scan. Any further ones are read as one range.
-constexpr std::string_view max_priorities = "100";
-
-using Condition = std::function<void(Writer&)>;
+constexpr const char* max_priorities = "100";
 
 struct DueRange {
-    Condition condition; // writes the first condition after WHERE; required
-    Instants instants;
+    Sql condition;
+    DueTime time = DueTime::past_or_null;
 };
 
-// Writes one SELECT per range, combined with UNION ALL.
-void select(
-    Writer& text, const SqlBuilder& builder, std::string_view columns, std::string_view locking,
+// One SELECT per range, combined with UNION ALL.
+Sql select_due_ranges(
+    const TableSql& t, const Sql& columns, const Sql& locking,
     const std::vector<DueRange>& ranges) {
-    const auto scan = builder.for_ordered_scan();
-    const bool several = ranges.size() > 1;
-    std::string_view glue;
-    for (std::size_t i = 0; i < ranges.size(); ++i) {
-        if (several) text << glue << "SELECT * FROM (";
-        text << "SELECT " << columns << " FROM " << builder.table() << " WHERE ";
-        ranges[i].condition(text);
-        scan.due(text, " AND ", "", ranges[i].instants);
-        text << " ORDER BY " << scan.scan_order() << " LIMIT " << Parameter::limit << locking;
-        if (several) text << ") AS rowq_range" << std::to_string(i + 1);
-        glue = " UNION ALL ";
+    const auto scan = ordered_scan(t);
+    std::vector<Sql> parts;
+    for (const auto& [condition, time] : ranges) {
+        Sql select = "SELECT " + columns + " FROM " + t.name +
+                     where({condition, scan.filter, is_claimable(t, time)}) + scan.order_by +
+                     " LIMIT " + Parameter::limit + locking;
+        if (ranges.size() == 1) return select;
+        parts.push_back(
+            "SELECT * FROM (" + select + ") AS rowq_range" + std::to_string(parts.size() + 1));
     }
-    if (several) text << " LIMIT " << Parameter::limit;
+    return separated(parts, " UNION ALL ") + " LIMIT " + Parameter::limit;
 }
 
-} // namespace
-
-PostgresDueRows::PostgresDueRows(const Dialect& dialect, const Table& table, const Catalog& catalog)
-    : table_(table), catalog_(catalog), builder_(dialect, table, catalog, false) {
-    if (!table.has(Role::priority)) return;
-    const auto* priority = catalog.find(table.column(Role::priority));
-    loose_priority_ = priority == nullptr || priority->nullable;
-    by_priority_ = !loose_priority_ && table.has(Role::retry_after) &&
-                   serves_claim_order(dialect, table, catalog);
-}
-
-// Writes a recursive CTE that lazily lists the queue's priorities, with one index lookup each.
-void PostgresDueRows::all_priorities(Writer& text) const {
-    const std::string priority = builder_.column(Role::priority);
-    text << "WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT " << priority
-         << ", 1 FROM " << builder_.table();
-    builder_.unfinished_rows(text, " WHERE ");
-    text << " ORDER BY " << priority << " LIMIT 1) UNION ALL SELECT (SELECT " << priority
-         << " FROM " << builder_.table() << " WHERE " << priority << " > rowq_priority";
-    builder_.unfinished_rows(text, " AND ");
-    text << " ORDER BY " << priority
-         << " LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL"
-            " AND rowq_number < "
-         << max_priorities << ") ";
-}
-
-void PostgresDueRows::first(
-    Writer& text, std::string_view columns, std::string_view locking) const {
-    if (!by_priority_) return builder_.select_due(text, columns, "", locking);
-    const std::string priority = builder_.column(Role::priority);
-    const auto of_one = [&](Writer& to) { to << priority << " = rowq_priority"; };
-    const auto of_the_rest = [&](Writer& to) {
-        to << priority
-           << " > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = " << max_priorities
-           << ")";
+// A recursive CTE that lazily lists the queue's priorities, with one index lookup each.
+Sql with_priorities(const TableSql& t) {
+    const std::string priority = t.column(Role::priority);
+    const auto first = [&](const Sql& condition) {
+        return " FROM " + t.name + where({condition, in_queue(t), is_unfinished(t)}) +
+               " ORDER BY " + priority + " LIMIT 1)";
     };
-    std::vector<DueRange> ranges{{of_one, Instants::given}};
-    if (builder_.undated()) ranges.push_back({of_one, Instants::null});
-    all_priorities(text);
-    text << "SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (";
-    select(text, builder_, columns, locking, ranges);
-    text << ") AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (";
-    select(
-        text, builder_, columns, locking,
-        {{of_the_rest, builder_.undated() ? Instants::any : Instants::given}});
-    text << ") AS rowq_rest LIMIT " << Parameter::limit;
-}
-
-void PostgresDueRows::behind(
-    Writer& text, std::string_view columns, std::string_view locking) const {
-    if (builder_.undated()) return behind_undated(text, columns, locking);
-    const auto row = [&](Writer& to) {
-        to << "(" << builder_.claim_order() << ") > (";
-        if (table_.has(Role::priority)) to << Parameter::behind_priority << ", ";
-        if (table_.has(Role::retry_after)) to << Parameter::behind_retry_after << ", ";
-        to << Parameter::behind_id << ")";
-    };
-    select(text, builder_, columns, locking, {{row, Instants::given}});
+    return "WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT " + priority +
+           ", 1" + first("") + " UNION ALL SELECT (SELECT " + priority +
+           first(priority + " > rowq_priority") +
+           ", rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL" +
+           " AND rowq_number < " + max_priorities + ") ";
 }
 
 // A NULL retry_after sorts last but never compares as greater, so such rows need their own ranges:
 // one for a cursor that is among them, and one for a cursor that is before them.
-void PostgresDueRows::behind_undated(
-    Writer& text, std::string_view columns, std::string_view locking) const {
-    const std::string priority =
-        table_.has(Role::priority) ? builder_.column(Role::priority) : std::string();
-    const std::string id = builder_.column(Role::id);
-    const auto cast = [&](Writer& to, Parameter parameter, Role role) {
-        const auto* column = catalog_.find(table_.column(role));
-        to << "CAST(" << parameter << " AS " << postgres_any_length(column) << ")";
+std::vector<DueRange> ranges_after_nullable_cursor(const TableSql& t) {
+    const auto cast = [&](Parameter parameter, Role role) {
+        return "CAST(" + parameter + " AS " +
+               postgres_widest_type(t.catalog.find(t.table.column(role))) + ")";
     };
-    const auto in_priority = [&](Writer& to) -> Writer& {
-        if (!priority.empty()) to << priority << " = " << Parameter::behind_priority << " AND ";
-        return to;
-    };
-    const auto dated = [&](Writer& to) {
-        in_priority(to) << "(" << builder_.column(Role::retry_after) << ", " << id << ") > ("
-                        << Parameter::behind_retry_after << ", " << Parameter::behind_id << ")";
-    };
-    const auto among_undated = [&](Writer& to) {
-        in_priority(to) << id << " > CASE WHEN ";
-        cast(to, Parameter::behind_retry_after, Role::retry_after);
-        to << " IS NULL THEN ";
-        cast(to, Parameter::behind_id, Role::id);
-        to << " END";
-    };
-    const auto all_undated = [&](Writer& to) {
-        cast(in_priority(to), Parameter::behind_retry_after, Role::retry_after);
-        to << " IS NOT NULL";
-    };
-    const auto next_priorities = [&](Writer& to) {
-        to << priority << " > " << Parameter::behind_priority;
-    };
+    const Sql time = cast(Parameter::cursor_retry_after, Role::retry_after);
+    const Sql later = "(" + t.column(Role::retry_after) + ", " + t.id + ") > (" +
+                      Parameter::cursor_retry_after + ", " + Parameter::cursor_id + ")";
+    const Sql among_nulls = t.id + " > CASE WHEN " + time + " IS NULL THEN " +
+                            cast(Parameter::cursor_id, Role::id) + " END";
     std::vector<DueRange> ranges{
-        {dated, Instants::given}, {among_undated, Instants::null}, {all_undated, Instants::null}};
-    if (!priority.empty()) ranges.push_back({next_priorities, Instants::any});
-    select(text, builder_, columns, locking, ranges);
+        {later, DueTime::past},
+        {among_nulls, DueTime::null},
+        {time + " IS NOT NULL", DueTime::null}};
+    if (!t.has(Role::priority)) return ranges;
+    const std::string priority = t.column(Role::priority);
+    for (auto& range : ranges)
+        range.condition = priority + " = " + Parameter::cursor_priority + " AND " + range.condition;
+    ranges.push_back({priority + " > " + Parameter::cursor_priority});
+    return ranges;
+}
+
+} // namespace
+
+// "retry_after IS NULL OR retry_after <= now" is not one index range, so the query reads the two
+// ranges separately. Across several priorities, the condition filters an ordered scan instead.
+Sql postgres_due_rows(const TableSql& t, const Sql& columns, const Sql& locking) {
+    const auto select = [&](const Sql& condition, DueTime time) {
+        return select_due_ranges(t, columns, locking, {{condition, time}});
+    };
+    const bool nullable = t.nullable(Role::retry_after);
+    if (!t.scans_by_priority()) {
+        if (!nullable || t.has(Role::priority)) return select("", DueTime::past_or_null);
+        return "SELECT * FROM (" + select("", DueTime::past) +
+               ") AS rowq_first UNION ALL SELECT * FROM (" + select("", DueTime::null) +
+               ") AS rowq_second LIMIT " + Parameter::limit;
+    }
+    const std::string priority = t.column(Role::priority);
+    std::vector<DueRange> ranges{{priority + " = rowq_priority", DueTime::past}};
+    if (nullable) ranges.push_back({priority + " = rowq_priority", DueTime::null});
+    const Sql rest =
+        priority +
+        " > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = " + max_priorities + ")";
+    return with_priorities(t) +
+           "SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (" +
+           select_due_ranges(t, columns, locking, ranges) +
+           ") AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (" +
+           select(rest, DueTime::past_or_null) + ") AS rowq_rest LIMIT " + Parameter::limit;
+}
+
+Sql postgres_due_rows_after(const TableSql& t, const Sql& columns, const Sql& locking) {
+    if (t.nullable(Role::retry_after))
+        return select_due_ranges(t, columns, locking, ranges_after_nullable_cursor(t));
+    std::vector<Sql> cursor;
+    for (const auto& column : t.sort_columns()) cursor.emplace_back(column.cursor);
+    const Sql after = "(" + t.claim_order() + ") > (" + separated(cursor, ", ") + ")";
+    return select_due_ranges(t, columns, locking, {{after, DueTime::past}});
 }
 
 } // namespace rowq::detail::sql

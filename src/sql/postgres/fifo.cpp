@@ -1,143 +1,81 @@
 // PostgreSQL: FIFO claims. A group's lock is a transaction-level advisory lock on a hash of the
-// group name and the table's OID.
+// group name and the table's OID. Settings tell the claim which groups are locked, because it must
+// be a separate statement: it needs a new snapshot to see what the previous lock holder committed.
 #include "sql/postgres/fifo.hpp"
+
+#include "sql/fifo.hpp"
+#include "sql/postgres/lists.hpp"
 
 namespace rowq::detail::sql {
 
 namespace {
 
-constexpr std::string_view group_taken = " AND current_setting('rowq.group_taken') = 'true'";
+constexpr const char* group_is_locked = "current_setting('rowq.group_taken') = 'true'";
 
-// Writes a call that tries to lock `group`, which is a Parameter or an SQL expression.
-template <class Group>
-void try_group(Writer& text, const SqlBuilder& builder, Group group) {
-    text << "pg_try_advisory_xact_lock(hashtextextended(";
-    if (builder.has_queue()) text << "CAST(" << Parameter::queue << " AS text) || ' ' || ";
-    text << "CAST(" << group << " AS text), CAST(CAST(" << literal(builder.table())
-         << " AS regclass) AS bigint)))";
+// NULLIF is needed because the setting reads as '' once an earlier transaction has set it.
+std::string locked_groups(const TableSql& t) {
+    return "CAST(NULLIF(current_setting('rowq.groups', true), '') AS " +
+           postgres_widest_type(t.catalog.find(t.table.column(Role::queue))) + "[])";
 }
 
-// Writes a subquery for the first group that has unfinished jobs and, if `comparison` is given,
-// satisfies "group <comparison> <to>".
-template <class Group>
-void first_group(
-    Writer& text, const SqlBuilder& builder, std::string_view comparison = "", Group to = {}) {
-    const std::string group = builder.column(Role::queue);
-    text << "(SELECT " << group << " FROM " << builder.table() << " WHERE " << builder.unfinished();
-    builder.in_queue(text, " AND ");
-    if (!comparison.empty()) text << " AND " << group << comparison << to;
-    text << " ORDER BY " << group << " LIMIT 1)";
+Sql try_group_xact_lock(const TableSql& t, const Sql& group) {
+    Sql text = "pg_try_advisory_xact_lock(hashtextextended(";
+    if (t.table.queue_column() != nullptr)
+        text << "CAST(" << Parameter::subscription_queue << " AS text) || ' ' || ";
+    return text + "CAST(" + group + " AS text), CAST(CAST(" + literal(t.name) +
+           " AS regclass) AS bigint)))";
 }
 
-enum class Look : std::uint8_t { from_the_first, behind_one, at_one };
-
-// Visits the groups with one index lookup each, until it has locked `limit` with a claimable head.
-Statement free_groups(
-    const Dialect& dialect, const SqlBuilder& builder, std::string_view dead_letter, Look look) {
-    Writer text(dialect);
-    text << "WITH RECURSIVE rowq_groups(rowq_group) AS (";
-    if (look == Look::from_the_first)
-        first_group<std::string_view>(text, builder);
-    else
-        first_group(text, builder, look == Look::at_one ? " = " : " > ", Parameter::group);
-    if (look != Look::at_one) {
-        text << " UNION ALL SELECT ";
-        first_group(text, builder, " > ", std::string_view("rowq_group"));
-        text << " FROM rowq_groups WHERE rowq_group IS NOT NULL";
-    }
-    text << "), rowq_free AS MATERIALIZED (SELECT"
-            " rowq_group FROM rowq_groups WHERE ";
-    if (!dead_letter.empty() && !builder.ordered_by_key())
-        text << "rowq_group <> " << Parameter::destination << " AND ";
-    text << "CASE WHEN ";
-    builder.of_group("rowq_group").free_head(text, "");
-    text << " THEN ";
-    try_group(text, builder, std::string_view("rowq_group"));
-    text << " END LIMIT " << Parameter::limit
-         << ") SELECT rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups',"
-            " CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL";
-    return text.returns({Output::group}).done();
-}
-
-// Clears expired leases. Skips locked rows, because their holder is settling or renewing them.
-Statement clear_ended(
-    const Dialect& dialect, const SqlBuilder& builder, std::string_view further_condition) {
-    const std::string id = builder.column(Role::id);
-    Writer text(dialect);
-    text << "UPDATE " << builder.table() << " SET " << builder.column(Role::locked_until)
-         << " = NULL WHERE " << id << " IN (SELECT " << id << " FROM " << builder.table();
-    builder.lease_ended(text, " WHERE ");
-    text << further_condition << " FOR UPDATE SKIP LOCKED)";
-    return text.done();
-}
-
-// Writes a SELECT that returns the group's head if it is claimable.
-void due_head(Writer& text, const SqlBuilder& builder, std::string_view columns) {
-    text << "SELECT " << columns << " FROM " << builder.table() << " WHERE "
-         << builder.column(Role::id) << " = ";
-    builder.head(text, "");
-    builder.due(text, " AND ");
-    // An expired lease blocks the group too: if it could not be cleared, it is being renewed.
-    builder.none_leased(text, " AND ");
+// Visits `groups` until it has locked `limit` with a claimable head.
+Statement lock_free_groups(const TableSql& t, const Sql& groups) {
+    const Sql free = conjunction(
+        {has_due_head(t, scanned_group), group_has_no(t, Leases::active, scanned_group)});
+    const Sql locked =
+        "CASE WHEN " + free + " THEN " + try_group_xact_lock(t, scanned_group) + " END";
+    return t.statement(
+        "WITH RECURSIVE rowq_groups(rowq_group) AS (" + groups +
+            "), rowq_free AS MATERIALIZED (SELECT rowq_group FROM rowq_groups" +
+            where({is_not_dead_letter(t, scanned_group), locked}) + " LIMIT " + Parameter::limit +
+            ") SELECT rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups',"
+            " CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL",
+        {Output::queue});
 }
 
 } // namespace
 
-Statement postgres_take_group(const Dialect& dialect, const SqlBuilder& builder) {
-    Writer text(dialect);
-    text << "SELECT set_config('rowq.group_taken', CAST(";
-    try_group(text, builder, Parameter::group);
-    text << " AS text), true)";
-    return text.done();
+std::vector<Statement> postgres_fifo_setup(const TableSql& t) {
+    std::vector<Statement> setup;
+    if (!t.table.all_groups())
+        setup.push_back(t.statement(
+            "SELECT set_config('rowq.group_taken', CAST(" +
+            try_group_xact_lock(t, Parameter::queue) + " AS text), true)"));
+    if (!t.uses(ClaimStrategy::lease)) return setup;
+    const Sql expired = t.table.all_groups() ? has_expired_lease(t, "ANY(" + locked_groups(t) + ")")
+                                             : conjunction({has_expired_lease(t), group_is_locked});
+    // Locked rows are skipped, because their holder is settling or renewing them.
+    setup.push_back(t.statement(
+        "UPDATE " + t.name + " SET " + t.column(Role::locked_until) + " = NULL WHERE " + t.id +
+        " IN (SELECT " + t.id + " FROM " + t.name + " WHERE " + expired + skip_locked + ")"));
+    return setup;
 }
 
-Statement postgres_clear_ended(const Dialect& dialect, const SqlBuilder& builder) {
-    return clear_ended(dialect, builder, group_taken);
+Sql postgres_due_heads(const TableSql& t, const Sql& columns, const Sql& locking) {
+    const Sql select = "SELECT " + columns + " FROM " + t.name;
+    if (!t.table.all_groups())
+        return select + where({is_claimable_head(t), group_is_locked}) + locking;
+    return "SELECT rowq_head.* FROM unnest(" + locked_groups(t) +
+           ") AS rowq_listed(rowq_group) CROSS JOIN LATERAL (" + select +
+           where({is_claimable_head(t, scanned_group)}) + locking + ") AS rowq_head";
 }
 
-void postgres_due_head(
-    Writer& text, const SqlBuilder& builder, std::string_view columns, std::string_view locking) {
-    due_head(text, builder, columns);
-    text << group_taken << locking;
+GroupScan postgres_group_scan(const TableSql& t) {
+    return RecursiveGroupScan{
+        lock_free_groups(t, first_group(t, "") + union_later_groups(t)),
+        lock_free_groups(t, first_group(t, " > " + Parameter::queue) + union_later_groups(t))};
 }
 
-void add_postgres_groups(
-    Statements& statements, const Dialect& dialect, const Table& table, const Catalog& catalog,
-    std::string_view dead_letter) {
-    const SqlBuilder builder(dialect, table, catalog, false);
-    statements.free_groups = free_groups(dialect, builder, dead_letter, Look::from_the_first);
-    statements.free_groups_behind = free_groups(dialect, builder, dead_letter, Look::behind_one);
-    statements.free_group = free_groups(dialect, builder, dead_letter, Look::at_one);
-    statements.claims_found_groups = true;
-}
-
-std::string postgres_any_length(const CatalogColumn* column) {
-    if (column == nullptr) return "text";
-    std::string type = column->type; // such as "timestamp(3) with time zone"
-    if (const auto open = type.find('('); open != std::string::npos)
-        type.erase(open, type.find(')') + 1 - open);
-    if (type == "character") return "bpchar";
-    return type == "smallint" || type == "integer" ? "bigint" : type;
-}
-
-// NULLIF is needed because the setting reads as '' once an earlier transaction has set it.
-PostgresFoundGroups::PostgresFoundGroups(const Table& table, const Catalog& catalog) {
-    list_ = "CAST(NULLIF(current_setting('rowq.groups', true), '') AS " +
-            postgres_any_length(catalog.find(table.column(Role::queue))) + "[])";
-}
-
-Statement PostgresFoundGroups::clear_ended(
-    const Dialect& dialect, const SqlBuilder& builder) const {
-    return sql::clear_ended(dialect, builder.of_group("ANY(" + list_ + ")"), "");
-}
-
-void PostgresFoundGroups::due_heads(
-    Writer& text, const SqlBuilder& builder, std::string_view columns,
-    std::string_view locking) const {
-    text << "SELECT rowq_head.* FROM unnest(" << list_
-         << ") AS rowq_listed(rowq_group) CROSS JOIN LATERAL (";
-    due_head(text, builder.of_group("rowq_group"), columns);
-    text << locking << ") AS rowq_head";
+Statement postgres_check_group(const TableSql& t) {
+    return lock_free_groups(t, first_group(t, " = " + Parameter::queue));
 }
 
 } // namespace rowq::detail::sql

@@ -44,4 +44,13 @@ std::string postgres_list(std::span<const Timestamp> tokens) {
     return list + '}';
 }
 
+std::string postgres_widest_type(const CatalogColumn* column) {
+    if (column == nullptr) return "text";
+    std::string type = column->type; // such as "timestamp(3) with time zone"
+    if (const auto open = type.find('('); open != std::string::npos)
+        type.erase(open, type.find(')') + 1 - open);
+    if (type == "character") return "bpchar";
+    return type == "smallint" || type == "integer" ? "bigint" : type;
+}
+
 } // namespace rowq::detail::sql

@@ -1,7 +1,7 @@
 // DDL for insert notifications: one trigger per table and one shared function per schema.
 #include "sql/postgres/notify_trigger.hpp"
 
-#include "sql/sql_builder.hpp"
+#include "sql/text.hpp"
 
 namespace rowq::detail::sql {
 

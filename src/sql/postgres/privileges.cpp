@@ -1,7 +1,7 @@
 // PostgreSQL: lists the privileges that a subscription needs, and builds GRANTs for missing ones.
 #include "sql/postgres/privileges.hpp"
 
-#include "sql/sql_builder.hpp"
+#include "sql/text.hpp"
 
 namespace rowq::detail::sql {
 
@@ -74,7 +74,7 @@ Statement postgres_missing_privileges(
         const auto more = privileges_to_move(dialect, table, catalog, dead_letter);
         needed.insert(needed.end(), more.begin(), more.end());
     }
-    Writer text(dialect);
+    Sql text;
     text << "SELECT concat('GRANT ', string_agg(rowq_right, ', ' ORDER BY rowq_right), ' ON ',"
             " rowq_table, ' TO ', quote_ident(current_user)) FROM (SELECT rowq_table,"
             " rowq_privilege || CASE WHEN bool_or(rowq_column IS NULL) THEN ''"
@@ -88,7 +88,7 @@ Statement postgres_missing_privileges(
             " ELSE has_column_privilege(rowq_table, rowq_column, rowq_privilege) END"
             " GROUP BY rowq_table, rowq_privilege) AS rowq_missing GROUP BY rowq_table"
             " ORDER BY rowq_table";
-    return text.done();
+    return text.build(dialect);
 }
 
 } // namespace rowq::detail::sql

@@ -1,7 +1,7 @@
 // SQLite: catalog queries for columns and indexes, and checks of declared column types.
 #include "sql/sqlite/catalog.hpp"
 
-#include "sql/sql_builder.hpp"
+#include "sql/text.hpp"
 
 #include <rowq/error.hpp>
 
@@ -27,16 +27,16 @@ std::string is_rowid(const Table& table) {
 } // namespace
 
 Statement sqlite_columns(const Dialect& dialect, const Table& table) {
-    Writer text(dialect);
+    Sql text;
     text << "SELECT name, type, \"notnull\" = 0 AND NOT " << is_rowid(table)
          << ", hidden IN (2, 3) FROM " << pragma("pragma_table_xinfo", table)
          << " WHERE hidden <> 1 ORDER BY cid";
-    return text.done();
+    return text.build(dialect);
 }
 
 Statement sqlite_indexes(const Dialect& dialect, const Table& table) {
     const bool schema = !table.schema().empty();
-    Writer text(dialect);
+    Sql text;
     text << "SELECT l.name, x.seqno, x.name, x.\"desc\", CASE WHEN l.partial THEN"
             " (SELECT substr(flat, instr(upper(flat), ' WHERE ') + 7) FROM (SELECT"
             " replace(replace(replace(s.sql, char(9), ' '), char(10), ' '), char(13), ' ') AS flat"
@@ -50,7 +50,7 @@ Statement sqlite_indexes(const Dialect& dialect, const Table& table) {
          << "), 'rowid'), 0, NULL FROM pragma_table_list(" << literal(table.relation())
          << ") WHERE schema = " << literal(schema ? table.schema() : "main")
          << " AND type = 'table' AND NOT wr ORDER BY 1, 2";
-    return text.done();
+    return text.build(dialect);
 }
 
 namespace {

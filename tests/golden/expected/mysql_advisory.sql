@@ -1,9 +1,9 @@
 ---- advisory_bare
 
--- before the claim
+-- claim
 SET @rowq_id = NULL;
 
--- before the claim: ?1 excluded ids, ?2 limit
+-- claim: ?1 excluded ids, ?2 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') || '/' || COALESCE(CAST(`cents` AS char), '') AS rowq_key, CASE WHEN
     CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
@@ -25,10 +25,25 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `payload` FROM (SELECT 1) AS
     rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
+-- claim: ?1 excluded ids, ?2 limit -> seen
+SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
+    '') || '/' || COALESCE(CAST(`cents` AS char), '') AS rowq_key, CASE WHEN
+    CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '') || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) USING ascii)), 64)
+    THEN CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs`
+    FORCE INDEX (`claim`) WHERE COALESCE(`id` NOT IN (?1...), true) HAVING IS_USED_LOCK(rowq_lock)
+    IS NULL ORDER BY `id` LIMIT ?2) THEN ?2 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE COALESCE(`id`
+    NOT IN (?1...), true)) END;
+
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
 
--- dead_letter: ?1 id
+-- dead letter: ?1 id
 INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `locked_until`,
     `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`,
     `retry_after`, `attempt`, `locked_until`, `processed_at`, `account`, `cents`, `headers`,
@@ -37,16 +52,16 @@ INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `l
     information_schema.columns WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY
     ordinal_position) AS rowq_columns) = 12;
 
--- dead_letter: ?1 id
+-- dead letter: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 excluded ids -> seen
+-- polling for due jobs: ?1 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
--- unfinished: ?1 skipped ids -> seen
+-- finding unfinished jobs: ?1 skipped ids -> seen
 SELECT 1 FROM `jobs` WHERE true AND COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
 -- unlock: ?1 lock
@@ -75,10 +90,10 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 
 ---- advisory_usual
 
--- before the claim
+-- claim
 SET @rowq_id = NULL;
 
--- before the claim: ?1 group, ?2 now, ?3 excluded ids, ?4 limit
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -94,38 +109,51 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     <= ?2 AND COALESCE(`id` NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- before the claim
+-- claim
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE(`attempt`, 1) + 1 END WHERE `id` = @rowq_id;
-
--- lock the next row
-SET @rowq_id = NULL;
-
--- lock the next row: ?1 group, ?2 now, ?3 excluded ids, ?4 limit
-SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
-    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
-    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
-    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
-    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
-    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
-    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
-    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) HAVING IS_USED_LOCK(rowq_lock)
-    IS NULL ORDER BY `retry_after`, `id` LIMIT ?4) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock,
-    0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
-    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?1 AND `retry_after`
-    <= ?2 AND COALESCE(`id` NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT
-    RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
-
--- lock the next row -> lock, id, attempt, payload
-SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1), `payload`
-    FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim -> lock, id, attempt, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `payload` FROM
     (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
--- take: ?1 id
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> seen
+SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
+    '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
+    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) HAVING IS_USED_LOCK(rowq_lock)
+    IS NULL ORDER BY `retry_after`, `id` LIMIT ?4) THEN ?4 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE
+    `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true)) END;
+
+-- claim
+SET @rowq_id = NULL;
+
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit
+SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
+    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
+    AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) HAVING IS_USED_LOCK(rowq_lock)
+    IS NULL ORDER BY `retry_after`, `id` LIMIT ?4) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock,
+    0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
+    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?1 AND `retry_after`
+    <= ?2 AND COALESCE(`id` NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT
+    RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
+
+-- claim -> lock, id, attempt, payload
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1), `payload`
+    FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+
+-- claim: ?1 id
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
 
@@ -135,32 +163,32 @@ DELETE FROM `jobs` WHERE `id` = ?1;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
 
--- give_back: ?1 attempt refund, ?2 id
+-- release: ?1 attempt refund, ?2 id
 UPDATE `jobs` SET `attempt` = `attempt` - COALESCE(?1, 1) WHERE `id` = ?2;
 
--- give_back_later: ?1 due_at, ?2 id
+-- release: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1 WHERE `id` = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1 WHERE `id` = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
 
 -- unlock: ?1 lock
 DO RELEASE_LOCK(?1);
 
--- insert: ?1 payload, ?2 group
+-- insert: ?1 payload, ?2 queue
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
 
--- insert with everything: ?1 payload, ?2 group, ?3 due_at
+-- insert with everything: ?1 payload, ?2 queue, ?3 due_at
 INSERT INTO `jobs` (`payload`, `queue`, `retry_after`) VALUES (?1, ?2, ?3);
 
 -- stats: ?1 now
@@ -177,7 +205,7 @@ SELECT `id`, `queue`, CASE WHEN `retry_after` > ?1 THEN 'delayed' ELSE 'due' END
     `retry_after`, `payload` FROM `jobs` WHERE (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER
     BY `retry_after`, `id` LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WHERE `queue` = ?1
     ORDER BY `retry_after`, `id` LIMIT ?2;
 
@@ -186,10 +214,10 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- advisory_undated
 
--- before the claim
+-- claim
 SET @rowq_id = NULL;
 
--- before the claim: ?1 group, ?2 now, ?3 excluded ids, ?4 limit
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -209,32 +237,46 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `payload` FROM (SELECT 1) AS
     rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> seen
+SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
+    '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
+    AND (`retry_after` IS NULL OR `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)
+    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `retry_after`, `id` LIMIT ?4) THEN ?4 ELSE
+    EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?1 AND (`retry_after` IS NULL OR `retry_after` <=
+    ?2) AND COALESCE(`id` NOT IN (?3...), true)) END;
+
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
 
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1 WHERE `id` = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND (`retry_after` IS
     NULL OR `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true);
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
 
 -- unlock: ?1 lock
 DO RELEASE_LOCK(?1);
 
--- insert: ?1 payload, ?2 group
+-- insert: ?1 payload, ?2 queue
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
 
--- insert with everything: ?1 payload, ?2 group, ?3 due_at
+-- insert with everything: ?1 payload, ?2 queue, ?3 due_at
 INSERT INTO `jobs` (`payload`, `queue`, `retry_after`) VALUES (?1, ?2, ?3);
 
 -- stats: ?1 now
@@ -251,7 +293,7 @@ SELECT `id`, `queue`, CASE WHEN `retry_after` > ?1 THEN 'delayed' ELSE 'due' END
     `retry_after`, `payload` FROM `jobs` WHERE (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER
     BY `retry_after`, `id` LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT `id`, `queue`, 'dead', NULL, `retry_after`, `payload` FROM `jobs` WHERE `queue` = ?1 ORDER BY
     `retry_after`, `id` LIMIT ?2;
 
@@ -260,10 +302,10 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- advisory_full
 
--- before the claim
+-- claim
 SET @rowq_id = NULL;
 
--- before the claim: ?1 group, ?2 now, ?3 excluded ids, ?4 limit
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -280,39 +322,53 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
     @rowq_id, @rowq_lock;
 
--- before the claim
+-- claim
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE(`attempt`, 1) + 1 END WHERE `id` = @rowq_id;
-
--- lock the next row
-SET @rowq_id = NULL;
-
--- lock the next row: ?1 group, ?2 now, ?3 excluded ids, ?4 limit
-SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
-    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
-    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
-    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
-    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
-    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
-    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
-    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true)
-    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) AS
-    rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE
-    `id` = rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) =
-    rowq_key AND `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id`
-    NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
-    @rowq_id, @rowq_lock;
-
--- lock the next row -> lock, id, attempt, headers, payload
-SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1), `headers`,
-    `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim -> lock, id, attempt, headers, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `headers`, `payload`
     FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
--- take: ?1 id
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> seen
+SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
+    '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
+    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true)
+    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) THEN
+    ?4 ELSE EXISTS (SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after`
+    <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true)) END;
+
+-- claim
+SET @rowq_id = NULL;
+
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit
+SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
+    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
+    AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true)
+    HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?4) AS
+    rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN COALESCE((SELECT 1 FROM `jobs` WHERE
+    `id` = rowq_id AND CAST('accounts-' || COALESCE(CAST(`account` AS char), '') AS binary) =
+    rowq_key AND `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id`
+    NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
+    @rowq_id, @rowq_lock;
+
+-- claim -> lock, id, attempt, headers, payload
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1), `headers`,
+    `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+
+-- claim: ?1 id
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
 
@@ -322,33 +378,33 @@ UPDATE `jobs` SET `processed_at` = ?1 WHERE `id` = ?2;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
 
--- give_back: ?1 attempt refund, ?2 id
+-- release: ?1 attempt refund, ?2 id
 UPDATE `jobs` SET `attempt` = `attempt` - COALESCE(?1, 1) WHERE `id` = ?2;
 
--- give_back_later: ?1 due_at, ?2 id
+-- release: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1 WHERE `id` = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1 WHERE `id` = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `processed_at` IS NULL
     LIMIT 1;
 
 -- unlock: ?1 lock
 DO RELEASE_LOCK(?1);
 
--- insert: ?1 payload, ?2 group
+-- insert: ?1 payload, ?2 queue
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 headers
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 headers
 INSERT INTO `jobs` (`payload`, `queue`, `priority`, `retry_after`, `headers`) VALUES (?1, ?2, ?3,
     ?4, ?5);
 
@@ -370,36 +426,36 @@ SELECT `id`, `queue`, CASE WHEN `processed_at` IS NOT NULL THEN 'done' WHEN `pro
     `jobs` WHERE `processed_at` IS NULL AND (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY
     `priority`, `retry_after`, `id` LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WHERE `processed_at`
     IS NULL AND `queue` = ?1 ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
--- insert two rows: ?1 payload, ?2 group, ?3 payload
+-- insert two rows: ?1 payload, ?2 queue, ?3 payload
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2), (?3, ?2);
 
--- redrive: find: ?1 group, ?2 limit -> id
+-- redrive: find: ?1 queue, ?2 limit -> id
 SELECT `id` FROM `jobs` WHERE true AND `queue` = ?1 AND `processed_at` IS NULL ORDER BY `id` LIMIT
     ?2;
 
--- redrive: find behind a row: ?1 behind id, ?2 group, ?3 limit -> id
+-- redrive: find after a row: ?1 cursor id, ?2 queue, ?3 limit -> id
 SELECT `id` FROM `jobs` WHERE true AND `id` > ?1 AND `queue` = ?2 AND `processed_at` IS NULL ORDER
     BY `id` LIMIT ?3;
 
--- redrive: lock: ?1 id, ?2 group -> id
+-- redrive: lock: ?1 id, ?2 queue -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1 AND `queue` = ?2 AND `processed_at` IS NULL FOR UPDATE SKIP
     LOCKED;
 
 -- redrive: change: ?1 destination, ?2 now, ?3 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = 1, `retry_after` = ?2 WHERE `id` = ?3;
 
--- purge: find: ?1 now, ?2 group, ?3 limit -> id
+-- purge: find: ?1 now, ?2 queue, ?3 limit -> id
 SELECT `id` FROM `jobs` WHERE true AND `processed_at` <= ?1 AND `queue` = ?2 ORDER BY `id` LIMIT ?3;
 
--- purge: find behind a row: ?1 behind id, ?2 now, ?3 group, ?4 limit -> id
+-- purge: find after a row: ?1 cursor id, ?2 now, ?3 queue, ?4 limit -> id
 SELECT `id` FROM `jobs` WHERE true AND `id` > ?1 AND `processed_at` <= ?2 AND `queue` = ?3 ORDER BY
     `id` LIMIT ?4;
 
--- purge: lock: ?1 id, ?2 now, ?3 group -> id
+-- purge: lock: ?1 id, ?2 now, ?3 queue -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1 AND `processed_at` <= ?2 AND `queue` = ?3 FOR UPDATE SKIP
     LOCKED;
 
@@ -412,10 +468,10 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- advisory_keyed
 
--- before the claim
+-- claim
 SET @rowq_id = NULL;
 
--- before the claim: ?1 group, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit
+-- claim: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -433,41 +489,56 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     NOT IN (?4...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
     @rowq_id, @rowq_lock;
 
--- before the claim
+-- claim
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE(`attempt`, 1) + 1 END WHERE `id` = @rowq_id;
-
--- lock the next row
-SET @rowq_id = NULL;
-
--- lock the next row: ?1 group, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit
-SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
-    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
-    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
-    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
-    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
-    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
-    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
-    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
-    AND COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND
-    COALESCE(`id` NOT IN (?4...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`,
-    `retry_after`, `id` LIMIT ?5) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN
-    COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
-    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?1 AND
-    COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND COALESCE(`id`
-    NOT IN (?4...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
-    @rowq_id, @rowq_lock;
-
--- lock the next row -> lock, id, attempt, partition key, payload
-SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
-    CAST(`account` AS char), `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` =
-    @rowq_id;
 
 -- claim -> lock, id, attempt, partition key, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, CAST(`account` AS
     char), `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
--- take: ?1 id
+-- claim: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> seen
+SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
+    '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
+    AND COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND
+    COALESCE(`id` NOT IN (?4...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`,
+    `retry_after`, `id` LIMIT ?5) THEN ?5 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?1 AND
+    COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND COALESCE(`id`
+    NOT IN (?4...), true)) END;
+
+-- claim
+SET @rowq_id = NULL;
+
+-- claim: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit
+SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
+    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1
+    AND COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND
+    COALESCE(`id` NOT IN (?4...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY `priority`,
+    `retry_after`, `id` LIMIT ?5) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN
+    COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
+    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `queue` = ?1 AND
+    COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND COALESCE(`id`
+    NOT IN (?4...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
+    @rowq_id, @rowq_lock;
+
+-- claim -> lock, id, attempt, partition key, payload
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
+    CAST(`account` AS char), `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` =
+    @rowq_id;
+
+-- claim: ?1 id
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
 
@@ -477,32 +548,32 @@ DELETE FROM `jobs` WHERE `id` = ?1;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
 
--- give_back: ?1 attempt refund, ?2 id
+-- release: ?1 attempt refund, ?2 id
 UPDATE `jobs` SET `attempt` = `attempt` - COALESCE(?1, 1) WHERE `id` = ?2;
 
--- give_back_later: ?1 due_at, ?2 id
+-- release: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1 WHERE `id` = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1 WHERE `id` = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
 
 -- unlock: ?1 lock
 DO RELEASE_LOCK(?1);
 
--- insert: ?1 payload, ?2 group
+-- insert: ?1 payload, ?2 queue
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 partition key
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 partition key
 INSERT INTO `jobs` (`payload`, `queue`, `priority`, `retry_after`, `account`) VALUES (?1, ?2, ?3,
     ?4, ?5);
 
@@ -520,7 +591,7 @@ SELECT `id`, `queue`, CASE WHEN `retry_after` > ?1 THEN 'delayed' ELSE 'due' END
     `retry_after`, `payload` FROM `jobs` WHERE (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER
     BY `priority`, `retry_after`, `id` LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WHERE `queue` = ?1
     ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
@@ -529,10 +600,10 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- advisory_one_queue
 
--- before the claim
+-- claim
 SET @rowq_id = NULL;
 
--- before the claim: ?1 now, ?2 excluded ids, ?3 limit
+-- claim: ?1 now, ?2 excluded ids, ?3 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
     COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
@@ -548,38 +619,51 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     COALESCE(`id` NOT IN (?2...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END
     LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- before the claim
+-- claim
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE(`attempt`, 1) + 1 END WHERE `id` = @rowq_id;
-
--- lock the next row
-SET @rowq_id = NULL;
-
--- lock the next row: ?1 now, ?2 excluded ids, ?3 limit
-SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
-    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
-    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
-    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
-    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
-    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
-    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
-    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after`
-    <= ?1 AND COALESCE(`id` NOT IN (?2...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY
-    `priority`, `retry_after`, `id` LIMIT ?3) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1
-    THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
-    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `retry_after` <= ?1 AND
-    COALESCE(`id` NOT IN (?2...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END
-    LIMIT 1 INTO @rowq_id, @rowq_lock;
-
--- lock the next row -> lock, id, attempt, headers, payload
-SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1), `headers`,
-    `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim -> lock, id, attempt, headers, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `headers`, `payload`
     FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
--- take: ?1 id
+-- claim: ?1 now, ?2 excluded ids, ?3 limit -> seen
+SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
+    '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after`
+    <= ?1 AND COALESCE(`id` NOT IN (?2...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY
+    `priority`, `retry_after`, `id` LIMIT ?3) THEN ?3 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE
+    `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true)) END;
+
+-- claim
+SET @rowq_id = NULL;
+
+-- claim: ?1 now, ?2 excluded ids, ?3 limit
+SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
+    char), '') AS rowq_key, CASE WHEN CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' ||
+    COALESCE(CAST(`account` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '')) USING utf8mb4) USING ascii)), 64) THEN CONVERT(CONCAT(LOWER(DATABASE()), '.',
+    'accounts-' || COALESCE(CAST(`account` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char),
+    '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after`
+    <= ?1 AND COALESCE(`id` NOT IN (?2...), true) HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY
+    `priority`, `retry_after`, `id` LIMIT ?3) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1
+    THEN COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
+    COALESCE(CAST(`account` AS char), '') AS binary) = rowq_key AND `retry_after` <= ?1 AND
+    COALESCE(`id` NOT IN (?2...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END
+    LIMIT 1 INTO @rowq_id, @rowq_lock;
+
+-- claim -> lock, id, attempt, headers, payload
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1), `headers`,
+    `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+
+-- claim: ?1 id
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
 
@@ -589,13 +673,13 @@ DELETE FROM `jobs` WHERE `id` = ?1;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
 
--- give_back: ?1 attempt refund, ?2 id
+-- release: ?1 attempt refund, ?2 id
 UPDATE `jobs` SET `attempt` = `attempt` - COALESCE(?1, 1) WHERE `id` = ?2;
 
--- give_back_later: ?1 due_at, ?2 id
+-- release: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1 WHERE `id` = ?2;
 
--- dead_letter: ?1 id
+-- dead letter: ?1 id
 INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `locked_until`,
     `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`,
     `retry_after`, `attempt`, `locked_until`, `processed_at`, `account`, `cents`, `headers`,
@@ -604,16 +688,16 @@ INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `l
     information_schema.columns WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY
     ordinal_position) AS rowq_columns) = 12;
 
--- dead_letter: ?1 id
+-- dead letter: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 now, ?2 excluded ids -> seen
+-- polling for due jobs: ?1 now, ?2 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) LIMIT 1;
 
--- unfinished -> seen
+-- finding unfinished jobs -> seen
 SELECT 1 FROM `jobs` WHERE true LIMIT 1;
 
 -- unlock: ?1 lock
@@ -649,7 +733,7 @@ INSERT INTO `jobs` (`payload`) VALUES (?1), (?2);
 -- redrive: find: ?1 limit -> id
 SELECT `id` FROM `graveyard` WHERE true ORDER BY `id` LIMIT ?1;
 
--- redrive: find behind a row: ?1 behind id, ?2 limit -> id
+-- redrive: find after a row: ?1 cursor id, ?2 limit -> id
 SELECT `id` FROM `graveyard` WHERE true AND `id` > ?1 ORDER BY `id` LIMIT ?2;
 
 -- redrive: lock: ?1 id -> id
@@ -669,10 +753,10 @@ CREATE INDEX `jobs_claim` ON `jobs` (`priority`, `retry_after`, `id`);
 
 ---- advisory_rows
 
--- before the claim
+-- claim
 SET @rowq_id = NULL;
 
--- before the claim: ?1 excluded ids, ?2 limit
+-- claim: ?1 excluded ids, ?2 limit
 SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
     char), '') || '/' || COALESCE(CAST(`cents` AS char), '') AS rowq_key, CASE WHEN
     CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
@@ -690,50 +774,68 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     rowq_key AND COALESCE(`id` NOT IN (?1...), true) FOR UPDATE SKIP LOCKED), NOT
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- before the claim
+-- claim
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE(`attempt`, 1) + 1 END WHERE `id` = @rowq_id;
-
--- lock the next row
-SET @rowq_id = NULL;
-
--- lock the next row: ?1 excluded ids, ?2 limit
-SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
-    char), '') || '/' || COALESCE(CAST(`cents` AS char), '') AS rowq_key, CASE WHEN
-    CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
-    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) AS binary) =
-    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
-    AS char), '') || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) USING ascii)), 64)
-    THEN CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
-    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) ELSE
-    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
-    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs`
-    FORCE INDEX (`claim`) WHERE COALESCE(`id` NOT IN (?1...), true) HAVING IS_USED_LOCK(rowq_lock)
-    IS NULL ORDER BY `id` LIMIT ?2) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN
-    COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
-    COALESCE(CAST(`account` AS char), '') || '/' || COALESCE(CAST(`cents` AS char), '') AS binary) =
-    rowq_key AND COALESCE(`id` NOT IN (?1...), true) FOR UPDATE SKIP LOCKED), NOT
-    RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
-
--- lock the next row -> lock, id, attempt, data, data, data
-SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1), `id`,
-    `account`, `cents` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim -> lock, id, attempt, data, data, data
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `id`, `account`,
     `cents` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
--- take: ?1 id
+-- claim: ?1 excluded ids, ?2 limit -> seen
+SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
+    '') || '/' || COALESCE(CAST(`cents` AS char), '') AS rowq_key, CASE WHEN
+    CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '') || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) USING ascii)), 64)
+    THEN CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs`
+    FORCE INDEX (`claim`) WHERE COALESCE(`id` NOT IN (?1...), true) HAVING IS_USED_LOCK(rowq_lock)
+    IS NULL ORDER BY `id` LIMIT ?2) THEN ?2 ELSE EXISTS (SELECT 1 FROM `jobs` WHERE COALESCE(`id`
+    NOT IN (?1...), true)) END;
+
+-- claim
+SET @rowq_id = NULL;
+
+-- claim: ?1 excluded ids, ?2 limit
+SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS
+    char), '') || '/' || COALESCE(CAST(`cents` AS char), '') AS rowq_key, CASE WHEN
+    CAST(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) AS binary) =
+    LEFT(LOWER(CONVERT(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account`
+    AS char), '') || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) USING ascii)), 64)
+    THEN CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4) ELSE
+    SHA2(CONVERT(CONCAT(LOWER(DATABASE()), '.', 'accounts-' || COALESCE(CAST(`account` AS char), '')
+    || '/' || COALESCE(CAST(`cents` AS char), '')) USING utf8mb4), 256) END AS rowq_lock FROM `jobs`
+    FORCE INDEX (`claim`) WHERE COALESCE(`id` NOT IN (?1...), true) HAVING IS_USED_LOCK(rowq_lock)
+    IS NULL ORDER BY `id` LIMIT ?2) AS rowq_due WHERE CASE WHEN GET_LOCK(rowq_lock, 0) = 1 THEN
+    COALESCE((SELECT 1 FROM `jobs` WHERE `id` = rowq_id AND CAST('accounts-' ||
+    COALESCE(CAST(`account` AS char), '') || '/' || COALESCE(CAST(`cents` AS char), '') AS binary) =
+    rowq_key AND COALESCE(`id` NOT IN (?1...), true) FOR UPDATE SKIP LOCKED), NOT
+    RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
+
+-- claim -> lock, id, attempt, data, data, data
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1), `id`,
+    `account`, `cents` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+
+-- claim: ?1 id
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
 
--- give_back: ?1 attempt refund, ?2 id
+-- release: ?1 attempt refund, ?2 id
 UPDATE `jobs` SET `attempt` = `attempt` - COALESCE(?1, 1) WHERE `id` = ?2;
 
--- dead_letter: ?1 id
+-- release: ?1 attempt refund, ?2 id
+UPDATE `jobs` SET `attempt` = `attempt` - COALESCE(?1, 1) WHERE `id` = ?2;
+
+-- dead letter: ?1 id
 INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `locked_until`,
     `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`,
     `retry_after`, `attempt`, `locked_until`, `processed_at`, `account`, `cents`, `headers`,
@@ -742,16 +844,16 @@ INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `l
     information_schema.columns WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY
     ordinal_position) AS rowq_columns) = 12;
 
--- dead_letter: ?1 id
+-- dead letter: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 excluded ids -> seen
+-- polling for due jobs: ?1 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
--- unfinished: ?1 skipped ids -> seen
+-- finding unfinished jobs: ?1 skipped ids -> seen
 SELECT 1 FROM `jobs` WHERE true AND COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
 -- unlock: ?1 lock

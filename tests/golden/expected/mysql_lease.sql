@@ -1,43 +1,53 @@
 ---- lease_bare
 
--- candidates: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id
+-- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id
 SELECT `id` FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE (`locked_until` IS
     NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due STRAIGHT_JOIN
     `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <=
     ?1) AND COALESCE(`id` NOT IN (?2...), true) ORDER BY rowq_1 LIMIT ?3 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id
+-- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id
 SELECT `id` FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE `id` > ?1 AND
     (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS
     rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS
     NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1 LIMIT ?4
     FOR UPDATE SKIP LOCKED;
 
--- taken: ?1 ids, ?2 expiry -> id, payload
+-- claim: ?1 expiry, ?2 ids
+UPDATE `jobs` FORCE INDEX (`claim`) SET `locked_until` = ?1 WHERE `id` IN (?2...);
+
+-- claim: ?1 ids, ?2 expiry -> id, payload
 SELECT `id`, `payload` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) AND `locked_until` =
     ?2;
-
--- take: ?1 expiry, ?2 ids
-UPDATE `jobs` FORCE INDEX (`claim`) SET `locked_until` = ?1 WHERE `id` IN (?2...);
 
 -- ack: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
 
--- ack many: ?1 ids, ?2 tokens -> id, token
+-- ack: ?1 ids, ?2 tokens -> id, token
 SELECT `id`, `locked_until` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) AND (`id`,
     `locked_until`) IN (?2(...)) FOR UPDATE;
 
--- ack found: ?1 ids, ?2 tokens
+-- ack: ?1 ids, ?2 tokens
 DELETE `jobs` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN
     (?2(...));
+
+-- ack: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) FOR UPDATE SKIP
+    LOCKED;
 
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 
--- give_back: ?1 released lease, ?2 id, ?3 token
+-- retry_after: ?1 id, ?2 token
+UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
+
+-- release: ?1 released lease, ?2 id, ?3 token
 UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- dead_letter: ?1 id, ?2 token
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` = ?2 AND `locked_until` = ?3;
+
+-- dead letter: ?1 id, ?2 token
 INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `locked_until`,
     `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`,
     `retry_after`, `attempt`, NULL, `processed_at`, `account`, `cents`, `headers`, `payload` FROM
@@ -46,24 +56,27 @@ INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `l
     information_schema.columns WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY
     ordinal_position) AS rowq_columns) = 12;
 
--- dead_letter: ?1 id, ?2 token
+-- dead letter: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` = ?1;
+
+-- renew: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) FOR UPDATE SKIP
+    LOCKED;
 
 -- renew: ?1 expiry, ?2 ids
 UPDATE `jobs` FORCE INDEX (`claim`) SET `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- renewable: ?1 ids -> id, token
-SELECT `id`, `locked_until` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) FOR UPDATE SKIP
-    LOCKED;
+-- renew: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...);
 
--- due groups: ?1 lease cutoff, ?2 excluded ids -> seen
+-- polling for due jobs: ?1 lease cutoff, ?2 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN
     (?2...), true) LIMIT 1;
 
--- unfinished: ?1 skipped ids -> seen
+-- finding unfinished jobs: ?1 skipped ids -> seen
 SELECT 1 FROM `jobs` WHERE true AND COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
 -- insert: ?1 payload
@@ -93,7 +106,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 
 ---- lease_usual
 
--- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after, crashed attempt
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after, crashed attempt
 SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM (SELECT
     `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT
@@ -101,7 +114,7 @@ SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` 
     `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT
     IN (?4...), true) ORDER BY rowq_1, rowq_2 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, retry_after, crashed attempt
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, retry_after, crashed attempt
 SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM (SELECT
     `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE (`retry_after` >
     ?1 OR `retry_after` = ?1 AND `id` > ?2) AND `queue` = ?3 AND `retry_after` <= ?4 AND
@@ -110,23 +123,26 @@ SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` 
     (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true) ORDER
     BY rowq_1, rowq_2 LIMIT ?7 FOR UPDATE SKIP LOCKED;
 
--- taken: ?1 ids, ?2 expiry -> id, attempt, payload
-SELECT `id`, `attempt` - 1, `payload` FROM `jobs` WHERE `id` IN (?1...) AND `locked_until` = ?2;
-
--- take: ?1 suspect threshold, ?2 expiry, ?3 ids
+-- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND `attempt` + 0 >= ?1 THEN
     `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE(`attempt`, 1)
     + 1 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
+-- claim: ?1 ids, ?2 expiry -> id, attempt, payload
+SELECT `id`, `attempt` - 1, `payload` FROM `jobs` WHERE `id` IN (?1...) AND `locked_until` = ?2;
+
 -- ack: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
 
--- ack many: ?1 ids, ?2 tokens -> id, token
+-- ack: ?1 ids, ?2 tokens -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN
     (?2(...)) FOR UPDATE;
 
--- ack found: ?1 ids, ?2 tokens
+-- ack: ?1 ids, ?2 tokens
 DELETE `jobs` FROM `jobs` WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN (?2(...));
+
+-- ack: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -134,37 +150,40 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+-- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
 UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
     `locked_until` = ?4;
 
--- give_back_later: ?1 due_at, ?2 id, ?3 token
+-- release: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1, `locked_until` = NULL WHERE `id` =
     ?2 AND `locked_until` = ?3;
 
--- dead_letter: ?1 destination, ?2 id, ?3 token
+-- dead letter: ?1 destination, ?2 id, ?3 token
 UPDATE `jobs` SET `queue` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` = ?1;
+
+-- renew: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
 -- renew: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- renewable: ?1 ids -> id, token
-SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
+-- renew: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 
--- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
 
--- insert: ?1 payload, ?2 group
+-- insert: ?1 payload, ?2 queue
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
 
--- insert with everything: ?1 payload, ?2 group, ?3 due_at
+-- insert with everything: ?1 payload, ?2 queue, ?3 due_at
 INSERT INTO `jobs` (`payload`, `queue`, `retry_after`) VALUES (?1, ?2, ?3);
 
 -- stats: ?1 now
@@ -186,7 +205,7 @@ SELECT `id`, `queue`, CASE WHEN `locked_until` > ?1 THEN 'running' WHEN (`locked
     `retry_after`, `payload` FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND
     (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `retry_after`, `id` LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WHERE `queue` = ?1
     ORDER BY `retry_after`, `id` LIMIT ?2;
 
@@ -195,7 +214,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- lease_undated
 
--- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after
 SELECT `id`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE
     INDEX (`claim`) WHERE `queue` = ?1 AND (`retry_after` IS NULL OR `retry_after` <= ?2) AND
     (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)) AS
@@ -203,21 +222,24 @@ SELECT `id`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 
     `retry_after` <= ?2) AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT
     IN (?4...), true) ORDER BY rowq_1, rowq_2 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
--- taken: ?1 ids, ?2 expiry -> id, payload
-SELECT `id`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND `locked_until` = ?2;
-
--- take: ?1 expiry, ?2 ids
+-- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
+
+-- claim: ?1 ids, ?2 expiry -> id, payload
+SELECT `id`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND `locked_until` = ?2;
 
 -- ack: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
 
--- ack many: ?1 ids, ?2 tokens -> id, token
+-- ack: ?1 ids, ?2 tokens -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN
     (?2(...)) FOR UPDATE;
 
--- ack found: ?1 ids, ?2 tokens
+-- ack: ?1 ids, ?2 tokens
 DELETE `jobs` FROM `jobs` WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN (?2(...));
+
+-- ack: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -225,33 +247,39 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- give_back: ?1 released lease, ?2 id, ?3 token
+-- release: ?1 released lease, ?2 id, ?3 token
 UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- dead_letter: ?1 destination, ?2 id, ?3 token
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` = ?2 AND `locked_until` = ?3;
+
+-- dead letter: ?1 destination, ?2 id, ?3 token
 UPDATE `jobs` SET `queue` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` = ?1;
+
+-- renew: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
 -- renew: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- renewable: ?1 ids -> id, token
-SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
+-- renew: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 
--- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND (`retry_after` IS
     NULL OR `retry_after` <= ?2) AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND
     COALESCE(`id` NOT IN (?4...), true);
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
 
--- insert: ?1 payload, ?2 group
+-- insert: ?1 payload, ?2 queue
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
 
--- insert with everything: ?1 payload, ?2 group, ?3 due_at
+-- insert with everything: ?1 payload, ?2 queue, ?3 due_at
 INSERT INTO `jobs` (`payload`, `queue`, `retry_after`) VALUES (?1, ?2, ?3);
 
 -- stats: ?1 now
@@ -273,7 +301,7 @@ SELECT `id`, `queue`, CASE WHEN `locked_until` > ?1 THEN 'running' WHEN (`locked
     `payload` FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after`
     IS NULL OR `retry_after` <= ?1) ORDER BY `retry_after`, `id` LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT `id`, `queue`, 'dead', NULL, `retry_after`, `payload` FROM `jobs` WHERE `queue` = ?1 ORDER BY
     `retry_after`, `id` LIMIT ?2;
 
@@ -282,17 +310,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- lease_fifo
 
--- before the claim: ?1 group
-SELECT MAX(GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
-    HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0)) INTO @rowq_group_taken FROM (SELECT
-    COALESCE(?1, `queue`) AS rowq_group FROM `jobs` LIMIT 1) AS rowq_named;
-
--- before the claim: ?1 group, ?2 lease cutoff
-UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at` IS NULL AND
-    `locked_until` <= ?2 AND @rowq_group_taken = 1 LIMIT 1000 FOR UPDATE SKIP LOCKED) AS rowq_ended
-    STRAIGHT_JOIN `jobs` ON `id` = rowq_id SET `locked_until` = NULL;
-
--- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `processed_at` IS NULL
     ORDER BY `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` =
@@ -301,24 +319,37 @@ SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry
     1 AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?1 AND `processed_at` IS NULL AND
     `locked_until` IS NOT NULL) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
--- taken: ?1 ids, ?2 expiry -> id, attempt, headers, payload
-SELECT `id`, `attempt` - 1, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
-    `locked_until` = ?2;
+-- claim: ?1 queue
+SELECT MAX(GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
+    HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0)) INTO @rowq_group_taken FROM (SELECT
+    COALESCE(?1, `queue`) AS rowq_group FROM `jobs` LIMIT 1) AS rowq_named;
 
--- take: ?1 expiry, ?2 ids
+-- claim: ?1 queue, ?2 lease cutoff
+UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at` IS NULL AND
+    `locked_until` <= ?2 AND @rowq_group_taken = 1 LIMIT 1000 FOR UPDATE SKIP LOCKED) AS rowq_ended
+    STRAIGHT_JOIN `jobs` ON `id` = rowq_id SET `locked_until` = NULL;
+
+-- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE(`attempt`, 1) + 1 END, `locked_until` = ?1 WHERE `id` IN (?2...);
+
+-- claim: ?1 ids, ?2 expiry -> id, attempt, headers, payload
+SELECT `id`, `attempt` - 1, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
+    `locked_until` = ?2;
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- ack many: ?1 ids, ?2 tokens -> id, token
+-- ack: ?1 ids, ?2 tokens -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN
     (?2(...)) FOR UPDATE;
 
--- ack found: ?1 now, ?2 ids, ?3 tokens
+-- ack: ?1 now, ?2 ids, ?3 tokens
 UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` IN (?2...) AND (`id`,
     `locked_until`) IN (?3(...));
+
+-- ack: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -326,39 +357,42 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+-- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
 UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
     `locked_until` = ?4;
 
--- give_back_later: ?1 due_at, ?2 id, ?3 token
+-- release: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1, `locked_until` = NULL WHERE `id` =
     ?2 AND `locked_until` = ?3;
 
--- dead_letter: ?1 destination, ?2 id, ?3 token
+-- dead letter: ?1 destination, ?2 id, ?3 token
 UPDATE `jobs` SET `queue` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` = ?1;
+
+-- renew: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
 -- renew: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- renewable: ?1 ids -> id, token
-SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
+-- renew: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 
--- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
     <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `processed_at` IS NULL
     LIMIT 1;
 
--- insert: ?1 payload, ?2 group
+-- insert: ?1 payload, ?2 queue
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 headers
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 headers
 INSERT INTO `jobs` (`payload`, `queue`, `priority`, `retry_after`, `headers`) VALUES (?1, ?2, ?3,
     ?4, ?5);
 
@@ -385,7 +419,7 @@ SELECT `id`, `queue`, CASE WHEN `processed_at` IS NOT NULL THEN 'done' WHEN `pro
     `locked_until` <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `priority`,
     `retry_after`, `id` LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WHERE `processed_at`
     IS NULL AND `queue` = ?1 ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
@@ -395,12 +429,7 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- lease_fifo_all
 
--- before the claim: ?1 group, ?2 lease cutoff
-UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at` IS NULL AND
-    `locked_until` <= ?2 LIMIT 1000 FOR UPDATE SKIP LOCKED) AS rowq_ended STRAIGHT_JOIN `jobs` ON
-    `id` = rowq_id SET `locked_until` = NULL;
-
--- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `processed_at` IS NULL
     ORDER BY `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` =
@@ -409,31 +438,20 @@ SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry
     1 FROM `jobs` WHERE `queue` = ?1 AND `processed_at` IS NULL AND `locked_until` IS NOT NULL)
     ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
--- taken: ?1 ids, ?2 expiry -> id, attempt, headers, group, payload
-SELECT `id`, `attempt` - 1, `headers`, `queue`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
-    `locked_until` = ?2;
+-- claim: ?1 queue, ?2 lease cutoff
+UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at` IS NULL AND
+    `locked_until` <= ?2 LIMIT 1000 FOR UPDATE SKIP LOCKED) AS rowq_ended STRAIGHT_JOIN `jobs` ON
+    `id` = rowq_id SET `locked_until` = NULL;
 
--- take: ?1 expiry, ?2 ids
+-- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE(`attempt`, 1) + 1 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- free groups: ?1 group, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> group
-SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
-    WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 100) AS rowq_groups WHERE rowq_group
-    <> ?2 AND CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT `id` FROM `jobs` FORCE
-    INDEX (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue`,
-    `priority`, `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND
-    (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true)) AND
-    NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = rowq_group AND `processed_at` IS NULL AND
-    `locked_until` > ?4) THEN GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
-    HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?6;
+-- claim: ?1 ids, ?2 expiry -> id, attempt, headers, queue, payload
+SELECT `id`, `attempt` - 1, `headers`, `queue`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
+    `locked_until` = ?2;
 
--- last group: ?1 group -> group
-SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
-    WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 100) AS rowq_groups ORDER BY
-    rowq_group DESC LIMIT 1;
-
--- due heads: ?1 group, ?2 ids, ?3 now, ?4 lease cutoff, ?5 excluded ids -> id, priority, retry_after
+-- claim: ?1 queue, ?2 ids, ?3 now, ?4 lease cutoff, ?5 excluded ids -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT `id` FROM `jobs` FORCE INDEX
     (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue`, `priority`,
     `retry_after`, `id` LIMIT 1) AS rowq_head FROM (SELECT DISTINCT `queue` AS rowq_group FROM
@@ -444,16 +462,35 @@ SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT `id` FRO
     EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = rowq_group AND `processed_at` IS NULL AND
     `locked_until` IS NOT NULL) FOR UPDATE SKIP LOCKED;
 
+-- claim: ?1 queue, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> queue
+SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
+    WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 100) AS rowq_groups WHERE rowq_group
+    <> ?2 AND CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT `id` FROM `jobs` FORCE
+    INDEX (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue`,
+    `priority`, `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND
+    (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true)) AND
+    NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = rowq_group AND `processed_at` IS NULL AND
+    `locked_until` > ?4) THEN GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
+    HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?6;
+
+-- claim: ?1 queue -> queue
+SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
+    WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 100) AS rowq_groups ORDER BY
+    rowq_group DESC LIMIT 1;
+
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- ack many: ?1 ids, ?2 tokens -> id, token
+-- ack: ?1 ids, ?2 tokens -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN
     (?2(...)) FOR UPDATE;
 
--- ack found: ?1 now, ?2 ids, ?3 tokens
+-- ack: ?1 now, ?2 ids, ?3 tokens
 UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` IN (?2...) AND (`id`,
     `locked_until`) IN (?3(...));
+
+-- ack: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -461,39 +498,42 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+-- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
 UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
     `locked_until` = ?4;
 
--- give_back_later: ?1 due_at, ?2 id, ?3 token
+-- release: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1, `locked_until` = NULL WHERE `id` =
     ?2 AND `locked_until` = ?3;
 
--- dead_letter: ?1 destination, ?2 id, ?3 token
+-- dead letter: ?1 destination, ?2 id, ?3 token
 UPDATE `jobs` SET `queue` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` = ?1;
+
+-- renew: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
 -- renew: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- renewable: ?1 ids -> id, token
-SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
+-- renew: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 
--- due groups: ?1 destination, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 destination, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT 0 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` <> ?1 AND `retry_after` <= ?2 AND
     `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id`
     NOT IN (?4...), true) LIMIT 1;
 
--- unfinished: ?1 destination -> seen
+-- finding unfinished jobs: ?1 destination -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` <> ?1 AND `processed_at` IS NULL
     LIMIT 1;
 
--- insert: ?1 payload, ?2 group
+-- insert: ?1 payload, ?2 queue
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 headers
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 headers
 INSERT INTO `jobs` (`payload`, `queue`, `priority`, `retry_after`, `headers`) VALUES (?1, ?2, ?3,
     ?4, ?5);
 
@@ -520,7 +560,7 @@ SELECT `id`, `queue`, CASE WHEN `processed_at` IS NOT NULL THEN 'done' WHEN `pro
     `locked_until` <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `priority`,
     `retry_after`, `id` LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WHERE `processed_at`
     IS NULL AND `queue` = ?1 ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
@@ -530,7 +570,7 @@ CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `prior
 
 ---- lease_full
 
--- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after, crashed attempt
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after, crashed attempt
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM
     (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
     (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND
@@ -539,7 +579,7 @@ SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THE
     `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id`
     NOT IN (?4...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 limit -> id, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 limit -> id, priority, retry_after, crashed attempt
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM
     (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
     (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` =
@@ -549,25 +589,28 @@ SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THE
     `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?6) AND COALESCE(`id`
     NOT IN (?7...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?8 FOR UPDATE SKIP LOCKED;
 
--- taken: ?1 ids, ?2 expiry -> id, attempt, headers, payload
-SELECT `id`, `attempt` - 1, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
-    `locked_until` = ?2;
-
--- take: ?1 suspect threshold, ?2 expiry, ?3 ids
+-- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND `attempt` + 0 >= ?1 THEN
     `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE(`attempt`, 1)
     + 1 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
+-- claim: ?1 ids, ?2 expiry -> id, attempt, headers, payload
+SELECT `id`, `attempt` - 1, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
+    `locked_until` = ?2;
+
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- ack many: ?1 ids, ?2 tokens -> id, token
+-- ack: ?1 ids, ?2 tokens -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN
     (?2(...)) FOR UPDATE;
 
--- ack found: ?1 now, ?2 ids, ?3 tokens
+-- ack: ?1 now, ?2 ids, ?3 tokens
 UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` IN (?2...) AND (`id`,
     `locked_until`) IN (?3(...));
+
+-- ack: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -575,39 +618,42 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+-- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
 UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
     `locked_until` = ?4;
 
--- give_back_later: ?1 due_at, ?2 id, ?3 token
+-- release: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1, `locked_until` = NULL WHERE `id` =
     ?2 AND `locked_until` = ?3;
 
--- dead_letter: ?1 destination, ?2 id, ?3 token
+-- dead letter: ?1 destination, ?2 id, ?3 token
 UPDATE `jobs` SET `queue` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` = ?1;
+
+-- renew: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
 -- renew: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- renewable: ?1 ids -> id, token
-SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
+-- renew: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 
--- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
     <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `processed_at` IS NULL
     LIMIT 1;
 
--- insert: ?1 payload, ?2 group
+-- insert: ?1 payload, ?2 queue
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 headers
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 headers
 INSERT INTO `jobs` (`payload`, `queue`, `priority`, `retry_after`, `headers`) VALUES (?1, ?2, ?3,
     ?4, ?5);
 
@@ -634,22 +680,22 @@ SELECT `id`, `queue`, CASE WHEN `processed_at` IS NOT NULL THEN 'done' WHEN `pro
     `locked_until` <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `priority`,
     `retry_after`, `id` LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WHERE `processed_at`
     IS NULL AND `queue` = ?1 ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
--- insert two rows: ?1 payload, ?2 group, ?3 payload
+-- insert two rows: ?1 payload, ?2 queue, ?3 payload
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2), (?3, ?2);
 
--- redrive: find: ?1 group, ?2 lease cutoff, ?3 limit -> id
+-- redrive: find: ?1 queue, ?2 lease cutoff, ?3 limit -> id
 SELECT `id` FROM `jobs` WHERE true AND `queue` = ?1 AND `processed_at` IS NULL AND (`locked_until`
     IS NULL OR `locked_until` <= ?2) ORDER BY `id` LIMIT ?3;
 
--- redrive: find behind a row: ?1 behind id, ?2 group, ?3 lease cutoff, ?4 limit -> id
+-- redrive: find after a row: ?1 cursor id, ?2 queue, ?3 lease cutoff, ?4 limit -> id
 SELECT `id` FROM `jobs` WHERE true AND `id` > ?1 AND `queue` = ?2 AND `processed_at` IS NULL AND
     (`locked_until` IS NULL OR `locked_until` <= ?3) ORDER BY `id` LIMIT ?4;
 
--- redrive: lock: ?1 id, ?2 group, ?3 lease cutoff -> id
+-- redrive: lock: ?1 id, ?2 queue, ?3 lease cutoff -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1 AND `queue` = ?2 AND `processed_at` IS NULL AND
     (`locked_until` IS NULL OR `locked_until` <= ?3) FOR UPDATE SKIP LOCKED;
 
@@ -657,14 +703,14 @@ SELECT `id` FROM `jobs` WHERE `id` = ?1 AND `queue` = ?2 AND `processed_at` IS N
 UPDATE `jobs` SET `queue` = ?1, `attempt` = 1, `retry_after` = ?2, `locked_until` = NULL WHERE `id`
     = ?3;
 
--- purge: find: ?1 now, ?2 group, ?3 limit -> id
+-- purge: find: ?1 now, ?2 queue, ?3 limit -> id
 SELECT `id` FROM `jobs` WHERE true AND `processed_at` <= ?1 AND `queue` = ?2 ORDER BY `id` LIMIT ?3;
 
--- purge: find behind a row: ?1 behind id, ?2 now, ?3 group, ?4 limit -> id
+-- purge: find after a row: ?1 cursor id, ?2 now, ?3 queue, ?4 limit -> id
 SELECT `id` FROM `jobs` WHERE true AND `id` > ?1 AND `processed_at` <= ?2 AND `queue` = ?3 ORDER BY
     `id` LIMIT ?4;
 
--- purge: lock: ?1 id, ?2 now, ?3 group -> id
+-- purge: lock: ?1 id, ?2 now, ?3 queue -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1 AND `processed_at` <= ?2 AND `queue` = ?3 FOR UPDATE SKIP
     LOCKED;
 
@@ -677,7 +723,7 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- lease_keyed
 
--- candidates: ?1 group, ?2 partition keys, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, priority, retry_after, crashed attempt
+-- claim: ?1 queue, ?2 partition keys, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, priority, retry_after, crashed attempt
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM
     (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
     (`claim`) WHERE `queue` = ?1 AND COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND
@@ -687,7 +733,7 @@ SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THE
     (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) ORDER
     BY rowq_1, rowq_2, rowq_3 LIMIT ?6 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 partition keys, ?6 now, ?7 lease cutoff, ?8 excluded ids, ?9 limit -> id, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 partition keys, ?6 now, ?7 lease cutoff, ?8 excluded ids, ?9 limit -> id, priority, retry_after, crashed attempt
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM
     (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
     (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` =
@@ -698,24 +744,27 @@ SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THE
     (`locked_until` IS NULL OR `locked_until` <= ?7) AND COALESCE(`id` NOT IN (?8...), true) ORDER
     BY rowq_1, rowq_2, rowq_3 LIMIT ?9 FOR UPDATE SKIP LOCKED;
 
--- taken: ?1 ids, ?2 expiry -> id, attempt, partition key, payload
-SELECT `id`, `attempt` - 1, CAST(`account` AS char), `payload` FROM `jobs` WHERE `id` IN (?1...) AND
-    `locked_until` = ?2;
-
--- take: ?1 suspect threshold, ?2 expiry, ?3 ids
+-- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND `attempt` + 0 >= ?1 THEN
     `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE(`attempt`, 1)
     + 1 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
+-- claim: ?1 ids, ?2 expiry -> id, attempt, partition key, payload
+SELECT `id`, `attempt` - 1, CAST(`account` AS char), `payload` FROM `jobs` WHERE `id` IN (?1...) AND
+    `locked_until` = ?2;
+
 -- ack: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
 
--- ack many: ?1 ids, ?2 tokens -> id, token
+-- ack: ?1 ids, ?2 tokens -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN
     (?2(...)) FOR UPDATE;
 
--- ack found: ?1 ids, ?2 tokens
+-- ack: ?1 ids, ?2 tokens
 DELETE `jobs` FROM `jobs` WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN (?2(...));
+
+-- ack: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -723,37 +772,40 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+-- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
 UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
     `locked_until` = ?4;
 
--- give_back_later: ?1 due_at, ?2 id, ?3 token
+-- release: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1, `locked_until` = NULL WHERE `id` =
     ?2 AND `locked_until` = ?3;
 
--- dead_letter: ?1 destination, ?2 id, ?3 token
+-- dead letter: ?1 destination, ?2 id, ?3 token
 UPDATE `jobs` SET `queue` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` = ?1;
+
+-- renew: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
 -- renew: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- renewable: ?1 ids -> id, token
-SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
+-- renew: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 
--- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
 
--- insert: ?1 payload, ?2 group
+-- insert: ?1 payload, ?2 queue
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 partition key
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 partition key
 INSERT INTO `jobs` (`payload`, `queue`, `priority`, `retry_after`, `account`) VALUES (?1, ?2, ?3,
     ?4, ?5);
 
@@ -776,7 +828,7 @@ SELECT `id`, `queue`, CASE WHEN `locked_until` > ?1 THEN 'running' WHEN (`locked
     `retry_after`, `payload` FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND
     (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WHERE `queue` = ?1
     ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
@@ -785,12 +837,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- lease_ordered
 
--- before the claim: ?1 queue, ?2 group, ?3 lease cutoff
-UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `account` = ?2 AND `processed_at`
-    IS NULL AND `locked_until` <= ?3 LIMIT 1000 FOR UPDATE SKIP LOCKED) AS rowq_ended STRAIGHT_JOIN
-    `jobs` ON `id` = rowq_id SET `locked_until` = NULL;
-
--- candidates: ?1 queue, ?2 group, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, priority, retry_after
+-- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `account` = ?2 AND
     `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due
@@ -800,15 +847,32 @@ SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry
     `account` = ?2 AND `processed_at` IS NULL AND `locked_until` IS NOT NULL) ORDER BY rowq_1,
     rowq_2, rowq_3 LIMIT ?6 FOR UPDATE SKIP LOCKED;
 
--- taken: ?1 ids, ?2 expiry -> id, attempt, partition key, payload
-SELECT `id`, `attempt` - 1, `account`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
-    `locked_until` = ?2;
+-- claim: ?1 subscription queue, ?2 queue, ?3 lease cutoff
+UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `account` = ?2 AND `processed_at`
+    IS NULL AND `locked_until` <= ?3 LIMIT 1000 FOR UPDATE SKIP LOCKED) AS rowq_ended STRAIGHT_JOIN
+    `jobs` ON `id` = rowq_id SET `locked_until` = NULL;
 
--- take: ?1 expiry, ?2 ids
+-- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE(`attempt`, 1) + 1 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- free groups: ?1 group, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> group
+-- claim: ?1 ids, ?2 expiry -> id, attempt, partition key, payload
+SELECT `id`, `attempt` - 1, `account`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
+    `locked_until` = ?2;
+
+-- claim: ?1 subscription queue, ?2 queue, ?3 ids, ?4 now, ?5 lease cutoff, ?6 excluded ids -> id, priority, retry_after
+SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT `id` FROM `jobs` FORCE INDEX
+    (`claim`) WHERE `queue` = ?1 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY
+    `account`, `priority`, `retry_after`, `id` LIMIT 1) AS rowq_head FROM (SELECT DISTINCT `account`
+    AS rowq_group, `queue` AS rowq_queue FROM `jobs` FORCE INDEX (`claim`) WHERE (?2 IS NULL OR
+    `account` > ?2) AND `queue` = ?1 ORDER BY `account` LIMIT 100) AS rowq_groups WHERE rowq_group
+    IN (?3...)) AS rowq_heads STRAIGHT_JOIN `jobs` ON `id` = rowq_head WHERE `queue` = ?1 AND
+    `account` = rowq_group AND `retry_after` <= ?4 AND `processed_at` IS NULL AND (`locked_until` IS
+    NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true) AND NOT EXISTS (SELECT 1
+    FROM `jobs` WHERE `queue` = ?1 AND `account` = rowq_group AND `processed_at` IS NULL AND
+    `locked_until` IS NOT NULL) FOR UPDATE SKIP LOCKED;
+
+-- claim: ?1 queue, ?2 subscription queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
     FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `account` > ?1) AND `queue` = ?2 ORDER BY `account`
     LIMIT 100) AS rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT `id`
@@ -821,33 +885,24 @@ SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq
     HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1
     END LIMIT ?6;
 
--- last group: ?1 group, ?2 queue -> group
+-- claim: ?1 queue, ?2 subscription queue -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
     FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `account` > ?1) AND `queue` = ?2 ORDER BY `account`
     LIMIT 100) AS rowq_groups ORDER BY rowq_group DESC LIMIT 1;
 
--- due heads: ?1 queue, ?2 group, ?3 ids, ?4 now, ?5 lease cutoff, ?6 excluded ids -> id, priority, retry_after
-SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT `id` FROM `jobs` FORCE INDEX
-    (`claim`) WHERE `queue` = ?1 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY
-    `account`, `priority`, `retry_after`, `id` LIMIT 1) AS rowq_head FROM (SELECT DISTINCT `account`
-    AS rowq_group, `queue` AS rowq_queue FROM `jobs` FORCE INDEX (`claim`) WHERE (?2 IS NULL OR
-    `account` > ?2) AND `queue` = ?1 ORDER BY `account` LIMIT 100) AS rowq_groups WHERE rowq_group
-    IN (?3...)) AS rowq_heads STRAIGHT_JOIN `jobs` ON `id` = rowq_head WHERE `queue` = ?1 AND
-    `account` = rowq_group AND `retry_after` <= ?4 AND `processed_at` IS NULL AND (`locked_until` IS
-    NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true) AND NOT EXISTS (SELECT 1
-    FROM `jobs` WHERE `queue` = ?1 AND `account` = rowq_group AND `processed_at` IS NULL AND
-    `locked_until` IS NOT NULL) FOR UPDATE SKIP LOCKED;
-
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- ack many: ?1 ids, ?2 tokens -> id, token
+-- ack: ?1 ids, ?2 tokens -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN
     (?2(...)) FOR UPDATE;
 
--- ack found: ?1 now, ?2 ids, ?3 tokens
+-- ack: ?1 now, ?2 ids, ?3 tokens
 UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` IN (?2...) AND (`id`,
     `locked_until`) IN (?3(...));
+
+-- ack: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -855,32 +910,35 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+-- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
 UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
     `locked_until` = ?4;
 
--- give_back_later: ?1 due_at, ?2 id, ?3 token
+-- release: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1, `locked_until` = NULL WHERE `id` =
     ?2 AND `locked_until` = ?3;
 
--- dead_letter: ?1 destination, ?2 id, ?3 token
+-- dead letter: ?1 destination, ?2 id, ?3 token
 UPDATE `jobs` SET `queue` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` = ?1;
+
+-- renew: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
 -- renew: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- renewable: ?1 ids -> id, token
-SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
+-- renew: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 
--- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
     <= ?3) AND COALESCE(`id` NOT IN (?4...), true);
 
--- unfinished: ?1 queue -> seen
+-- finding unfinished jobs: ?1 subscription queue -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `account` IS NOT NULL AND
     `processed_at` IS NULL LIMIT 1;
 
@@ -890,7 +948,7 @@ CREATE INDEX `jobs_by_key_all_pending` ON `jobs` (`queue`, `processed_at`, `acco
 
 ---- lease_one_queue
 
--- candidates: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, priority, retry_after, crashed attempt
+-- claim: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, priority, retry_after, crashed attempt
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM
     (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
     (`claim`) WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND
@@ -898,7 +956,7 @@ SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THE
     `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT
     IN (?3...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, priority, retry_after, crashed attempt
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM
     (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
     (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` =
@@ -907,24 +965,27 @@ SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THE
     `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT
     IN (?6...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?7 FOR UPDATE SKIP LOCKED;
 
--- taken: ?1 ids, ?2 expiry -> id, attempt, headers, payload
-SELECT `id`, `attempt` - 1, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
-    `locked_until` = ?2;
-
--- take: ?1 suspect threshold, ?2 expiry, ?3 ids
+-- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND `attempt` + 0 >= ?1 THEN
     `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE(`attempt`, 1)
     + 1 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
+-- claim: ?1 ids, ?2 expiry -> id, attempt, headers, payload
+SELECT `id`, `attempt` - 1, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
+    `locked_until` = ?2;
+
 -- ack: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
 
--- ack many: ?1 ids, ?2 tokens -> id, token
+-- ack: ?1 ids, ?2 tokens -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN
     (?2(...)) FOR UPDATE;
 
--- ack found: ?1 ids, ?2 tokens
+-- ack: ?1 ids, ?2 tokens
 DELETE `jobs` FROM `jobs` WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN (?2(...));
+
+-- ack: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -932,15 +993,15 @@ UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+-- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
 UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
     `locked_until` = ?4;
 
--- give_back_later: ?1 due_at, ?2 id, ?3 token
+-- release: ?1 due_at, ?2 id, ?3 token
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = `attempt` - 1, `locked_until` = NULL WHERE `id` =
     ?2 AND `locked_until` = ?3;
 
--- dead_letter: ?1 id, ?2 token
+-- dead letter: ?1 id, ?2 token
 INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `locked_until`,
     `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`,
     `retry_after`, `attempt`, NULL, `processed_at`, `account`, `cents`, `headers`, `payload` FROM
@@ -949,23 +1010,26 @@ INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `l
     information_schema.columns WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY
     ordinal_position) AS rowq_columns) = 12;
 
--- dead_letter: ?1 id, ?2 token
+-- dead letter: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` = ?1;
+
+-- renew: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
 
 -- renew: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- renewable: ?1 ids -> id, token
-SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...) FOR UPDATE SKIP LOCKED;
+-- renew: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
 
--- due groups: ?1 now, ?2 lease cutoff, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 now, ?2 lease cutoff, ?3 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2)
     AND COALESCE(`id` NOT IN (?3...), true) LIMIT 1;
 
--- unfinished -> seen
+-- finding unfinished jobs -> seen
 SELECT 1 FROM `jobs` WHERE true LIMIT 1;
 
 -- insert: ?1 payload
@@ -1003,7 +1067,7 @@ INSERT INTO `jobs` (`payload`) VALUES (?1), (?2);
 SELECT `id` FROM `graveyard` WHERE true AND (`locked_until` IS NULL OR `locked_until` <= ?1) ORDER
     BY `id` LIMIT ?2;
 
--- redrive: find behind a row: ?1 behind id, ?2 lease cutoff, ?3 limit -> id
+-- redrive: find after a row: ?1 cursor id, ?2 lease cutoff, ?3 limit -> id
 SELECT `id` FROM `graveyard` WHERE true AND `id` > ?1 AND (`locked_until` IS NULL OR `locked_until`
     <= ?2) ORDER BY `id` LIMIT ?3;
 
@@ -1025,48 +1089,59 @@ CREATE INDEX `jobs_claim` ON `jobs` (`priority`, `retry_after`, `id`);
 
 ---- lease_rows
 
--- candidates: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, crashed attempt
+-- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, crashed attempt
 SELECT `id`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM (SELECT `id` AS rowq_1
     FROM `jobs` FORCE INDEX (`claim`) WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND
     COALESCE(`id` NOT IN (?2...), true)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON
     `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN
     (?2...), true) ORDER BY rowq_1 LIMIT ?3 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, crashed attempt
+-- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, crashed attempt
 SELECT `id`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM (SELECT `id` AS rowq_1
     FROM `jobs` FORCE INDEX (`claim`) WHERE `id` > ?1 AND (`locked_until` IS NULL OR `locked_until`
     <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX
     (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?2) AND
     COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
--- taken: ?1 ids, ?2 expiry -> id, attempt, data, data, data
-SELECT `id`, `attempt` - 1, `id`, `account`, `cents` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN
-    (?1...) AND `locked_until` = ?2;
-
--- take: ?1 suspect threshold, ?2 expiry, ?3 ids
+-- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
 UPDATE `jobs` FORCE INDEX (`claim`) SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND
     `attempt` + 0 >= ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE(`attempt`, 1) + 1 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
+-- claim: ?1 ids, ?2 expiry -> id, attempt, data, data, data
+SELECT `id`, `attempt` - 1, `id`, `account`, `cents` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN
+    (?1...) AND `locked_until` = ?2;
+
 -- ack: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
 
--- ack many: ?1 ids, ?2 tokens -> id, token
+-- ack: ?1 ids, ?2 tokens -> id, token
 SELECT `id`, `locked_until` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) AND (`id`,
     `locked_until`) IN (?2(...)) FOR UPDATE;
 
--- ack found: ?1 ids, ?2 tokens
+-- ack: ?1 ids, ?2 tokens
 DELETE `jobs` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) AND (`id`, `locked_until`) IN
     (?2(...));
+
+-- ack: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) FOR UPDATE SKIP
+    LOCKED;
 
 -- retry: ?1 id, ?2 token
 UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
 
--- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+-- retry_after: ?1 id, ?2 token
+UPDATE `jobs` SET `locked_until` = NULL WHERE `id` = ?1 AND `locked_until` = ?2;
+
+-- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
 UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
     `locked_until` = ?4;
 
--- dead_letter: ?1 id, ?2 token
+-- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+UPDATE `jobs` SET `locked_until` = ?1, `attempt` = `attempt` - COALESCE(?2, 1) WHERE `id` = ?3 AND
+    `locked_until` = ?4;
+
+-- dead letter: ?1 id, ?2 token
 INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `locked_until`,
     `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`,
     `retry_after`, `attempt`, NULL, `processed_at`, `account`, `cents`, `headers`, `payload` FROM
@@ -1075,24 +1150,27 @@ INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `l
     information_schema.columns WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY
     ordinal_position) AS rowq_columns) = 12;
 
--- dead_letter: ?1 id, ?2 token
+-- dead letter: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` = ?1;
+
+-- renew: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) FOR UPDATE SKIP
+    LOCKED;
 
 -- renew: ?1 expiry, ?2 ids
 UPDATE `jobs` FORCE INDEX (`claim`) SET `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- renewable: ?1 ids -> id, token
-SELECT `id`, `locked_until` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...) FOR UPDATE SKIP
-    LOCKED;
+-- renew: ?1 ids -> id, token
+SELECT `id`, `locked_until` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN (?1...);
 
--- due groups: ?1 lease cutoff, ?2 excluded ids -> seen
+-- polling for due jobs: ?1 lease cutoff, ?2 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN
     (?2...), true) LIMIT 1;
 
--- unfinished: ?1 skipped ids -> seen
+-- finding unfinished jobs: ?1 skipped ids -> seen
 SELECT 1 FROM `jobs` WHERE true AND COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
 -- insert: ?1 id, ?2 data
@@ -1121,70 +1199,83 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 
 ---- lease_quoted
 
--- candidates: ?1 group, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id
+-- claim: ?1 queue, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id
 SELECT `The "Id"` FROM (SELECT `The "Id"` AS rowq_1 FROM `main`.`Two "Words"` FORCE INDEX (`claim`)
     WHERE `select` = ?1 AND (`lease end` IS NULL OR `lease end` <= ?2) AND COALESCE(`The "Id"` NOT
     IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `main`.`Two "Words"` ON `The "Id"` = rowq_1 WHERE
     `select` = ?1 AND (`lease end` IS NULL OR `lease end` <= ?2) AND COALESCE(`The "Id"` NOT IN
     (?3...), true) ORDER BY rowq_1 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
--- candidates behind a row: ?1 behind id, ?2 group, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id
+-- claim: ?1 cursor id, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id
 SELECT `The "Id"` FROM (SELECT `The "Id"` AS rowq_1 FROM `main`.`Two "Words"` FORCE INDEX (`claim`)
     WHERE `The "Id"` > ?1 AND `select` = ?2 AND (`lease end` IS NULL OR `lease end` <= ?3) AND
     COALESCE(`The "Id"` NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `main`.`Two "Words"` ON
     `The "Id"` = rowq_1 WHERE `select` = ?2 AND (`lease end` IS NULL OR `lease end` <= ?3) AND
     COALESCE(`The "Id"` NOT IN (?4...), true) ORDER BY rowq_1 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
--- taken: ?1 ids, ?2 expiry -> id, payload
+-- claim: ?1 expiry, ?2 ids
+UPDATE `main`.`Two "Words"` SET `lease end` = ?1 WHERE `The "Id"` IN (?2...);
+
+-- claim: ?1 ids, ?2 expiry -> id, payload
 SELECT `The "Id"`, `payload` FROM `main`.`Two "Words"` WHERE `The "Id"` IN (?1...) AND `lease end` =
     ?2;
-
--- take: ?1 expiry, ?2 ids
-UPDATE `main`.`Two "Words"` SET `lease end` = ?1 WHERE `The "Id"` IN (?2...);
 
 -- ack: ?1 id, ?2 token
 DELETE FROM `main`.`Two "Words"` WHERE `The "Id"` = ?1 AND `lease end` = ?2;
 
--- ack many: ?1 ids, ?2 tokens -> id, token
+-- ack: ?1 ids, ?2 tokens -> id, token
 SELECT `The "Id"`, `lease end` FROM `main`.`Two "Words"` WHERE `The "Id"` IN (?1...) AND (`The
     "Id"`, `lease end`) IN (?2(...)) FOR UPDATE;
 
--- ack found: ?1 ids, ?2 tokens
+-- ack: ?1 ids, ?2 tokens
 DELETE `main`.`Two "Words"` FROM `main`.`Two "Words"` WHERE `The "Id"` IN (?1...) AND (`The "Id"`,
     `lease end`) IN (?2(...));
+
+-- ack: ?1 ids -> id, token
+SELECT `The "Id"`, `lease end` FROM `main`.`Two "Words"` WHERE `The "Id"` IN (?1...) FOR UPDATE SKIP
+    LOCKED;
 
 -- retry: ?1 id, ?2 token
 UPDATE `main`.`Two "Words"` SET `lease end` = NULL WHERE `The "Id"` = ?1 AND `lease end` = ?2;
 
--- give_back: ?1 released lease, ?2 id, ?3 token
+-- retry_after: ?1 id, ?2 token
+UPDATE `main`.`Two "Words"` SET `lease end` = NULL WHERE `The "Id"` = ?1 AND `lease end` = ?2;
+
+-- release: ?1 released lease, ?2 id, ?3 token
 UPDATE `main`.`Two "Words"` SET `lease end` = ?1 WHERE `The "Id"` = ?2 AND `lease end` = ?3;
 
--- dead_letter: ?1 destination, ?2 id, ?3 token
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE `main`.`Two "Words"` SET `lease end` = ?1 WHERE `The "Id"` = ?2 AND `lease end` = ?3;
+
+-- dead letter: ?1 destination, ?2 id, ?3 token
 UPDATE `main`.`Two "Words"` SET `select` = ?1, `lease end` = NULL WHERE `The "Id"` = ?2 AND `lease
     end` = ?3;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT `The "Id"`, `lease end` FROM `main`.`Two "Words"` WHERE `The "Id"` = ?1;
+
+-- renew: ?1 ids -> id, token
+SELECT `The "Id"`, `lease end` FROM `main`.`Two "Words"` WHERE `The "Id"` IN (?1...) FOR UPDATE SKIP
+    LOCKED;
 
 -- renew: ?1 expiry, ?2 ids
 UPDATE `main`.`Two "Words"` SET `lease end` = ?1 WHERE `The "Id"` IN (?2...);
 
--- renewable: ?1 ids -> id, token
-SELECT `The "Id"`, `lease end` FROM `main`.`Two "Words"` WHERE `The "Id"` IN (?1...) FOR UPDATE SKIP
-    LOCKED;
+-- renew: ?1 ids -> id, token
+SELECT `The "Id"`, `lease end` FROM `main`.`Two "Words"` WHERE `The "Id"` IN (?1...);
 
--- due groups: ?1 ids, ?2 lease cutoff, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 lease cutoff, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`select`, ?1...) - 1 FROM `main`.`Two "Words"` WHERE `select` IN (?1...) AND
     (`lease end` IS NULL OR `lease end` <= ?2) AND COALESCE(`The "Id"` NOT IN (?3...), true);
 
--- unfinished: ?1 group, ?2 skipped ids -> seen
+-- finding unfinished jobs: ?1 queue, ?2 skipped ids -> seen
 SELECT 1 FROM `main`.`Two "Words"` WHERE true AND `select` = ?1 AND COALESCE(`The "Id"` NOT IN
     (?2...), true) LIMIT 1;
 
--- insert: ?1 group, ?2 payload
+-- insert: ?1 queue, ?2 payload
 INSERT INTO `main`.`Two "Words"` (`select`, `payload`) VALUES (?1, ?2);
 
--- insert with everything: ?1 group, ?2 payload
+-- insert with everything: ?1 queue, ?2 payload
 INSERT INTO `main`.`Two "Words"` (`select`, `payload`) VALUES (?1, ?2);
 
 -- stats: ?1 now
@@ -1201,7 +1292,7 @@ SELECT `The "Id"`, `select`, CASE WHEN `lease end` > ?1 THEN 'running' ELSE 'due
     `payload` FROM `main`.`Two "Words"` WHERE (`lease end` IS NULL OR `lease end` <= ?1) ORDER BY
     `The "Id"` LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT `The "Id"`, `select`, 'dead', NULL, NULL, `payload` FROM `main`.`Two "Words"` WHERE `select`
     = ?1 ORDER BY `The "Id"` LIMIT ?2;
 

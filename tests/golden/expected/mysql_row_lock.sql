@@ -9,7 +9,7 @@ SELECT `id`, `payload` FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX (`cla
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
 
--- dead_letter: ?1 id
+-- dead letter: ?1 id
 INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `locked_until`,
     `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`,
     `retry_after`, `attempt`, `locked_until`, `processed_at`, `account`, `cents`, `headers`,
@@ -18,16 +18,16 @@ INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `l
     information_schema.columns WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY
     ordinal_position) AS rowq_columns) = 12;
 
--- dead_letter: ?1 id
+-- dead letter: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 excluded ids -> seen
+-- polling for due jobs: ?1 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
--- unfinished: ?1 skipped ids -> seen
+-- finding unfinished jobs: ?1 skipped ids -> seen
 SELECT 1 FROM `jobs` WHERE true AND COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
 -- insert: ?1 payload
@@ -53,7 +53,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 
 ---- row_lock_usual
 
--- claim: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, payload, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, payload, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `payload`, `retry_after` FROM (SELECT `retry_after` AS rowq_1,
     `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
     COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE
@@ -71,24 +71,24 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
 
--- insert: ?1 payload, ?2 group
+-- insert: ?1 payload, ?2 queue
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
 
--- insert with everything: ?1 payload, ?2 group, ?3 due_at
+-- insert with everything: ?1 payload, ?2 queue, ?3 due_at
 INSERT INTO `jobs` (`payload`, `queue`, `retry_after`) VALUES (?1, ?2, ?3);
 
 -- stats: ?1 now
@@ -105,7 +105,7 @@ SELECT `id`, `queue`, CASE WHEN `retry_after` > ?1 THEN 'delayed' ELSE 'due' END
     `retry_after`, `payload` FROM `jobs` WHERE (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER
     BY `retry_after`, `id` LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WHERE `queue` = ?1
     ORDER BY `retry_after`, `id` LIMIT ?2;
 
@@ -114,7 +114,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- row_lock_undated
 
--- claim: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, payload, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, payload, retry_after
 SELECT `id`, `payload`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM
     `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND (`retry_after` IS NULL OR `retry_after` <=
     ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2
@@ -127,23 +127,23 @@ DELETE FROM `jobs` WHERE `id` = ?1;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1 WHERE `id` = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND (`retry_after` IS
     NULL OR `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true);
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
 
--- insert: ?1 payload, ?2 group
+-- insert: ?1 payload, ?2 queue
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
 
--- insert with everything: ?1 payload, ?2 group, ?3 due_at
+-- insert with everything: ?1 payload, ?2 queue, ?3 due_at
 INSERT INTO `jobs` (`payload`, `queue`, `retry_after`) VALUES (?1, ?2, ?3);
 
 -- stats: ?1 now
@@ -160,7 +160,7 @@ SELECT `id`, `queue`, CASE WHEN `retry_after` > ?1 THEN 'delayed' ELSE 'due' END
     `retry_after`, `payload` FROM `jobs` WHERE (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER
     BY `retry_after`, `id` LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT `id`, `queue`, 'dead', NULL, `retry_after`, `payload` FROM `jobs` WHERE `queue` = ?1 ORDER BY
     `retry_after`, `id` LIMIT ?2;
 
@@ -169,12 +169,12 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- row_lock_fifo
 
--- before the claim: ?1 group
+-- claim: ?1 queue
 SELECT MAX(GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
     HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0)) INTO @rowq_group_taken FROM (SELECT
     COALESCE(?1, `queue`) AS rowq_group FROM `jobs` LIMIT 1) AS rowq_named;
 
--- claim: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, headers, payload, priority, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_after` FROM (SELECT
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
     WHERE `queue` = ?1 AND `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1)
@@ -193,25 +193,25 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `processed_at` IS NULL
     LIMIT 1;
 
--- insert: ?1 payload, ?2 group
+-- insert: ?1 payload, ?2 queue
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 headers
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 headers
 INSERT INTO `jobs` (`payload`, `queue`, `priority`, `retry_after`, `headers`) VALUES (?1, ?2, ?3,
     ?4, ?5);
 
@@ -233,7 +233,7 @@ SELECT `id`, `queue`, CASE WHEN `processed_at` IS NOT NULL THEN 'done' WHEN `pro
     `jobs` WHERE `processed_at` IS NULL AND (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY
     `priority`, `retry_after`, `id` LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WHERE `processed_at`
     IS NULL AND `queue` = ?1 ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
@@ -243,7 +243,7 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- row_lock_fifo_all
 
--- claim: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, headers, group, payload, priority, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, headers, queue, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `headers`, `queue`, `payload`, `priority`, `retry_after` FROM
     (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
     (`claim`) WHERE `queue` = ?1 AND `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id`
@@ -251,7 +251,7 @@ SELECT `id`, COALESCE(`attempt`, 1), `headers`, `queue`, `payload`, `priority`, 
     <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1,
     rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
--- free groups: ?1 group, ?2 destination, ?3 now, ?4 excluded ids, ?5 limit -> group
+-- claim: ?1 queue, ?2 destination, ?3 now, ?4 excluded ids, ?5 limit -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
     WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 20) AS rowq_groups WHERE rowq_group <>
     ?2 AND CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT `id` FROM `jobs` FORCE INDEX
@@ -260,7 +260,7 @@ SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE 
     COALESCE(`id` NOT IN (?4...), true)) THEN GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()),
     '.jobs ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?5;
 
--- last group: ?1 group -> group
+-- claim: ?1 queue -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
     WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 20) AS rowq_groups ORDER BY rowq_group
     DESC LIMIT 1;
@@ -276,25 +276,25 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 destination, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 destination, ?2 now, ?3 excluded ids -> seen
 SELECT 0 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` <> ?1 AND `retry_after` <= ?2 AND
     `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) LIMIT 1;
 
--- unfinished: ?1 destination -> seen
+-- finding unfinished jobs: ?1 destination -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` <> ?1 AND `processed_at` IS NULL
     LIMIT 1;
 
--- insert: ?1 payload, ?2 group
+-- insert: ?1 payload, ?2 queue
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 headers
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 headers
 INSERT INTO `jobs` (`payload`, `queue`, `priority`, `retry_after`, `headers`) VALUES (?1, ?2, ?3,
     ?4, ?5);
 
@@ -316,7 +316,7 @@ SELECT `id`, `queue`, CASE WHEN `processed_at` IS NOT NULL THEN 'done' WHEN `pro
     `jobs` WHERE `processed_at` IS NULL AND (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY
     `priority`, `retry_after`, `id` LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WHERE `processed_at`
     IS NULL AND `queue` = ?1 ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
@@ -326,7 +326,7 @@ CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `prior
 
 ---- row_lock_isolated
 
--- claim: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, headers, payload, priority, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_after` FROM (SELECT
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
     WHERE `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due
@@ -334,7 +334,7 @@ SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_af
     COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP
     LOCKED;
 
--- claim a found row: ?1 id, ?2 group, ?3 now, ?4 excluded ids -> id, attempt, headers, payload, priority, retry_after
+-- claim: ?1 id, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_after` FROM `jobs`
     WHERE `id` = ?1 AND `queue` = ?2 AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN (?4...), true)
     FOR UPDATE SKIP LOCKED;
@@ -350,24 +350,24 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
 
--- insert: ?1 payload, ?2 group
+-- insert: ?1 payload, ?2 queue
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 headers
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 headers
 INSERT INTO `jobs` (`payload`, `queue`, `priority`, `retry_after`, `headers`) VALUES (?1, ?2, ?3,
     ?4, ?5);
 
@@ -385,7 +385,7 @@ SELECT `id`, `queue`, CASE WHEN `retry_after` > ?1 THEN 'delayed' ELSE 'due' END
     `retry_after`, `payload` FROM `jobs` WHERE (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER
     BY `priority`, `retry_after`, `id` LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WHERE `queue` = ?1
     ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
@@ -394,7 +394,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- row_lock_full
 
--- claim: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, headers, payload, priority, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_after` FROM (SELECT
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
     WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN
@@ -413,25 +413,25 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `processed_at` IS NULL
     LIMIT 1;
 
--- insert: ?1 payload, ?2 group
+-- insert: ?1 payload, ?2 queue
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 headers
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 headers
 INSERT INTO `jobs` (`payload`, `queue`, `priority`, `retry_after`, `headers`) VALUES (?1, ?2, ?3,
     ?4, ?5);
 
@@ -453,36 +453,36 @@ SELECT `id`, `queue`, CASE WHEN `processed_at` IS NOT NULL THEN 'done' WHEN `pro
     `jobs` WHERE `processed_at` IS NULL AND (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY
     `priority`, `retry_after`, `id` LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WHERE `processed_at`
     IS NULL AND `queue` = ?1 ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
--- insert two rows: ?1 payload, ?2 group, ?3 payload
+-- insert two rows: ?1 payload, ?2 queue, ?3 payload
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2), (?3, ?2);
 
--- redrive: find: ?1 group, ?2 limit -> id
+-- redrive: find: ?1 queue, ?2 limit -> id
 SELECT `id` FROM `jobs` WHERE true AND `queue` = ?1 AND `processed_at` IS NULL ORDER BY `id` LIMIT
     ?2;
 
--- redrive: find behind a row: ?1 behind id, ?2 group, ?3 limit -> id
+-- redrive: find after a row: ?1 cursor id, ?2 queue, ?3 limit -> id
 SELECT `id` FROM `jobs` WHERE true AND `id` > ?1 AND `queue` = ?2 AND `processed_at` IS NULL ORDER
     BY `id` LIMIT ?3;
 
--- redrive: lock: ?1 id, ?2 group -> id
+-- redrive: lock: ?1 id, ?2 queue -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1 AND `queue` = ?2 AND `processed_at` IS NULL FOR UPDATE SKIP
     LOCKED;
 
 -- redrive: change: ?1 destination, ?2 now, ?3 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = 1, `retry_after` = ?2 WHERE `id` = ?3;
 
--- purge: find: ?1 now, ?2 group, ?3 limit -> id
+-- purge: find: ?1 now, ?2 queue, ?3 limit -> id
 SELECT `id` FROM `jobs` WHERE true AND `processed_at` <= ?1 AND `queue` = ?2 ORDER BY `id` LIMIT ?3;
 
--- purge: find behind a row: ?1 behind id, ?2 now, ?3 group, ?4 limit -> id
+-- purge: find after a row: ?1 cursor id, ?2 now, ?3 queue, ?4 limit -> id
 SELECT `id` FROM `jobs` WHERE true AND `id` > ?1 AND `processed_at` <= ?2 AND `queue` = ?3 ORDER BY
     `id` LIMIT ?4;
 
--- purge: lock: ?1 id, ?2 now, ?3 group -> id
+-- purge: lock: ?1 id, ?2 now, ?3 queue -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1 AND `processed_at` <= ?2 AND `queue` = ?3 FOR UPDATE SKIP
     LOCKED;
 
@@ -495,7 +495,7 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- row_lock_keyed
 
--- claim: ?1 group, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> id, attempt, partition key, payload, priority, retry_after
+-- claim: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> id, attempt, partition key, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), CAST(`account` AS char), `payload`, `priority`, `retry_after`
     FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
     INDEX (`claim`) WHERE `queue` = ?1 AND COALESCE(CAST(`account` AS char) NOT IN (?2...), true)
@@ -515,24 +515,24 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` WHERE `queue` IN (?1...) AND `retry_after` <=
     ?2 AND COALESCE(`id` NOT IN (?3...), true);
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM `jobs` WHERE true AND `queue` = ?1 LIMIT 1;
 
--- insert: ?1 payload, ?2 group
+-- insert: ?1 payload, ?2 queue
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2);
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 partition key
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 partition key
 INSERT INTO `jobs` (`payload`, `queue`, `priority`, `retry_after`, `account`) VALUES (?1, ?2, ?3,
     ?4, ?5);
 
@@ -550,7 +550,7 @@ SELECT `id`, `queue`, CASE WHEN `retry_after` > ?1 THEN 'delayed' ELSE 'due' END
     `retry_after`, `payload` FROM `jobs` WHERE (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER
     BY `priority`, `retry_after`, `id` LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WHERE `queue` = ?1
     ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
@@ -559,7 +559,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- row_lock_ordered
 
--- claim: ?1 queue, ?2 group, ?3 now, ?4 excluded ids, ?5 limit -> id, attempt, partition key, payload, priority, retry_after
+-- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, attempt, partition key, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `account`, `payload`, `priority`, `retry_after` FROM (SELECT
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
     WHERE `queue` = ?1 AND `account` = ?2 AND `processed_at` IS NULL ORDER BY `priority`,
@@ -567,7 +567,7 @@ SELECT `id`, COALESCE(`attempt`, 1), `account`, `payload`, `priority`, `retry_af
     ?1 AND `account` = ?2 AND `retry_after` <= ?3 AND `processed_at` IS NULL AND COALESCE(`id` NOT
     IN (?4...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
--- free groups: ?1 group, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> group
+-- claim: ?1 queue, ?2 subscription queue, ?3 now, ?4 excluded ids, ?5 limit -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
     FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `account` > ?1) AND `queue` = ?2 ORDER BY `account`
     LIMIT 20) AS rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT `id`
@@ -578,7 +578,7 @@ SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq
     HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1
     END LIMIT ?5;
 
--- last group: ?1 group, ?2 queue -> group
+-- claim: ?1 queue, ?2 subscription queue -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
     FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `account` > ?1) AND `queue` = ?2 ORDER BY `account`
     LIMIT 20) AS rowq_groups ORDER BY rowq_group DESC LIMIT 1;
@@ -594,18 +594,18 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
     AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true);
 
--- unfinished: ?1 queue -> seen
+-- finding unfinished jobs: ?1 subscription queue -> seen
 SELECT 1 FROM `jobs` FORCE INDEX (`claim`) WHERE true AND `queue` = ?1 AND `account` IS NOT NULL AND
     `processed_at` IS NULL LIMIT 1;
 
@@ -633,7 +633,7 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
 
--- dead_letter: ?1 id
+-- dead letter: ?1 id
 INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `locked_until`,
     `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`,
     `retry_after`, CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE(`attempt`, 1)
@@ -642,16 +642,16 @@ INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `l
     COALESCE(generation_expression, '') <> '' FROM information_schema.columns WHERE table_name =
     'jobs' AND table_schema = DATABASE() ORDER BY ordinal_position) AS rowq_columns) = 12;
 
--- dead_letter: ?1 id
+-- dead letter: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 now, ?2 excluded ids -> seen
+-- polling for due jobs: ?1 now, ?2 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) LIMIT 1;
 
--- unfinished -> seen
+-- finding unfinished jobs -> seen
 SELECT 1 FROM `jobs` WHERE true LIMIT 1;
 
 -- insert: ?1 payload
@@ -684,7 +684,7 @@ INSERT INTO `jobs` (`payload`) VALUES (?1), (?2);
 -- redrive: find: ?1 limit -> id
 SELECT `id` FROM `graveyard` WHERE true ORDER BY `id` LIMIT ?1;
 
--- redrive: find behind a row: ?1 behind id, ?2 limit -> id
+-- redrive: find after a row: ?1 cursor id, ?2 limit -> id
 SELECT `id` FROM `graveyard` WHERE true AND `id` > ?1 ORDER BY `id` LIMIT ?2;
 
 -- redrive: lock: ?1 id -> id
@@ -717,7 +717,11 @@ DELETE FROM `jobs` WHERE `id` = ?1;
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
 
--- dead_letter: ?1 id
+-- retry_after: ?1 id
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
+
+-- dead letter: ?1 id
 INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `locked_until`,
     `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`,
     `retry_after`, CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE(`attempt`, 1)
@@ -726,16 +730,16 @@ INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `l
     COALESCE(generation_expression, '') <> '' FROM information_schema.columns WHERE table_name =
     'jobs' AND table_schema = DATABASE() ORDER BY ordinal_position) AS rowq_columns) = 12;
 
--- dead_letter: ?1 id
+-- dead letter: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
 
--- due groups: ?1 excluded ids -> seen
+-- polling for due jobs: ?1 excluded ids -> seen
 SELECT 0 FROM `jobs` WHERE COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
--- unfinished: ?1 skipped ids -> seen
+-- finding unfinished jobs: ?1 skipped ids -> seen
 SELECT 1 FROM `jobs` WHERE true AND COALESCE(`id` NOT IN (?1...), true) LIMIT 1;
 
 -- insert: ?1 id, ?2 data

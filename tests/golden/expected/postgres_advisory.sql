@@ -17,7 +17,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     bigint[]))), c0, c1 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT
     JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
--- claim behind a row: $1 behind id, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, payload
+-- claim: $1 cursor id, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, payload
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
     COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE ("id") > ($1) AND
@@ -38,7 +38,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
 
--- dead_letter: $1 id
+-- dead letter: $1 id
 WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "priority",
     "retry_after", "attempt", "locked_until", "processed_at", "account", "cents", "headers",
     "payload"), rowq_moved AS (INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after",
@@ -54,15 +54,15 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     CAST(concat('rowq: ', '"graveyard"', ' did not store the moved row; check its triggers and
     rules') AS integer) END FROM rowq_gone;
 
--- look: $1 id -> id
+-- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE COALESCE("id" <> ALL($2), true));
 
--- unfinished: $1 skipped ids -> seen
+-- finding unfinished jobs: $1 skipped ids -> seen
 SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" <> ALL($1), true) LIMIT 1;
 
 -- unlock: $1 lock
@@ -91,25 +91,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- advisory_usual
 
--- lock the next row: $1 group, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, payload, retry_after
-WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
-    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
-    FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER
-    BY "retry_after", "id" LIMIT $4) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM
-    rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs"
-    WHERE "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
-    0) = rowq_lock AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true)) IS
-    TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS
-    (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "payload" AS c2, "retry_after" AS c3 FROM
-    "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT
-    rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
-    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
-    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS rowq_passed WHERE rowq_lock =
-    ANY(CAST($5 AS bigint[])) AND rowq_id <> ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3 FROM (SELECT
-    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
-    JOIN rowq_taken ON true;
-
--- claim: $1 group, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, payload, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
     FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER
@@ -127,7 +109,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3 FROM (SELECT set_config('synchronous_commit', 'off',
     true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
--- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, awaited, id, attempt, payload, retry_after
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, awaited, id, attempt, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
     FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND
@@ -146,7 +128,25 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     c2, c3 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
     rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
--- take: $1 id
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, payload, retry_after
+WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
+    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
+    FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER
+    BY "retry_after", "id" LIMIT $4) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM
+    rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs"
+    WHERE "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
+    0) = rowq_lock AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true)) IS
+    TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS
+    (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "payload" AS c2, "retry_after" AS c3 FROM
+    "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT
+    rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
+    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
+    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS rowq_passed WHERE rowq_lock =
+    ANY(CAST($5 AS bigint[])) AND rowq_id <> ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3 FROM (SELECT
+    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
+    JOIN rowq_taken ON true;
+
+-- claim: $1 id
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE("attempt", 1) + 1 END WHERE "id" = $1;
 
@@ -156,34 +156,34 @@ DELETE FROM "jobs" WHERE "id" = $1;
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2;
 
--- give_back: $1 attempt refund, $2 id
+-- release: $1 attempt refund, $2 id
 UPDATE "jobs" SET "attempt" = "attempt" - COALESCE($1, 1) WHERE "id" = $2;
 
--- give_back_later: $1 due_at, $2 id
+-- release: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1 WHERE "id" = $2;
 
--- dead_letter: $1 destination, $2 id
+-- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1 WHERE "id" = $2;
 
--- look: $1 id -> id
+-- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND COALESCE("id" <>
     ALL($3), true));
 
--- unfinished: $1 group -> seen
+-- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
 
 -- unlock: $1 lock
 SELECT pg_advisory_unlock($1);
 
--- insert: $1 payload, $2 group -> id
+-- insert: $1 payload, $2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 
--- insert with everything: $1 payload, $2 group, $3 due_at -> id
+-- insert with everything: $1 payload, $2 queue, $3 due_at -> id
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES ($1, $2, $3) RETURNING "id";
 
 -- stats: $1 now
@@ -200,7 +200,7 @@ SELECT "id", "queue", CASE WHEN "retry_after" > $1 THEN 'delayed' ELSE 'due' END
     "retry_after", "payload" FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= $1) ORDER
     BY "retry_after", "id" LIMIT $2;
 
--- list what is dead: $1 group, $2 limit
+-- list what is dead: $1 queue, $2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "queue" = $1
     ORDER BY "retry_after", "id" LIMIT $2;
 
@@ -209,7 +209,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- advisory_undated
 
--- claim: $1 group, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, payload, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT * FROM
     (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
     0) AS rowq_lock FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <>
@@ -231,7 +231,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
     JOIN rowq_taken ON true;
 
--- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, awaited, id, payload, retry_after
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, awaited, id, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT * FROM
     (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
     0) AS rowq_lock FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND
@@ -264,28 +264,28 @@ DELETE FROM "jobs" WHERE "id" = $1;
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2;
 
--- dead_letter: $1 destination, $2 id
+-- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1 WHERE "id" = $2;
 
--- look: $1 id -> id
+-- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS NULL OR "retry_after" <=
     $2) AND COALESCE("id" <> ALL($3), true));
 
--- unfinished: $1 group -> seen
+-- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
 
 -- unlock: $1 lock
 SELECT pg_advisory_unlock($1);
 
--- insert: $1 payload, $2 group -> id
+-- insert: $1 payload, $2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 
--- insert with everything: $1 payload, $2 group, $3 due_at -> id
+-- insert with everything: $1 payload, $2 queue, $3 due_at -> id
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES ($1, $2, $3) RETURNING "id";
 
 -- stats: $1 now
@@ -302,7 +302,7 @@ SELECT "id", "queue", CASE WHEN "retry_after" > $1 THEN 'delayed' ELSE 'due' END
     "retry_after", "payload" FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= $1) ORDER
     BY "retry_after", "id" LIMIT $2;
 
--- list what is dead: $1 group, $2 limit
+-- list what is dead: $1 queue, $2 limit
 SELECT "id", "queue", 'dead', NULL, "retry_after", "payload" FROM "jobs" WHERE "queue" = $1 ORDER BY
     "retry_after", "id" LIMIT $2;
 
@@ -311,36 +311,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- advisory_full
 
--- lock the next row: $1 group, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
-WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
-    rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
-    = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority"
-    FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND "processed_at" IS NULL ORDER
-    BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND
-    rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL
-    (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
-    0) AS rowq_lock FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after"
-    <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $4) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS
-    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
-    FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number =
-    100) AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <>
-    ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4) AS rowq_rest LIMIT $4) AS
-    rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
-    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
-    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
-    "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3),
-    true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
-    rowq_taken AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "headers" AS c2, "payload" AS
-    c3, "priority" AS c4, "retry_after" AS c5 FROM "jobs" AS rowq_row JOIN rowq_tried ON
-    rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL
-    THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text),
-    ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
-    rowq_tried), $4)) AS rowq_passed WHERE rowq_lock = ANY(CAST($5 AS bigint[])) AND rowq_id <>
-    ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit',
-    'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
-
--- claim: $1 group, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
     = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority"
@@ -370,7 +341,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
     rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
--- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 group, $5 now, $6 excluded ids, $7 limit, $8 locks, $9 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit, $8 locks, $9 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
     FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "queue" = $4 AND
@@ -390,7 +361,36 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     ALL(CAST($9 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit',
     'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
--- take: $1 id
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
+WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
+    rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
+    = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority"
+    FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND "processed_at" IS NULL ORDER
+    BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND
+    rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL
+    (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
+    0) AS rowq_lock FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after"
+    <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $4) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS
+    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
+    FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number =
+    100) AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <>
+    ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4) AS rowq_rest LIMIT $4) AS
+    rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
+    pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
+    (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
+    "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3),
+    true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
+    rowq_taken AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "headers" AS c2, "payload" AS
+    c3, "priority" AS c4, "retry_after" AS c5 FROM "jobs" AS rowq_row JOIN rowq_tried ON
+    rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL
+    THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text),
+    ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
+    rowq_tried), $4)) AS rowq_passed WHERE rowq_lock = ANY(CAST($5 AS bigint[])) AND rowq_id <>
+    ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit',
+    'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
+
+-- claim: $1 id
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE("attempt", 1) + 1 END WHERE "id" = $1;
 
@@ -400,34 +400,34 @@ UPDATE "jobs" SET "processed_at" = $1 WHERE "id" = $2;
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2;
 
--- give_back: $1 attempt refund, $2 id
+-- release: $1 attempt refund, $2 id
 UPDATE "jobs" SET "attempt" = "attempt" - COALESCE($1, 1) WHERE "id" = $2;
 
--- give_back_later: $1 due_at, $2 id
+-- release: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1 WHERE "id" = $2;
 
--- dead_letter: $1 destination, $2 id
+-- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1 WHERE "id" = $2;
 
--- look: $1 id -> id
+-- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
     NULL AND COALESCE("id" <> ALL($3), true));
 
--- unfinished: $1 group -> seen
+-- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 AND "processed_at" IS NULL LIMIT 1;
 
 -- unlock: $1 lock
 SELECT pg_advisory_unlock($1);
 
--- insert: $1 payload, $2 group -> id
+-- insert: $1 payload, $2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 
--- insert with everything: $1 payload, $2 group, $3 priority, $4 due_at, $5 headers -> id
+-- insert with everything: $1 payload, $2 queue, $3 priority, $4 due_at, $5 headers -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VALUES ($1, $2, $3,
     $4, $5) RETURNING "id";
 
@@ -449,36 +449,36 @@ SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "pro
     "jobs" WHERE "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY
     "priority", "retry_after", "id" LIMIT $2;
 
--- list what is dead: $1 group, $2 limit
+-- list what is dead: $1 queue, $2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = $1 ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
--- insert two rows: $1 payload, $2 group, $3 payload -> id
+-- insert two rows: $1 payload, $2 queue, $3 payload -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2), ($3, $2) RETURNING "id";
 
--- redrive: find: $1 group, $2 limit -> id
+-- redrive: find: $1 queue, $2 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "queue" = $1 AND "processed_at" IS NULL ORDER BY "id" LIMIT
     $2;
 
--- redrive: find behind a row: $1 behind id, $2 group, $3 limit -> id
+-- redrive: find after a row: $1 cursor id, $2 queue, $3 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "id" > $1 AND "queue" = $2 AND "processed_at" IS NULL ORDER
     BY "id" LIMIT $3;
 
--- redrive: lock: $1 ids, $2 group -> id
+-- redrive: lock: $1 ids, $2 queue -> id
 SELECT "id" FROM "jobs" WHERE "id" = ANY($1) AND "queue" = $2 AND "processed_at" IS NULL FOR UPDATE
     SKIP LOCKED;
 
 -- redrive: change: $1 destination, $2 now, $3 ids
 UPDATE "jobs" SET "queue" = $1, "attempt" = 1, "retry_after" = $2 WHERE "id" = ANY($3);
 
--- purge: find: $1 now, $2 group, $3 limit -> id
+-- purge: find: $1 now, $2 queue, $3 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "processed_at" <= $1 AND "queue" = $2 ORDER BY "id" LIMIT $3;
 
--- purge: find behind a row: $1 behind id, $2 now, $3 group, $4 limit -> id
+-- purge: find after a row: $1 cursor id, $2 now, $3 queue, $4 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "id" > $1 AND "processed_at" <= $2 AND "queue" = $3 ORDER BY
     "id" LIMIT $4;
 
--- purge: lock: $1 ids, $2 now, $3 group -> id
+-- purge: lock: $1 ids, $2 now, $3 queue -> id
 SELECT "id" FROM "jobs" WHERE "id" = ANY($1) AND "processed_at" <= $2 AND "queue" = $3 FOR UPDATE
     SKIP LOCKED;
 
@@ -491,38 +491,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- advisory_keyed
 
--- lock the next row: $1 group, $2 partition keys, $3 now, $4 excluded ids, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, partition key, payload, priority, retry_after
-WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
-    rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
-    = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE
-    "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM
-    rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT
-    rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id,
-    hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM
-    "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND COALESCE(CAST("account" AS text) <>
-    ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER
-    BY "priority", "retry_after", "id" LIMIT $5) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM
-    (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
-    0) AS rowq_lock FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
-    rowq_number = 100) AND "queue" = $1 AND COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS
-    text[])), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $5) AS rowq_rest LIMIT $5) AS rowq_row), rowq_tried AS MATERIALIZED
-    (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT
-    true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
-    COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND "queue" = $1 AND
-    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
-    COALESCE("id" <> ALL($4), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT
-    pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (SELECT "id" AS c0,
-    COALESCE("attempt", 1) AS c1, CAST("account" AS text) AS c2, "payload" AS c3, "priority" AS c4,
-    "retry_after" AS c5 FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR
-    UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM
-    rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,
-    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $5)) AS rowq_passed
-    WHERE rowq_lock = ANY(CAST($6 AS bigint[])) AND rowq_id <> ALL(CAST($7 AS bigint[]))), c0, c1,
-    c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
-    rowq_tried ON true LEFT JOIN rowq_taken ON true;
-
--- claim: $1 group, $2 partition keys, $3 now, $4 excluded ids, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, partition key, payload, priority, retry_after
+-- claim: $1 queue, $2 partition keys, $3 now, $4 excluded ids, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, partition key, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
     = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE
@@ -554,7 +523,38 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
     JOIN rowq_taken ON true;
 
--- take: $1 id
+-- claim: $1 queue, $2 partition keys, $3 now, $4 excluded ids, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, partition key, payload, priority, retry_after
+WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
+    rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
+    = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE
+    "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM
+    rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT
+    rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id,
+    hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM
+    "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND COALESCE(CAST("account" AS text) <>
+    ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER
+    BY "priority", "retry_after", "id" LIMIT $5) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM
+    (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
+    0) AS rowq_lock FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
+    rowq_number = 100) AND "queue" = $1 AND COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS
+    text[])), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $5) AS rowq_rest LIMIT $5) AS rowq_row), rowq_tried AS MATERIALIZED
+    (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT
+    true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
+    COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND "queue" = $1 AND
+    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
+    COALESCE("id" <> ALL($4), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT
+    pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (SELECT "id" AS c0,
+    COALESCE("attempt", 1) AS c1, CAST("account" AS text) AS c2, "payload" AS c3, "priority" AS c4,
+    "retry_after" AS c5 FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR
+    UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM
+    rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,
+    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $5)) AS rowq_passed
+    WHERE rowq_lock = ANY(CAST($6 AS bigint[])) AND rowq_id <> ALL(CAST($7 AS bigint[]))), c0, c1,
+    c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
+    rowq_tried ON true LEFT JOIN rowq_taken ON true;
+
+-- claim: $1 id
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE("attempt", 1) + 1 END WHERE "id" = $1;
 
@@ -564,34 +564,34 @@ DELETE FROM "jobs" WHERE "id" = $1;
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2;
 
--- give_back: $1 attempt refund, $2 id
+-- release: $1 attempt refund, $2 id
 UPDATE "jobs" SET "attempt" = "attempt" - COALESCE($1, 1) WHERE "id" = $2;
 
--- give_back_later: $1 due_at, $2 id
+-- release: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1 WHERE "id" = $2;
 
--- dead_letter: $1 destination, $2 id
+-- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1 WHERE "id" = $2;
 
--- look: $1 id -> id
+-- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND COALESCE("id" <>
     ALL($3), true));
 
--- unfinished: $1 group -> seen
+-- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
 
 -- unlock: $1 lock
 SELECT pg_advisory_unlock($1);
 
--- insert: $1 payload, $2 group -> id
+-- insert: $1 payload, $2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 
--- insert with everything: $1 payload, $2 group, $3 priority, $4 due_at, $5 partition key -> id
+-- insert with everything: $1 payload, $2 queue, $3 priority, $4 due_at, $5 partition key -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "account") VALUES ($1, $2, $3,
     $4, $5) RETURNING "id";
 
@@ -609,7 +609,7 @@ SELECT "id", "queue", CASE WHEN "retry_after" > $1 THEN 'delayed' ELSE 'due' END
     "retry_after", "payload" FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= $1) ORDER
     BY "priority", "retry_after", "id" LIMIT $2;
 
--- list what is dead: $1 group, $2 limit
+-- list what is dead: $1 queue, $2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "queue" = $1
     ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
@@ -617,33 +617,6 @@ SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WH
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id");
 
 ---- advisory_one_queue
-
--- lock the next row: $1 now, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
-WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
-    rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" ORDER BY
-    "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
-    rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
-    rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
-    rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id, hashtextextended('accounts-' ||
-    COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE "priority" =
-    rowq_priority AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $3) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS
-    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
-    FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number =
-    100) AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $3) AS rowq_rest LIMIT $3) AS rowq_row), rowq_tried AS MATERIALIZED
-    (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT
-    true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
-    COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND "retry_after" <= $1 AND COALESCE("id"
-    <> ALL($2), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT
-    1), rowq_taken AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "headers" AS c2, "payload"
-    AS c3, "priority" AS c4, "retry_after" AS c5 FROM "jobs" AS rowq_row JOIN rowq_tried ON
-    rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL
-    THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text),
-    ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
-    rowq_tried), $3)) AS rowq_passed WHERE rowq_lock = ANY(CAST($4 AS bigint[])) AND rowq_id <>
-    ALL(CAST($5 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit',
-    'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
 -- claim: $1 now, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
@@ -673,7 +646,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
     rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
--- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
     FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "retry_after" <= $4 AND
@@ -692,7 +665,34 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     ALL(CAST($8 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit',
     'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
--- take: $1 id
+-- claim: $1 now, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
+WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
+    rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" ORDER BY
+    "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
+    rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
+    rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
+    rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS rowq_id, hashtextextended('accounts-' ||
+    COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE "priority" =
+    rowq_priority AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $3) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS
+    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
+    FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number =
+    100) AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $3) AS rowq_rest LIMIT $3) AS rowq_row), rowq_tried AS MATERIALIZED
+    (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT
+    true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
+    COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND "retry_after" <= $1 AND COALESCE("id"
+    <> ALL($2), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT
+    1), rowq_taken AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "headers" AS c2, "payload"
+    AS c3, "priority" AS c4, "retry_after" AS c5 FROM "jobs" AS rowq_row JOIN rowq_tried ON
+    rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL
+    THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text),
+    ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
+    rowq_tried), $3)) AS rowq_passed WHERE rowq_lock = ANY(CAST($4 AS bigint[])) AND rowq_id <>
+    ALL(CAST($5 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit',
+    'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
+
+-- claim: $1 id
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE("attempt", 1) + 1 END WHERE "id" = $1;
 
@@ -702,13 +702,13 @@ DELETE FROM "jobs" WHERE "id" = $1;
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2;
 
--- give_back: $1 attempt refund, $2 id
+-- release: $1 attempt refund, $2 id
 UPDATE "jobs" SET "attempt" = "attempt" - COALESCE($1, 1) WHERE "id" = $2;
 
--- give_back_later: $1 due_at, $2 id
+-- release: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1 WHERE "id" = $2;
 
--- dead_letter: $1 id
+-- dead letter: $1 id
 WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "priority",
     "retry_after", "attempt", "locked_until", "processed_at", "account", "cents", "headers",
     "payload"), rowq_moved AS (INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after",
@@ -724,15 +724,15 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     CAST(concat('rowq: ', '"graveyard"', ' did not store the moved row; check its triggers and
     rules') AS integer) END FROM rowq_gone;
 
--- look: $1 id -> id
+-- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true));
 
--- unfinished -> seen
+-- finding unfinished jobs -> seen
 SELECT 1 FROM "jobs" WHERE true LIMIT 1;
 
 -- unlock: $1 lock
@@ -769,7 +769,7 @@ INSERT INTO "jobs" ("payload") VALUES ($1), ($2) RETURNING "id";
 -- redrive: find: $1 limit -> id
 SELECT "id" FROM "graveyard" WHERE true ORDER BY "id" LIMIT $1;
 
--- redrive: find behind a row: $1 behind id, $2 limit -> id
+-- redrive: find after a row: $1 cursor id, $2 limit -> id
 SELECT "id" FROM "graveyard" WHERE true AND "id" > $1 ORDER BY "id" LIMIT $2;
 
 -- redrive: lock: $1 ids -> id
@@ -788,24 +788,6 @@ DELETE FROM "graveyard" WHERE "id" = ANY($1);
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "id");
 
 ---- advisory_rows
-
--- lock the next row: $1 excluded ids, $2 limit, $3 locks, $4 ids -> lock, seen, awaited, id, attempt, data, data, data
-WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
-    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
-    COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE COALESCE("id" <> ALL($1),
-    true) ORDER BY "id" LIMIT $2) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due
-    WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE
-    "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/'
-    || COALESCE(CAST("cents" AS text), ''), 0) = rowq_lock AND COALESCE("id" <> ALL($1), true)) IS
-    TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS
-    (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "id" AS c2, "account" AS c3, "cents" AS c4
-    FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row)
-    SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
-    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
-    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $2)) AS rowq_passed WHERE rowq_lock =
-    ANY(CAST($3 AS bigint[])) AND rowq_id <> ALL(CAST($4 AS bigint[]))), c0, c1, c2, c3, c4 FROM
-    (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true
-    LEFT JOIN rowq_taken ON true;
 
 -- claim: $1 excluded ids, $2 limit, $3 locks, $4 ids -> lock, seen, awaited, id, attempt, data, data, data
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
@@ -826,7 +808,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
     JOIN rowq_taken ON true;
 
--- claim behind a row: $1 behind id, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, data, data, data
+-- claim: $1 cursor id, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, data, data, data
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
     COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE ("id") > ($1) AND
@@ -845,17 +827,38 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     c2, c3, c4 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
     rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
--- take: $1 id
+-- claim: $1 excluded ids, $2 limit, $3 locks, $4 ids -> lock, seen, awaited, id, attempt, data, data, data
+WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
+    rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
+    COALESCE(CAST("cents" AS text), ''), 0) AS rowq_lock FROM "jobs" WHERE COALESCE("id" <> ALL($1),
+    true) ORDER BY "id" LIMIT $2) AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due
+    WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE
+    "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/'
+    || COALESCE(CAST("cents" AS text), ''), 0) = rowq_lock AND COALESCE("id" <> ALL($1), true)) IS
+    TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS
+    (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "id" AS c2, "account" AS c3, "cents" AS c4
+    FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row)
+    SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
+    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
+    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $2)) AS rowq_passed WHERE rowq_lock =
+    ANY(CAST($3 AS bigint[])) AND rowq_id <> ALL(CAST($4 AS bigint[]))), c0, c1, c2, c3, c4 FROM
+    (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true
+    LEFT JOIN rowq_taken ON true;
+
+-- claim: $1 id
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE("attempt", 1) + 1 END WHERE "id" = $1;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
 
--- give_back: $1 attempt refund, $2 id
+-- release: $1 attempt refund, $2 id
 UPDATE "jobs" SET "attempt" = "attempt" - COALESCE($1, 1) WHERE "id" = $2;
 
--- dead_letter: $1 id
+-- release: $1 attempt refund, $2 id
+UPDATE "jobs" SET "attempt" = "attempt" - COALESCE($1, 1) WHERE "id" = $2;
+
+-- dead letter: $1 id
 WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "priority",
     "retry_after", "attempt", "locked_until", "processed_at", "account", "cents", "headers",
     "payload"), rowq_moved AS (INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after",
@@ -871,15 +874,15 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     CAST(concat('rowq: ', '"graveyard"', ' did not store the moved row; check its triggers and
     rules') AS integer) END FROM rowq_gone;
 
--- look: $1 id -> id
+-- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE COALESCE("id" <> ALL($2), true));
 
--- unfinished: $1 skipped ids -> seen
+-- finding unfinished jobs: $1 skipped ids -> seen
 SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" <> ALL($1), true) LIMIT 1;
 
 -- unlock: $1 lock

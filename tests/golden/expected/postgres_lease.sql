@@ -1,5 +1,13 @@
 ---- lease_bare
 
+-- claim: $1 lease cutoff, $2 excluded ids, $3 limit -> id
+SELECT "id" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND COALESCE("id" <>
+    ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP LOCKED;
+
+-- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit -> id
+SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "locked_until" <= $2) AND
+    COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR UPDATE SKIP LOCKED;
+
 -- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 expiry -> id, token, payload
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("locked_until" IS NULL OR
     "locked_until" <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP
@@ -7,25 +15,17 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("locked
     RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "id" AS o0) SELECT c0, c1, c2 FROM
     rowq_taken ORDER BY o0;
 
--- claim behind a row: $1 behind id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, token, payload
+-- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, token, payload
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("id") > ($1) AND
     ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY
     "id" LIMIT $4 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $5 FROM
     rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "id"
     AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
 
--- candidates: $1 lease cutoff, $2 excluded ids, $3 limit -> id
-SELECT "id" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND COALESCE("id" <>
-    ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP LOCKED;
-
--- candidates behind a row: $1 behind id, $2 lease cutoff, $3 excluded ids, $4 limit -> id
-SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "locked_until" <= $2) AND
-    COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR UPDATE SKIP LOCKED;
-
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
--- ack many: $1 ids, $2 tokens -> id, token
+-- ack: $1 ids, $2 tokens -> id, token
 WITH rowq_done AS (DELETE FROM "jobs" USING unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with
     time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE "id" = rowq_id AND "locked_until" IS NOT
     DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) =
@@ -33,13 +33,23 @@ WITH rowq_done AS (DELETE FROM "jobs" USING unnest(CAST($1 AS bigint[]), CAST($2
     rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all
     WHERE rowq_is;
 
+-- ack: $1 ids -> id, token
+SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
+    LOCKED;
+
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
--- give_back: $1 released lease, $2 id, $3 token
+-- retry_after: $1 id, $2 token
+UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
+
+-- release: $1 released lease, $2 id, $3 token
 UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = $2 AND "locked_until" IS NOT DISTINCT FROM $3;
 
--- dead_letter: $1 id, $2 token
+-- release: $1 released lease, $2 id, $3 token
+UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = $2 AND "locked_until" IS NOT DISTINCT FROM $3;
+
+-- dead letter: $1 id, $2 token
 WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2
     RETURNING "id", "queue", "priority", "retry_after", "attempt", "locked_until", "processed_at",
     "account", "cents", "headers", "payload"), rowq_moved AS (INSERT INTO "graveyard" ("id",
@@ -55,7 +65,7 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT 
     AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"',
     ' did not store the moved row; check its triggers and rules') AS integer) END FROM rowq_gone;
 
--- look: $1 id -> id, token
+-- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
 -- renew: $1 ids, $2 tokens, $3 expiry -> id, token
@@ -68,17 +78,13 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
     FROM rowq_asked JOIN "jobs" ON "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token
     WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed);
 
--- renewable: $1 ids -> id, token
-SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
-    LOCKED;
-
--- due groups: $1 ids, $2 lease cutoff, $3 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 lease cutoff, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id"
     <> ALL($3), true));
 
--- unfinished: $1 skipped ids -> seen
+-- finding unfinished jobs: $1 skipped ids -> seen
 SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" <> ALL($1), true) LIMIT 1;
 
 -- insert: $1 payload -> id
@@ -108,7 +114,17 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_usual
 
--- claim: $1 group, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, payload, retry_after, crashed attempt
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
+SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
+    "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED;
+
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, retry_after
+SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND
+    "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <>
+    ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED;
+
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, payload, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     "attempt" END AS rowq_crashed FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
@@ -119,7 +135,7 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" 
     c1, "locked_until" AS c2, "payload" AS c3, "retry_after" AS c4, rowq_crashed AS c5,
     "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4, c5 FROM rowq_taken ORDER BY o0, o1;
 
--- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, payload, retry_after, crashed attempt
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, payload, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     "attempt" END AS rowq_crashed FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" =
     $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
@@ -131,26 +147,20 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" 
     AS c4, rowq_crashed AS c5, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4, c5 FROM
     rowq_taken ORDER BY o0, o1;
 
--- candidates: $1 group, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
-SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
-    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
-    "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED;
-
--- candidates behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, retry_after
-SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND
-    "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <>
-    ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED;
-
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
--- ack many: $1 ids, $2 tokens -> id, token
+-- ack: $1 ids, $2 tokens -> id, token
 WITH rowq_done AS (DELETE FROM "jobs" USING unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with
     time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE "id" = rowq_id AND "locked_until" IS NOT
     DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) =
     cardinality(CAST($1 AS bigint[])) AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM
     rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all
     WHERE rowq_is;
+
+-- ack: $1 ids -> id, token
+SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
+    LOCKED;
 
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -159,19 +169,19 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- give_back: $1 released lease, $2 attempt refund, $3 id, $4 token
+-- release: $1 released lease, $2 attempt refund, $3 id, $4 token
 UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
     "locked_until" IS NOT DISTINCT FROM $4;
 
--- give_back_later: $1 due_at, $2 id, $3 token
+-- release: $1 due_at, $2 id, $3 token
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
     $2 AND "locked_until" IS NOT DISTINCT FROM $3;
 
--- dead_letter: $1 destination, $2 id, $3 token
+-- dead letter: $1 destination, $2 id, $3 token
 UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS NOT
     DISTINCT FROM $3;
 
--- look: $1 id -> id, token
+-- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
 -- renew: $1 ids, $2 tokens, $3 expiry -> id, token
@@ -184,23 +194,19 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
     FROM rowq_asked JOIN "jobs" ON "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token
     WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed);
 
--- renewable: $1 ids -> id, token
-SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
-    LOCKED;
-
--- due groups: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND ("locked_until" IS
     NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- unfinished: $1 group -> seen
+-- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
 
--- insert: $1 payload, $2 group -> id
+-- insert: $1 payload, $2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 
--- insert with everything: $1 payload, $2 group, $3 due_at -> id
+-- insert with everything: $1 payload, $2 queue, $3 due_at -> id
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES ($1, $2, $3) RETURNING "id";
 
 -- stats: $1 now
@@ -222,7 +228,7 @@ SELECT "id", "queue", CASE WHEN "locked_until" > $1 THEN 'running' WHEN ("locked
     "retry_after", "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND
     ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY "retry_after", "id" LIMIT $2;
 
--- list what is dead: $1 group, $2 limit
+-- list what is dead: $1 queue, $2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "queue" = $1
     ORDER BY "retry_after", "id" LIMIT $2;
 
@@ -231,7 +237,28 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- lease_undated
 
--- claim: $1 group, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, payload, retry_after
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
+SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
+    "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_first UNION ALL SELECT * FROM
+    (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
+    "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_second LIMIT $5;
+
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, retry_after
+SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND
+    "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
+    COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED) AS
+    rowq_range1 UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "id" > CASE
+    WHEN CAST($1 AS timestamp with time zone) IS NULL THEN CAST($2 AS bigint) END AND "queue" = $3
+    AND "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id"
+    <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED) AS rowq_range2
+    UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE CAST($1 AS timestamp with
+    time zone) IS NOT NULL AND "queue" = $3 AND "retry_after" IS NULL AND ("locked_until" IS NULL OR
+    "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7
+    FOR UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $7;
+
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1
     AND "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id"
     <> ALL($4), true) ORDER BY "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_first
@@ -242,7 +269,7 @@ WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs"
     RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "retry_after" AS c3, "retry_after"
     AS o0, "id" AS o1) SELECT c0, c1, c2, c3 FROM rowq_taken ORDER BY o0, o1;
 
--- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, token, payload, retry_after
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, token, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE
     ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS
     NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id"
@@ -258,37 +285,20 @@ WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs"
     RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "retry_after" AS c3, "retry_after"
     AS o0, "id" AS o1) SELECT c0, c1, c2, c3 FROM rowq_taken ORDER BY o0, o1;
 
--- candidates: $1 group, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
-SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
-    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
-    "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_first UNION ALL SELECT * FROM
-    (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
-    "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_second LIMIT $5;
-
--- candidates behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, retry_after
-SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND
-    "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
-    COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED) AS
-    rowq_range1 UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "id" > CASE
-    WHEN CAST($1 AS timestamp with time zone) IS NULL THEN CAST($2 AS bigint) END AND "queue" = $3
-    AND "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id"
-    <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED) AS rowq_range2
-    UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE CAST($1 AS timestamp with
-    time zone) IS NOT NULL AND "queue" = $3 AND "retry_after" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7
-    FOR UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $7;
-
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
--- ack many: $1 ids, $2 tokens -> id, token
+-- ack: $1 ids, $2 tokens -> id, token
 WITH rowq_done AS (DELETE FROM "jobs" USING unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with
     time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE "id" = rowq_id AND "locked_until" IS NOT
     DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) =
     cardinality(CAST($1 AS bigint[])) AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM
     rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all
     WHERE rowq_is;
+
+-- ack: $1 ids -> id, token
+SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
+    LOCKED;
 
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -297,14 +307,17 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- give_back: $1 released lease, $2 id, $3 token
+-- release: $1 released lease, $2 id, $3 token
 UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = $2 AND "locked_until" IS NOT DISTINCT FROM $3;
 
--- dead_letter: $1 destination, $2 id, $3 token
+-- release: $1 released lease, $2 id, $3 token
+UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = $2 AND "locked_until" IS NOT DISTINCT FROM $3;
+
+-- dead letter: $1 destination, $2 id, $3 token
 UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS NOT
     DISTINCT FROM $3;
 
--- look: $1 id -> id, token
+-- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
 -- renew: $1 ids, $2 tokens, $3 expiry -> id, token
@@ -317,23 +330,19 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
     FROM rowq_asked JOIN "jobs" ON "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token
     WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed);
 
--- renewable: $1 ids -> id, token
-SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
-    LOCKED;
-
--- due groups: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS NULL OR "retry_after" <=
     $2) AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- unfinished: $1 group -> seen
+-- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
 
--- insert: $1 payload, $2 group -> id
+-- insert: $1 payload, $2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 
--- insert with everything: $1 payload, $2 group, $3 due_at -> id
+-- insert with everything: $1 payload, $2 queue, $3 due_at -> id
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES ($1, $2, $3) RETURNING "id";
 
 -- stats: $1 now
@@ -355,7 +364,7 @@ SELECT "id", "queue", CASE WHEN "locked_until" > $1 THEN 'running' WHEN ("locked
     "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND ("retry_after"
     IS NULL OR "retry_after" <= $1) ORDER BY "retry_after", "id" LIMIT $2;
 
--- list what is dead: $1 group, $2 limit
+-- list what is dead: $1 queue, $2 limit
 SELECT "id", "queue", 'dead', NULL, "retry_after", "payload" FROM "jobs" WHERE "queue" = $1 ORDER BY
     "retry_after", "id" LIMIT $2;
 
@@ -364,16 +373,16 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- lease_fifo
 
--- before the claim: $1 group
+-- claim: $1 queue
 SELECT set_config('rowq.group_taken', CAST(pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS
     text), CAST(CAST('"jobs"' AS regclass) AS bigint))) AS text), true);
 
--- before the claim: $1 group, $2 lease cutoff
+-- claim: $1 queue, $2 lease cutoff
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" IN (SELECT "id" FROM "jobs" WHERE "queue" = $1
     AND "processed_at" IS NULL AND "locked_until" <= $2 AND current_setting('rowq.group_taken') =
     'true' FOR UPDATE SKIP LOCKED);
 
--- claim: $1 group, $2 now, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, headers, payload, priority, retry_after
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" = (SELECT "id" FROM
     "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id"
     LIMIT 1) AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until"
@@ -390,13 +399,17 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" = (
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- ack many: $1 now, $2 ids, $3 tokens -> id, token
+-- ack: $1 now, $2 ids, $3 tokens -> id, token
 WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL FROM unnest(CAST($2
     AS bigint[]), CAST($3 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE
     "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token RETURNING rowq_id,
     rowq_token), rowq_all AS (SELECT count(*) = cardinality(CAST($2 AS bigint[])) AS rowq_is FROM
     rowq_done) SELECT rowq_id, rowq_token FROM rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all)
     UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is;
+
+-- ack: $1 ids -> id, token
+SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
+    LOCKED;
 
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -405,19 +418,19 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- give_back: $1 released lease, $2 attempt refund, $3 id, $4 token
+-- release: $1 released lease, $2 attempt refund, $3 id, $4 token
 UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
     "locked_until" IS NOT DISTINCT FROM $4;
 
--- give_back_later: $1 due_at, $2 id, $3 token
+-- release: $1 due_at, $2 id, $3 token
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
     $2 AND "locked_until" IS NOT DISTINCT FROM $3;
 
--- dead_letter: $1 destination, $2 id, $3 token
+-- dead letter: $1 destination, $2 id, $3 token
 UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS NOT
     DISTINCT FROM $3;
 
--- look: $1 id -> id, token
+-- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
 -- renew: $1 ids, $2 tokens, $3 expiry -> id, token
@@ -430,23 +443,19 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
     FROM rowq_asked JOIN "jobs" ON "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token
     WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed);
 
--- renewable: $1 ids -> id, token
-SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
-    LOCKED;
-
--- due groups: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
     NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- unfinished: $1 group -> seen
+-- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 AND "processed_at" IS NULL LIMIT 1;
 
--- insert: $1 payload, $2 group -> id
+-- insert: $1 payload, $2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 
--- insert with everything: $1 payload, $2 group, $3 priority, $4 due_at, $5 headers -> id
+-- insert with everything: $1 payload, $2 queue, $3 priority, $4 due_at, $5 headers -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VALUES ($1, $2, $3,
     $4, $5) RETURNING "id";
 
@@ -473,7 +482,7 @@ SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "pro
     "locked_until" <= $1) AND ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY "priority",
     "retry_after", "id" LIMIT $2;
 
--- list what is dead: $1 group, $2 limit
+-- list what is dead: $1 queue, $2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = $1 ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
@@ -483,12 +492,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_fifo_all
 
--- before the claim: $1 lease cutoff
+-- claim: $1 lease cutoff
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" IN (SELECT "id" FROM "jobs" WHERE "queue" =
     ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND "processed_at" IS NULL
     AND "locked_until" <= $1 FOR UPDATE SKIP LOCKED);
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 expiry -> id, attempt, token, headers, group, payload, priority, retry_after
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 expiry -> id, attempt, token, headers, queue, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
@@ -504,7 +513,7 @@ WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY
     o0, o1, o2;
 
--- free groups: $1 destination, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> group
+-- claim: $1 destination, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups WHERE rowq_group IS NOT
@@ -518,7 +527,7 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "pr
     regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free WHERE (SELECT
     set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
 
--- free groups behind one: $1 group, $2 destination, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> group
+-- claim: $1 queue, $2 destination, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     AND "queue" > $1 ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs" WHERE
     "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups WHERE
@@ -533,30 +542,21 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "pr
     WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
     rowq_free) IS NOT NULL;
 
--- free group: $1 group, $2 destination, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> group
-WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
-    AND "queue" = $1 ORDER BY "queue" LIMIT 1)), rowq_free AS MATERIALIZED (SELECT rowq_group FROM
-    rowq_groups WHERE rowq_group <> $2 AND CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" =
-    (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue",
-    "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= $3 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true)) AND NOT
-    EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND
-    "locked_until" > $4) THEN pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text),
-    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $6) SELECT rowq_group FROM rowq_free
-    WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
-    rowq_free) IS NOT NULL;
-
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- ack many: $1 now, $2 ids, $3 tokens -> id, token
+-- ack: $1 now, $2 ids, $3 tokens -> id, token
 WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL FROM unnest(CAST($2
     AS bigint[]), CAST($3 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE
     "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token RETURNING rowq_id,
     rowq_token), rowq_all AS (SELECT count(*) = cardinality(CAST($2 AS bigint[])) AS rowq_is FROM
     rowq_done) SELECT rowq_id, rowq_token FROM rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all)
     UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is;
+
+-- ack: $1 ids -> id, token
+SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
+    LOCKED;
 
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -565,19 +565,19 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- give_back: $1 released lease, $2 attempt refund, $3 id, $4 token
+-- release: $1 released lease, $2 attempt refund, $3 id, $4 token
 UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
     "locked_until" IS NOT DISTINCT FROM $4;
 
--- give_back_later: $1 due_at, $2 id, $3 token
+-- release: $1 due_at, $2 id, $3 token
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
     $2 AND "locked_until" IS NOT DISTINCT FROM $3;
 
--- dead_letter: $1 destination, $2 id, $3 token
+-- dead letter: $1 destination, $2 id, $3 token
 UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS NOT
     DISTINCT FROM $3;
 
--- look: $1 id -> id, token
+-- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
 -- renew: $1 ids, $2 tokens, $3 expiry -> id, token
@@ -590,23 +590,19 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
     FROM rowq_asked JOIN "jobs" ON "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token
     WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed);
 
--- renewable: $1 ids -> id, token
-SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
-    LOCKED;
-
--- due groups: $1 ids, $2 destination, $3 now, $4 lease cutoff, $5 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 destination, $3 now, $4 lease cutoff, $5 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" <> $2 AND "retry_after" <= $3 AND "processed_at" IS NULL AND
     ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true));
 
--- unfinished: $1 destination -> seen
+-- finding unfinished jobs: $1 destination -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" <> $1 AND "processed_at" IS NULL LIMIT 1;
 
--- insert: $1 payload, $2 group -> id
+-- insert: $1 payload, $2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 
--- insert with everything: $1 payload, $2 group, $3 priority, $4 due_at, $5 headers -> id
+-- insert with everything: $1 payload, $2 queue, $3 priority, $4 due_at, $5 headers -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VALUES ($1, $2, $3,
     $4, $5) RETURNING "id";
 
@@ -633,7 +629,7 @@ SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "pro
     "locked_until" <= $1) AND ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY "priority",
     "retry_after", "id" LIMIT $2;
 
--- list what is dead: $1 group, $2 limit
+-- list what is dead: $1 queue, $2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = $1 ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
@@ -643,7 +639,29 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- lease_full
 
--- claim: $1 group, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, headers, payload, priority, retry_after, crashed attempt
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, priority, retry_after
+WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
+    WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
+    (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
+    "processed_at" IS NULL ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
+    rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
+    rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
+    "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL
+    AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER
+    BY "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first
+    UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" >
+    (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND
+    "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
+    $3) AND COALESCE("id" <> ALL($4), true) ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR
+    UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5;
+
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit -> id, priority, retry_after
+SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
+    $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND ("locked_until"
+    IS NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $8 FOR UPDATE SKIP LOCKED;
+
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY
     "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
@@ -667,7 +685,7 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY
     o0, o1, o2;
 
--- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 group, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 suspect threshold, $10 expiry -> id, attempt, token, headers, payload, priority, retry_after, crashed attempt
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 suspect threshold, $10 expiry -> id, attempt, token, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     "attempt" END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3)
     AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND ("locked_until" IS NULL
@@ -680,39 +698,21 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" 
     "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM
     rowq_taken ORDER BY o0, o1, o2;
 
--- candidates: $1 group, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, priority, retry_after
-WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
-    WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
-    (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
-    "processed_at" IS NULL ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
-    rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
-    rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
-    "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL
-    AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER
-    BY "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first
-    UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" >
-    (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND
-    "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
-    $3) AND COALESCE("id" <> ALL($4), true) ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR
-    UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5;
-
--- candidates behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 group, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit -> id, priority, retry_after
-SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
-    $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND ("locked_until"
-    IS NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $8 FOR UPDATE SKIP LOCKED;
-
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- ack many: $1 now, $2 ids, $3 tokens -> id, token
+-- ack: $1 now, $2 ids, $3 tokens -> id, token
 WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL FROM unnest(CAST($2
     AS bigint[]), CAST($3 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE
     "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token RETURNING rowq_id,
     rowq_token), rowq_all AS (SELECT count(*) = cardinality(CAST($2 AS bigint[])) AS rowq_is FROM
     rowq_done) SELECT rowq_id, rowq_token FROM rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all)
     UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is;
+
+-- ack: $1 ids -> id, token
+SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
+    LOCKED;
 
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -721,19 +721,19 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- give_back: $1 released lease, $2 attempt refund, $3 id, $4 token
+-- release: $1 released lease, $2 attempt refund, $3 id, $4 token
 UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
     "locked_until" IS NOT DISTINCT FROM $4;
 
--- give_back_later: $1 due_at, $2 id, $3 token
+-- release: $1 due_at, $2 id, $3 token
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
     $2 AND "locked_until" IS NOT DISTINCT FROM $3;
 
--- dead_letter: $1 destination, $2 id, $3 token
+-- dead letter: $1 destination, $2 id, $3 token
 UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS NOT
     DISTINCT FROM $3;
 
--- look: $1 id -> id, token
+-- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
 -- renew: $1 ids, $2 tokens, $3 expiry -> id, token
@@ -746,23 +746,19 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
     FROM rowq_asked JOIN "jobs" ON "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token
     WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed);
 
--- renewable: $1 ids -> id, token
-SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
-    LOCKED;
-
--- due groups: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
     NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- unfinished: $1 group -> seen
+-- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 AND "processed_at" IS NULL LIMIT 1;
 
--- insert: $1 payload, $2 group -> id
+-- insert: $1 payload, $2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 
--- insert with everything: $1 payload, $2 group, $3 priority, $4 due_at, $5 headers -> id
+-- insert with everything: $1 payload, $2 queue, $3 priority, $4 due_at, $5 headers -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VALUES ($1, $2, $3,
     $4, $5) RETURNING "id";
 
@@ -789,22 +785,22 @@ SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "pro
     "locked_until" <= $1) AND ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY "priority",
     "retry_after", "id" LIMIT $2;
 
--- list what is dead: $1 group, $2 limit
+-- list what is dead: $1 queue, $2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = $1 ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
--- insert two rows: $1 payload, $2 group, $3 payload -> id
+-- insert two rows: $1 payload, $2 queue, $3 payload -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2), ($3, $2) RETURNING "id";
 
--- redrive: find: $1 group, $2 lease cutoff, $3 limit -> id
+-- redrive: find: $1 queue, $2 lease cutoff, $3 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "queue" = $1 AND "processed_at" IS NULL AND ("locked_until"
     IS NULL OR "locked_until" <= $2) ORDER BY "id" LIMIT $3;
 
--- redrive: find behind a row: $1 behind id, $2 group, $3 lease cutoff, $4 limit -> id
+-- redrive: find after a row: $1 cursor id, $2 queue, $3 lease cutoff, $4 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "id" > $1 AND "queue" = $2 AND "processed_at" IS NULL AND
     ("locked_until" IS NULL OR "locked_until" <= $3) ORDER BY "id" LIMIT $4;
 
--- redrive: lock: $1 ids, $2 group, $3 lease cutoff -> id
+-- redrive: lock: $1 ids, $2 queue, $3 lease cutoff -> id
 SELECT "id" FROM "jobs" WHERE "id" = ANY($1) AND "queue" = $2 AND "processed_at" IS NULL AND
     ("locked_until" IS NULL OR "locked_until" <= $3) FOR UPDATE SKIP LOCKED;
 
@@ -812,14 +808,14 @@ SELECT "id" FROM "jobs" WHERE "id" = ANY($1) AND "queue" = $2 AND "processed_at"
 UPDATE "jobs" SET "queue" = $1, "attempt" = 1, "retry_after" = $2, "locked_until" = NULL WHERE "id"
     = ANY($3);
 
--- purge: find: $1 now, $2 group, $3 limit -> id
+-- purge: find: $1 now, $2 queue, $3 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "processed_at" <= $1 AND "queue" = $2 ORDER BY "id" LIMIT $3;
 
--- purge: find behind a row: $1 behind id, $2 now, $3 group, $4 limit -> id
+-- purge: find after a row: $1 cursor id, $2 now, $3 queue, $4 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "id" > $1 AND "processed_at" <= $2 AND "queue" = $3 ORDER BY
     "id" LIMIT $4;
 
--- purge: lock: $1 ids, $2 now, $3 group -> id
+-- purge: lock: $1 ids, $2 now, $3 queue -> id
 SELECT "id" FROM "jobs" WHERE "id" = ANY($1) AND "processed_at" <= $2 AND "queue" = $3 FOR UPDATE
     SKIP LOCKED;
 
@@ -832,7 +828,23 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_keyed
 
--- claim: $1 group, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit, $7 suspect threshold, $8 expiry -> id, attempt, token, partition key, payload, priority, retry_after, crashed attempt
+-- claim: $1 queue, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> id, priority, retry_after
+WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
+    WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
+    WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
+    FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM
+    (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority",
+    "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND
+    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
+    ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first
+    UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" >
+    (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND
+    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
+    ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $6;
+
+-- claim: $1 queue, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit, $7 suspect threshold, $8 expiry -> id, attempt, token, partition key, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL
     SELECT (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY
@@ -856,32 +868,20 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM
     rowq_taken ORDER BY o0, o1, o2;
 
--- candidates: $1 group, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> id, priority, retry_after
-WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
-    WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
-    WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
-    FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM
-    (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority",
-    "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND
-    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
-    ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first
-    UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" >
-    (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND
-    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
-    ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $6;
-
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
--- ack many: $1 ids, $2 tokens -> id, token
+-- ack: $1 ids, $2 tokens -> id, token
 WITH rowq_done AS (DELETE FROM "jobs" USING unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with
     time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE "id" = rowq_id AND "locked_until" IS NOT
     DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) =
     cardinality(CAST($1 AS bigint[])) AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM
     rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all
     WHERE rowq_is;
+
+-- ack: $1 ids -> id, token
+SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
+    LOCKED;
 
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -890,19 +890,19 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- give_back: $1 released lease, $2 attempt refund, $3 id, $4 token
+-- release: $1 released lease, $2 attempt refund, $3 id, $4 token
 UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
     "locked_until" IS NOT DISTINCT FROM $4;
 
--- give_back_later: $1 due_at, $2 id, $3 token
+-- release: $1 due_at, $2 id, $3 token
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
     $2 AND "locked_until" IS NOT DISTINCT FROM $3;
 
--- dead_letter: $1 destination, $2 id, $3 token
+-- dead letter: $1 destination, $2 id, $3 token
 UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS NOT
     DISTINCT FROM $3;
 
--- look: $1 id -> id, token
+-- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
 -- renew: $1 ids, $2 tokens, $3 expiry -> id, token
@@ -915,23 +915,19 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
     FROM rowq_asked JOIN "jobs" ON "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token
     WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed);
 
--- renewable: $1 ids -> id, token
-SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
-    LOCKED;
-
--- due groups: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND ("locked_until" IS
     NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- unfinished: $1 group -> seen
+-- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
 
--- insert: $1 payload, $2 group -> id
+-- insert: $1 payload, $2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 
--- insert with everything: $1 payload, $2 group, $3 priority, $4 due_at, $5 partition key -> id
+-- insert with everything: $1 payload, $2 queue, $3 priority, $4 due_at, $5 partition key -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "account") VALUES ($1, $2, $3,
     $4, $5) RETURNING "id";
 
@@ -954,7 +950,7 @@ SELECT "id", "queue", CASE WHEN "locked_until" > $1 THEN 'running' WHEN ("locked
     "retry_after", "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND
     ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
--- list what is dead: $1 group, $2 limit
+-- list what is dead: $1 queue, $2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "queue" = $1
     ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
@@ -963,12 +959,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- lease_ordered
 
--- before the claim: $1 queue, $2 lease cutoff
+-- claim: $1 subscription queue, $2 lease cutoff
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" IN (SELECT "id" FROM "jobs" WHERE "queue" = $1
     AND "account" = ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND
     "processed_at" IS NULL AND "locked_until" <= $2 FOR UPDATE SKIP LOCKED);
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, partition key, payload, priority, retry_after
+-- claim: $1 subscription queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, partition key, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
@@ -984,7 +980,7 @@ WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     c6, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6 FROM
     rowq_taken ORDER BY o0, o1, o2;
 
--- free groups: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> group
+-- claim: $1 subscription queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT "account" FROM "jobs"
     WHERE "processed_at" IS NULL AND "queue" = $1 AND "account" > rowq_group ORDER BY "account"
@@ -1000,7 +996,7 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
     rowq_free) IS NOT NULL;
 
--- free groups behind one: $1 queue, $2 group, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> group
+-- claim: $1 subscription queue, $2 queue, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 AND "account" > $2 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT
     "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = $1 AND "account" > rowq_group
@@ -1016,31 +1012,21 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
     rowq_free) IS NOT NULL;
 
--- free group: $1 queue, $2 group, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> group
-WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
-    NULL AND "queue" = $1 AND "account" = $2 ORDER BY "account" LIMIT 1)), rowq_free AS MATERIALIZED
-    (SELECT rowq_group FROM rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" =
-    (SELECT "id" FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS
-    NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= $3 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <>
-    ALL($5), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $1 AND "account" =
-    rowq_group AND "processed_at" IS NULL AND "locked_until" > $4) THEN
-    pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' || CAST(rowq_group AS text),
-    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $6) SELECT rowq_group FROM rowq_free
-    WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
-    rowq_free) IS NOT NULL;
-
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- ack many: $1 now, $2 ids, $3 tokens -> id, token
+-- ack: $1 now, $2 ids, $3 tokens -> id, token
 WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL FROM unnest(CAST($2
     AS bigint[]), CAST($3 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE
     "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token RETURNING rowq_id,
     rowq_token), rowq_all AS (SELECT count(*) = cardinality(CAST($2 AS bigint[])) AS rowq_is FROM
     rowq_done) SELECT rowq_id, rowq_token FROM rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all)
     UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is;
+
+-- ack: $1 ids -> id, token
+SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
+    LOCKED;
 
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -1049,19 +1035,19 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- give_back: $1 released lease, $2 attempt refund, $3 id, $4 token
+-- release: $1 released lease, $2 attempt refund, $3 id, $4 token
 UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
     "locked_until" IS NOT DISTINCT FROM $4;
 
--- give_back_later: $1 due_at, $2 id, $3 token
+-- release: $1 due_at, $2 id, $3 token
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
     $2 AND "locked_until" IS NOT DISTINCT FROM $3;
 
--- dead_letter: $1 destination, $2 id, $3 token
+-- dead letter: $1 destination, $2 id, $3 token
 UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS NOT
     DISTINCT FROM $3;
 
--- look: $1 id -> id, token
+-- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
 -- renew: $1 ids, $2 tokens, $3 expiry -> id, token
@@ -1074,17 +1060,13 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
     FROM rowq_asked JOIN "jobs" ON "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token
     WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed);
 
--- renewable: $1 ids -> id, token
-SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
-    LOCKED;
-
--- due groups: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
     NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true));
 
--- unfinished: $1 queue -> seen
+-- finding unfinished jobs: $1 subscription queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 AND "account" IS NOT NULL AND "processed_at" IS
     NULL LIMIT 1;
 
@@ -1093,6 +1075,26 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
     "retry_after", "id") WHERE "processed_at" IS NULL;
 
 ---- lease_one_queue
+
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, priority, retry_after
+WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
+    ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
+    rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
+    rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
+    rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
+    "priority" = rowq_priority AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until"
+    <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR
+    UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority",
+    "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
+    rowq_number = 100) AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $2)
+    AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE
+    SKIP LOCKED) AS rowq_rest LIMIT $4;
+
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, priority, retry_after
+SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
+    $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
+    COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR UPDATE
+    SKIP LOCKED;
 
 -- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
@@ -1116,7 +1118,7 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY
     o0, o1, o2;
 
--- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, headers, payload, priority, retry_after, crashed attempt
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     "attempt" END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3)
     AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id"
@@ -1128,36 +1130,20 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" 
     c4, "priority" AS c5, "retry_after" AS c6, rowq_crashed AS c7, "priority" AS o0, "retry_after"
     AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY o0, o1, o2;
 
--- candidates: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit -> id, priority, retry_after
-WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
-    ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
-    rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
-    rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
-    rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
-    "priority" = rowq_priority AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until"
-    <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR
-    UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority",
-    "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
-    rowq_number = 100) AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $2)
-    AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE
-    SKIP LOCKED) AS rowq_rest LIMIT $4;
-
--- candidates behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, priority, retry_after
-SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
-    $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
-    COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR UPDATE
-    SKIP LOCKED;
-
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
--- ack many: $1 ids, $2 tokens -> id, token
+-- ack: $1 ids, $2 tokens -> id, token
 WITH rowq_done AS (DELETE FROM "jobs" USING unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with
     time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE "id" = rowq_id AND "locked_until" IS NOT
     DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) =
     cardinality(CAST($1 AS bigint[])) AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM
     rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all
     WHERE rowq_is;
+
+-- ack: $1 ids -> id, token
+SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
+    LOCKED;
 
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -1166,15 +1152,15 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NO
 UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
--- give_back: $1 released lease, $2 attempt refund, $3 id, $4 token
+-- release: $1 released lease, $2 attempt refund, $3 id, $4 token
 UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
     "locked_until" IS NOT DISTINCT FROM $4;
 
--- give_back_later: $1 due_at, $2 id, $3 token
+-- release: $1 due_at, $2 id, $3 token
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
     $2 AND "locked_until" IS NOT DISTINCT FROM $3;
 
--- dead_letter: $1 id, $2 token
+-- dead letter: $1 id, $2 token
 WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2
     RETURNING "id", "queue", "priority", "retry_after", "attempt", "locked_until", "processed_at",
     "account", "cents", "headers", "payload"), rowq_moved AS (INSERT INTO "graveyard" ("id",
@@ -1190,7 +1176,7 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT 
     AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"',
     ' did not store the moved row; check its triggers and rules') AS integer) END FROM rowq_gone;
 
--- look: $1 id -> id, token
+-- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
 -- renew: $1 ids, $2 tokens, $3 expiry -> id, token
@@ -1203,17 +1189,13 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
     FROM rowq_asked JOIN "jobs" ON "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token
     WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed);
 
--- renewable: $1 ids -> id, token
-SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
-    LOCKED;
-
--- due groups: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <=
     $3) AND COALESCE("id" <> ALL($4), true));
 
--- unfinished -> seen
+-- finding unfinished jobs -> seen
 SELECT 1 FROM "jobs" WHERE true LIMIT 1;
 
 -- insert: $1 payload -> id
@@ -1252,7 +1234,7 @@ INSERT INTO "jobs" ("payload") VALUES ($1), ($2) RETURNING "id";
 SELECT "id" FROM "graveyard" WHERE true AND ("locked_until" IS NULL OR "locked_until" <= $1) ORDER
     BY "id" LIMIT $2;
 
--- redrive: find behind a row: $1 behind id, $2 lease cutoff, $3 limit -> id
+-- redrive: find after a row: $1 cursor id, $2 lease cutoff, $3 limit -> id
 SELECT "id" FROM "graveyard" WHERE true AND "id" > $1 AND ("locked_until" IS NULL OR "locked_until"
     <= $2) ORDER BY "id" LIMIT $3;
 
@@ -1274,6 +1256,14 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 ---- lease_rows
 
+-- claim: $1 lease cutoff, $2 excluded ids, $3 limit -> id
+SELECT "id" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND COALESCE("id" <>
+    ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP LOCKED;
+
+-- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit -> id
+SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "locked_until" <= $2) AND
+    COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR UPDATE SKIP LOCKED;
+
 -- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 suspect threshold, $5 expiry -> id, attempt, token, data, data, data, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     "attempt" END AS rowq_crashed FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1)
@@ -1285,7 +1275,7 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" 
     "cents" AS c5, rowq_crashed AS c6, "id" AS o0) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken
     ORDER BY o0;
 
--- claim behind a row: $1 behind id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, data, data, data, crashed attempt
+-- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, data, data, data, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     "attempt" END AS rowq_crashed FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR
     "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR UPDATE SKIP
@@ -1296,18 +1286,10 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" 
     "cents" AS c5, rowq_crashed AS c6, "id" AS o0) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken
     ORDER BY o0;
 
--- candidates: $1 lease cutoff, $2 excluded ids, $3 limit -> id
-SELECT "id" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND COALESCE("id" <>
-    ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP LOCKED;
-
--- candidates behind a row: $1 behind id, $2 lease cutoff, $3 excluded ids, $4 limit -> id
-SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "locked_until" <= $2) AND
-    COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR UPDATE SKIP LOCKED;
-
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
--- ack many: $1 ids, $2 tokens -> id, token
+-- ack: $1 ids, $2 tokens -> id, token
 WITH rowq_done AS (DELETE FROM "jobs" USING unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with
     time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE "id" = rowq_id AND "locked_until" IS NOT
     DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) =
@@ -1315,14 +1297,25 @@ WITH rowq_done AS (DELETE FROM "jobs" USING unnest(CAST($1 AS bigint[]), CAST($2
     rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all
     WHERE rowq_is;
 
+-- ack: $1 ids -> id, token
+SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
+    LOCKED;
+
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
--- give_back: $1 released lease, $2 attempt refund, $3 id, $4 token
+-- retry_after: $1 id, $2 token
+UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
+
+-- release: $1 released lease, $2 attempt refund, $3 id, $4 token
 UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
     "locked_until" IS NOT DISTINCT FROM $4;
 
--- dead_letter: $1 id, $2 token
+-- release: $1 released lease, $2 attempt refund, $3 id, $4 token
+UPDATE "jobs" SET "locked_until" = $1, "attempt" = "attempt" - COALESCE($2, 1) WHERE "id" = $3 AND
+    "locked_until" IS NOT DISTINCT FROM $4;
+
+-- dead letter: $1 id, $2 token
 WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2
     RETURNING "id", "queue", "priority", "retry_after", "attempt", "locked_until", "processed_at",
     "account", "cents", "headers", "payload"), rowq_moved AS (INSERT INTO "graveyard" ("id",
@@ -1338,7 +1331,7 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT 
     AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"',
     ' did not store the moved row; check its triggers and rules') AS integer) END FROM rowq_gone;
 
--- look: $1 id -> id, token
+-- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
 -- renew: $1 ids, $2 tokens, $3 expiry -> id, token
@@ -1351,17 +1344,13 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST
     FROM rowq_asked JOIN "jobs" ON "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token
     WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed);
 
--- renewable: $1 ids -> id, token
-SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
-    LOCKED;
-
--- due groups: $1 ids, $2 lease cutoff, $3 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 lease cutoff, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id"
     <> ALL($3), true));
 
--- unfinished: $1 skipped ids -> seen
+-- finding unfinished jobs: $1 skipped ids -> seen
 SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" <> ALL($1), true) LIMIT 1;
 
 -- insert: $1 id, $2 data -> id
@@ -1390,7 +1379,17 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_quoted
 
--- claim: $1 group, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, token, payload
+-- claim: $1 queue, $2 lease cutoff, $3 excluded ids, $4 limit -> id
+SELECT "The ""Id""" FROM "main"."Two ""Words""" WHERE "select" = $1 AND ("lease end" IS NULL OR
+    "lease end" <= $2) AND COALESCE("The ""Id""" <> ALL($3), true) ORDER BY "The ""Id""" LIMIT $4
+    FOR UPDATE SKIP LOCKED;
+
+-- claim: $1 cursor id, $2 queue, $3 lease cutoff, $4 excluded ids, $5 limit -> id
+SELECT "The ""Id""" FROM "main"."Two ""Words""" WHERE ("The ""Id""") > ($1) AND "select" = $2 AND
+    ("lease end" IS NULL OR "lease end" <= $3) AND COALESCE("The ""Id""" <> ALL($4), true) ORDER BY
+    "The ""Id""" LIMIT $5 FOR UPDATE SKIP LOCKED;
+
+-- claim: $1 queue, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, token, payload
 WITH rowq_due AS MATERIALIZED (SELECT "The ""Id""" AS rowq_id FROM "main"."Two ""Words""" WHERE
     "select" = $1 AND ("lease end" IS NULL OR "lease end" <= $2) AND COALESCE("The ""Id""" <>
     ALL($3), true) ORDER BY "The ""Id""" LIMIT $4 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE
@@ -1398,7 +1397,7 @@ WITH rowq_due AS MATERIALIZED (SELECT "The ""Id""" AS rowq_id FROM "main"."Two "
     "The ""Id""" AS c0, "lease end" AS c1, "payload" AS c2, "The ""Id""" AS o0) SELECT c0, c1, c2
     FROM rowq_taken ORDER BY o0;
 
--- claim behind a row: $1 behind id, $2 group, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, payload
+-- claim: $1 cursor id, $2 queue, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, payload
 WITH rowq_due AS MATERIALIZED (SELECT "The ""Id""" AS rowq_id FROM "main"."Two ""Words""" WHERE
     ("The ""Id""") > ($1) AND "select" = $2 AND ("lease end" IS NULL OR "lease end" <= $3) AND
     COALESCE("The ""Id""" <> ALL($4), true) ORDER BY "The ""Id""" LIMIT $5 FOR UPDATE SKIP LOCKED),
@@ -1406,20 +1405,10 @@ WITH rowq_due AS MATERIALIZED (SELECT "The ""Id""" AS rowq_id FROM "main"."Two "
     ""Id""" = rowq_id RETURNING "The ""Id""" AS c0, "lease end" AS c1, "payload" AS c2, "The ""Id"""
     AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
 
--- candidates: $1 group, $2 lease cutoff, $3 excluded ids, $4 limit -> id
-SELECT "The ""Id""" FROM "main"."Two ""Words""" WHERE "select" = $1 AND ("lease end" IS NULL OR
-    "lease end" <= $2) AND COALESCE("The ""Id""" <> ALL($3), true) ORDER BY "The ""Id""" LIMIT $4
-    FOR UPDATE SKIP LOCKED;
-
--- candidates behind a row: $1 behind id, $2 group, $3 lease cutoff, $4 excluded ids, $5 limit -> id
-SELECT "The ""Id""" FROM "main"."Two ""Words""" WHERE ("The ""Id""") > ($1) AND "select" = $2 AND
-    ("lease end" IS NULL OR "lease end" <= $3) AND COALESCE("The ""Id""" <> ALL($4), true) ORDER BY
-    "The ""Id""" LIMIT $5 FOR UPDATE SKIP LOCKED;
-
 -- ack: $1 id, $2 token
 DELETE FROM "main"."Two ""Words""" WHERE "The ""Id""" = $1 AND "lease end" IS NOT DISTINCT FROM $2;
 
--- ack many: $1 ids, $2 tokens -> id, token
+-- ack: $1 ids, $2 tokens -> id, token
 WITH rowq_done AS (DELETE FROM "main"."Two ""Words""" USING unnest(CAST($1 AS uuid[]), CAST($2 AS
     timestamp without time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE "The ""Id""" = rowq_id
     AND "lease end" IS NOT DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all AS
@@ -1427,19 +1416,31 @@ WITH rowq_done AS (DELETE FROM "main"."Two ""Words""" USING unnest(CAST($1 AS uu
     rowq_token FROM rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL
     FROM rowq_all WHERE rowq_is;
 
+-- ack: $1 ids -> id, token
+SELECT "The ""Id""", "lease end" FROM "main"."Two ""Words""" WHERE "The ""Id""" = ANY(CAST($1 AS
+    uuid[])) FOR UPDATE SKIP LOCKED;
+
 -- retry: $1 id, $2 token
 UPDATE "main"."Two ""Words""" SET "lease end" = NULL WHERE "The ""Id""" = $1 AND "lease end" IS NOT
     DISTINCT FROM $2;
 
--- give_back: $1 released lease, $2 id, $3 token
+-- retry_after: $1 id, $2 token
+UPDATE "main"."Two ""Words""" SET "lease end" = NULL WHERE "The ""Id""" = $1 AND "lease end" IS NOT
+    DISTINCT FROM $2;
+
+-- release: $1 released lease, $2 id, $3 token
 UPDATE "main"."Two ""Words""" SET "lease end" = $1 WHERE "The ""Id""" = $2 AND "lease end" IS NOT
     DISTINCT FROM $3;
 
--- dead_letter: $1 destination, $2 id, $3 token
+-- release: $1 released lease, $2 id, $3 token
+UPDATE "main"."Two ""Words""" SET "lease end" = $1 WHERE "The ""Id""" = $2 AND "lease end" IS NOT
+    DISTINCT FROM $3;
+
+-- dead letter: $1 destination, $2 id, $3 token
 UPDATE "main"."Two ""Words""" SET "select" = $1, "lease end" = NULL WHERE "The ""Id""" = $2 AND
     "lease end" IS NOT DISTINCT FROM $3;
 
--- look: $1 id -> id, token
+-- inspecting a row: $1 id -> id, token
 SELECT "The ""Id""", "lease end" FROM "main"."Two ""Words""" WHERE "The ""Id""" = $1;
 
 -- renew: $1 ids, $2 tokens, $3 expiry -> id, token
@@ -1453,24 +1454,20 @@ WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS uuid[]), CAST($
     rowq_id AND "lease end" IS NOT DISTINCT FROM rowq_token WHERE rowq_id NOT IN (SELECT rowq_id
     FROM rowq_renewed);
 
--- renewable: $1 ids -> id, token
-SELECT "The ""Id""", "lease end" FROM "main"."Two ""Words""" WHERE "The ""Id""" = ANY(CAST($1 AS
-    uuid[])) FOR UPDATE SKIP LOCKED;
-
--- due groups: $1 ids, $2 lease cutoff, $3 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 lease cutoff, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     character varying[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups
     WHERE EXISTS (SELECT 1 FROM "main"."Two ""Words""" WHERE "select" = rowq_group AND ("lease end"
     IS NULL OR "lease end" <= $2) AND COALESCE("The ""Id""" <> ALL($3), true));
 
--- unfinished: $1 group, $2 skipped ids -> seen
+-- finding unfinished jobs: $1 queue, $2 skipped ids -> seen
 SELECT 1 FROM "main"."Two ""Words""" WHERE true AND "select" = $1 AND COALESCE("The ""Id""" <>
     ALL($2), true) LIMIT 1;
 
--- insert: $1 group, $2 payload -> id
+-- insert: $1 queue, $2 payload -> id
 INSERT INTO "main"."Two ""Words""" ("select", "payload") VALUES ($1, $2) RETURNING "The ""Id""";
 
--- insert with everything: $1 group, $2 payload -> id
+-- insert with everything: $1 queue, $2 payload -> id
 INSERT INTO "main"."Two ""Words""" ("select", "payload") VALUES ($1, $2) RETURNING "The ""Id""";
 
 -- stats: $1 now
@@ -1487,7 +1484,7 @@ SELECT "The ""Id""", "select", CASE WHEN "lease end" > $1 THEN 'running' ELSE 'd
     "payload" FROM "main"."Two ""Words""" WHERE ("lease end" IS NULL OR "lease end" <= $1) ORDER BY
     "The ""Id""" LIMIT $2;
 
--- list what is dead: $1 group, $2 limit
+-- list what is dead: $1 queue, $2 limit
 SELECT "The ""Id""", "select", 'dead', NULL, NULL, "payload" FROM "main"."Two ""Words""" WHERE
     "select" = $1 ORDER BY "The ""Id""" LIMIT $2;
 

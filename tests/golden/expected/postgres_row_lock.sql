@@ -4,14 +4,14 @@
 SELECT "id", "payload" FROM "jobs" WHERE COALESCE("id" <> ALL($1), true) ORDER BY "id" LIMIT $2 FOR
     UPDATE SKIP LOCKED;
 
--- claim behind a row: $1 behind id, $2 excluded ids, $3 limit -> id, payload
+-- claim: $1 cursor id, $2 excluded ids, $3 limit -> id, payload
 SELECT "id", "payload" FROM "jobs" WHERE ("id") > ($1) AND COALESCE("id" <> ALL($2), true) ORDER BY
     "id" LIMIT $3 FOR UPDATE SKIP LOCKED;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
 
--- dead_letter: $1 id
+-- dead letter: $1 id
 WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "priority",
     "retry_after", "attempt", "locked_until", "processed_at", "account", "cents", "headers",
     "payload"), rowq_moved AS (INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after",
@@ -27,15 +27,15 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     CAST(concat('rowq: ', '"graveyard"', ' did not store the moved row; check its triggers and
     rules') AS integer) END FROM rowq_gone;
 
--- look: $1 id -> id
+-- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE COALESCE("id" <> ALL($2), true));
 
--- unfinished: $1 skipped ids -> seen
+-- finding unfinished jobs: $1 skipped ids -> seen
 SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" <> ALL($1), true) LIMIT 1;
 
 -- insert: $1 payload -> id
@@ -61,12 +61,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- row_lock_usual
 
--- claim: $1 group, $2 now, $3 excluded ids, $4 limit -> id, attempt, payload, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, payload, retry_after
 SELECT "id", COALESCE("attempt", 1), "payload", "retry_after" FROM "jobs" WHERE "queue" = $1 AND
     "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4
     FOR UPDATE SKIP LOCKED;
 
--- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 excluded ids, $6 limit -> id, attempt, payload, retry_after
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit -> id, attempt, payload, retry_after
 SELECT "id", COALESCE("attempt", 1), "payload", "retry_after" FROM "jobs" WHERE ("retry_after",
     "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND COALESCE("id" <> ALL($5), true)
     ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED;
@@ -82,26 +82,26 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
 
--- dead_letter: $1 destination, $2 id
+-- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
 
--- look: $1 id -> id
+-- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND COALESCE("id" <>
     ALL($3), true));
 
--- unfinished: $1 group -> seen
+-- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
 
--- insert: $1 payload, $2 group -> id
+-- insert: $1 payload, $2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 
--- insert with everything: $1 payload, $2 group, $3 due_at -> id
+-- insert with everything: $1 payload, $2 queue, $3 due_at -> id
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES ($1, $2, $3) RETURNING "id";
 
 -- stats: $1 now
@@ -118,7 +118,7 @@ SELECT "id", "queue", CASE WHEN "retry_after" > $1 THEN 'delayed' ELSE 'due' END
     "retry_after", "payload" FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= $1) ORDER
     BY "retry_after", "id" LIMIT $2;
 
--- list what is dead: $1 group, $2 limit
+-- list what is dead: $1 queue, $2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "queue" = $1
     ORDER BY "retry_after", "id" LIMIT $2;
 
@@ -127,7 +127,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- row_lock_undated
 
--- claim: $1 group, $2 now, $3 excluded ids, $4 limit -> id, payload, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, payload, retry_after
 SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE "queue" = $1 AND
     "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4
     FOR UPDATE SKIP LOCKED) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "payload",
@@ -135,7 +135,7 @@ SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE "queue" =
     ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_second
     LIMIT $4;
 
--- claim behind a row: $1 behind retry_after, $2 behind id, $3 group, $4 now, $5 excluded ids, $6 limit -> id, payload, retry_after
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit -> id, payload, retry_after
 SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1,
     $2) AND "queue" = $3 AND "retry_after" <= $4 AND COALESCE("id" <> ALL($5), true) ORDER BY
     "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_range1 UNION ALL SELECT * FROM
@@ -153,25 +153,25 @@ DELETE FROM "jobs" WHERE "id" = $1;
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2;
 
--- dead_letter: $1 destination, $2 id
+-- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1 WHERE "id" = $2;
 
--- look: $1 id -> id
+-- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS NULL OR "retry_after" <=
     $2) AND COALESCE("id" <> ALL($3), true));
 
--- unfinished: $1 group -> seen
+-- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
 
--- insert: $1 payload, $2 group -> id
+-- insert: $1 payload, $2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 
--- insert with everything: $1 payload, $2 group, $3 due_at -> id
+-- insert with everything: $1 payload, $2 queue, $3 due_at -> id
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES ($1, $2, $3) RETURNING "id";
 
 -- stats: $1 now
@@ -188,7 +188,7 @@ SELECT "id", "queue", CASE WHEN "retry_after" > $1 THEN 'delayed' ELSE 'due' END
     "retry_after", "payload" FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= $1) ORDER
     BY "retry_after", "id" LIMIT $2;
 
--- list what is dead: $1 group, $2 limit
+-- list what is dead: $1 queue, $2 limit
 SELECT "id", "queue", 'dead', NULL, "retry_after", "payload" FROM "jobs" WHERE "queue" = $1 ORDER BY
     "retry_after", "id" LIMIT $2;
 
@@ -197,11 +197,11 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- row_lock_fifo
 
--- before the claim: $1 group
+-- claim: $1 queue
 SELECT set_config('rowq.group_taken', CAST(pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS
     text), CAST(CAST('"jobs"' AS regclass) AS bigint))) AS text), true);
 
--- claim: $1 group, $2 now, $3 excluded ids -> id, attempt, headers, payload, priority, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids -> id, attempt, headers, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after" FROM "jobs"
     WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY
     "priority", "retry_after", "id" LIMIT 1) AND "queue" = $1 AND "retry_after" <= $2 AND
@@ -219,26 +219,26 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
 
--- dead_letter: $1 destination, $2 id
+-- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
 
--- look: $1 id -> id
+-- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
     NULL AND COALESCE("id" <> ALL($3), true));
 
--- unfinished: $1 group -> seen
+-- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 AND "processed_at" IS NULL LIMIT 1;
 
--- insert: $1 payload, $2 group -> id
+-- insert: $1 payload, $2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 
--- insert with everything: $1 payload, $2 group, $3 priority, $4 due_at, $5 headers -> id
+-- insert with everything: $1 payload, $2 queue, $3 priority, $4 due_at, $5 headers -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VALUES ($1, $2, $3,
     $4, $5) RETURNING "id";
 
@@ -260,7 +260,7 @@ SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "pro
     "jobs" WHERE "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY
     "priority", "retry_after", "id" LIMIT $2;
 
--- list what is dead: $1 group, $2 limit
+-- list what is dead: $1 queue, $2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = $1 ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
@@ -270,7 +270,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- row_lock_fifo_all
 
--- claim: $1 now, $2 excluded ids -> id, attempt, headers, group, payload, priority, retry_after
+-- claim: $1 now, $2 excluded ids -> id, attempt, headers, queue, payload, priority, retry_after
 SELECT rowq_head.* FROM unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "headers",
     "queue", "payload", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs"
@@ -278,7 +278,7 @@ SELECT rowq_head.* FROM unnest(CAST(NULLIF(current_setting('rowq.groups', true),
     "retry_after", "id" LIMIT 1) AND "queue" = rowq_group AND "retry_after" <= $1 AND "processed_at"
     IS NULL AND COALESCE("id" <> ALL($2), true) FOR UPDATE SKIP LOCKED) AS rowq_head;
 
--- free groups: $1 destination, $2 now, $3 excluded ids, $4 limit -> group
+-- claim: $1 destination, $2 now, $3 excluded ids, $4 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups WHERE rowq_group IS NOT
@@ -290,7 +290,7 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "pr
     regclass) AS bigint))) END LIMIT $4) SELECT rowq_group FROM rowq_free WHERE (SELECT
     set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
 
--- free groups behind one: $1 group, $2 destination, $3 now, $4 excluded ids, $5 limit -> group
+-- claim: $1 queue, $2 destination, $3 now, $4 excluded ids, $5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     AND "queue" > $1 ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs" WHERE
     "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups WHERE
@@ -303,7 +303,7 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "pr
     rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true)
     FROM rowq_free) IS NOT NULL;
 
--- free group: $1 group, $2 destination, $3 now, $4 excluded ids, $5 limit -> group
+-- claim: $1 queue, $2 destination, $3 now, $4 excluded ids, $5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     AND "queue" = $1 ORDER BY "queue" LIMIT 1)), rowq_free AS MATERIALIZED (SELECT rowq_group FROM
     rowq_groups WHERE rowq_group <> $2 AND CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" =
@@ -325,26 +325,26 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
 
--- dead_letter: $1 destination, $2 id
+-- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
 
--- look: $1 id -> id
+-- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 destination, $3 now, $4 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 destination, $3 now, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" <> $2 AND "retry_after" <= $3 AND "processed_at" IS NULL AND
     COALESCE("id" <> ALL($4), true));
 
--- unfinished: $1 destination -> seen
+-- finding unfinished jobs: $1 destination -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" <> $1 AND "processed_at" IS NULL LIMIT 1;
 
--- insert: $1 payload, $2 group -> id
+-- insert: $1 payload, $2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 
--- insert with everything: $1 payload, $2 group, $3 priority, $4 due_at, $5 headers -> id
+-- insert with everything: $1 payload, $2 queue, $3 priority, $4 due_at, $5 headers -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VALUES ($1, $2, $3,
     $4, $5) RETURNING "id";
 
@@ -366,7 +366,7 @@ SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "pro
     "jobs" WHERE "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY
     "priority", "retry_after", "id" LIMIT $2;
 
--- list what is dead: $1 group, $2 limit
+-- list what is dead: $1 queue, $2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = $1 ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
@@ -376,7 +376,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- row_lock_isolated
 
--- claim: $1 group, $2 now, $3 excluded ids, $4 limit -> id, attempt, headers, payload, priority, retry_after, version
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, headers, payload, priority, retry_after, version
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
@@ -391,13 +391,13 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR
     UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
 
--- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 group, $5 now, $6 excluded ids, $7 limit -> id, attempt, headers, payload, priority, retry_after, version
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit -> id, attempt, headers, payload, priority, retry_after, version
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after", CAST(ctid AS
     text) FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "queue" = $4 AND
     "retry_after" <= $5 AND COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id"
     LIMIT $7 FOR UPDATE SKIP LOCKED;
 
--- claim a found row: $1 id, $2 version, $3 group, $4 now, $5 excluded ids -> id, attempt, headers, payload, priority, retry_after, version
+-- claim: $1 id, $2 version, $3 queue, $4 now, $5 excluded ids -> id, attempt, headers, payload, priority, retry_after, version
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after",
     set_config('rowq.row', CAST(ctid AS text), true) FROM "jobs" WHERE "id" = $1 AND ctid =
     CAST(CAST($2 AS text) AS tid) AND "queue" = $3 AND "retry_after" <= $4 AND COALESCE("id" <>
@@ -416,27 +416,27 @@ UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 214
     2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2 AND ctid =
     CAST(NULLIF(current_setting('rowq.row'), '') AS tid);
 
--- dead_letter: $1 destination, $2 id
+-- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2 AND ctid =
     CAST(NULLIF(current_setting('rowq.row'), '') AS tid);
 
--- look: $1 id -> id, version
+-- inspecting a row: $1 id -> id, version
 SELECT "id", set_config('rowq.row', CAST(ctid AS text), true) FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND COALESCE("id" <>
     ALL($3), true));
 
--- unfinished: $1 group -> seen
+-- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
 
--- insert: $1 payload, $2 group -> id
+-- insert: $1 payload, $2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 
--- insert with everything: $1 payload, $2 group, $3 priority, $4 due_at, $5 headers -> id
+-- insert with everything: $1 payload, $2 queue, $3 priority, $4 due_at, $5 headers -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VALUES ($1, $2, $3,
     $4, $5) RETURNING "id";
 
@@ -454,7 +454,7 @@ SELECT "id", "queue", CASE WHEN "retry_after" > $1 THEN 'delayed' ELSE 'due' END
     "retry_after", "payload" FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= $1) ORDER
     BY "priority", "retry_after", "id" LIMIT $2;
 
--- list what is dead: $1 group, $2 limit
+-- list what is dead: $1 queue, $2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "queue" = $1
     ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
@@ -463,7 +463,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_full
 
--- claim: $1 group, $2 now, $3 excluded ids, $4 limit -> id, attempt, headers, payload, priority, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, headers, payload, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
@@ -479,7 +479,7 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE
     SKIP LOCKED) AS rowq_rest LIMIT $4;
 
--- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 group, $5 now, $6 excluded ids, $7 limit -> id, attempt, headers, payload, priority, retry_after
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit -> id, attempt, headers, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after" FROM "jobs"
     WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "queue" = $4 AND "retry_after" <= $5
     AND "processed_at" IS NULL AND COALESCE("id" <> ALL($6), true) ORDER BY "priority",
@@ -496,26 +496,26 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
 
--- dead_letter: $1 destination, $2 id
+-- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
 
--- look: $1 id -> id
+-- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
     NULL AND COALESCE("id" <> ALL($3), true));
 
--- unfinished: $1 group -> seen
+-- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 AND "processed_at" IS NULL LIMIT 1;
 
--- insert: $1 payload, $2 group -> id
+-- insert: $1 payload, $2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 
--- insert with everything: $1 payload, $2 group, $3 priority, $4 due_at, $5 headers -> id
+-- insert with everything: $1 payload, $2 queue, $3 priority, $4 due_at, $5 headers -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VALUES ($1, $2, $3,
     $4, $5) RETURNING "id";
 
@@ -537,36 +537,36 @@ SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "pro
     "jobs" WHERE "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY
     "priority", "retry_after", "id" LIMIT $2;
 
--- list what is dead: $1 group, $2 limit
+-- list what is dead: $1 queue, $2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = $1 ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
--- insert two rows: $1 payload, $2 group, $3 payload -> id
+-- insert two rows: $1 payload, $2 queue, $3 payload -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2), ($3, $2) RETURNING "id";
 
--- redrive: find: $1 group, $2 limit -> id
+-- redrive: find: $1 queue, $2 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "queue" = $1 AND "processed_at" IS NULL ORDER BY "id" LIMIT
     $2;
 
--- redrive: find behind a row: $1 behind id, $2 group, $3 limit -> id
+-- redrive: find after a row: $1 cursor id, $2 queue, $3 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "id" > $1 AND "queue" = $2 AND "processed_at" IS NULL ORDER
     BY "id" LIMIT $3;
 
--- redrive: lock: $1 ids, $2 group -> id
+-- redrive: lock: $1 ids, $2 queue -> id
 SELECT "id" FROM "jobs" WHERE "id" = ANY($1) AND "queue" = $2 AND "processed_at" IS NULL FOR UPDATE
     SKIP LOCKED;
 
 -- redrive: change: $1 destination, $2 now, $3 ids
 UPDATE "jobs" SET "queue" = $1, "attempt" = 1, "retry_after" = $2 WHERE "id" = ANY($3);
 
--- purge: find: $1 now, $2 group, $3 limit -> id
+-- purge: find: $1 now, $2 queue, $3 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "processed_at" <= $1 AND "queue" = $2 ORDER BY "id" LIMIT $3;
 
--- purge: find behind a row: $1 behind id, $2 now, $3 group, $4 limit -> id
+-- purge: find after a row: $1 cursor id, $2 now, $3 queue, $4 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "id" > $1 AND "processed_at" <= $2 AND "queue" = $3 ORDER BY
     "id" LIMIT $4;
 
--- purge: lock: $1 ids, $2 now, $3 group -> id
+-- purge: lock: $1 ids, $2 now, $3 queue -> id
 SELECT "id" FROM "jobs" WHERE "id" = ANY($1) AND "processed_at" <= $2 AND "queue" = $3 FOR UPDATE
     SKIP LOCKED;
 
@@ -579,7 +579,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- row_lock_keyed
 
--- claim: $1 group, $2 partition keys, $3 now, $4 excluded ids, $5 limit -> id, attempt, partition key, payload, priority, retry_after
+-- claim: $1 queue, $2 partition keys, $3 now, $4 excluded ids, $5 limit -> id, attempt, partition key, payload, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
@@ -606,26 +606,26 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
 
--- dead_letter: $1 destination, $2 id
+-- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
 
--- look: $1 id -> id
+-- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND COALESCE("id" <>
     ALL($3), true));
 
--- unfinished: $1 group -> seen
+-- finding unfinished jobs: $1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 LIMIT 1;
 
--- insert: $1 payload, $2 group -> id
+-- insert: $1 payload, $2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2) RETURNING "id";
 
--- insert with everything: $1 payload, $2 group, $3 priority, $4 due_at, $5 partition key -> id
+-- insert with everything: $1 payload, $2 queue, $3 priority, $4 due_at, $5 partition key -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "account") VALUES ($1, $2, $3,
     $4, $5) RETURNING "id";
 
@@ -643,7 +643,7 @@ SELECT "id", "queue", CASE WHEN "retry_after" > $1 THEN 'delayed' ELSE 'due' END
     "retry_after", "payload" FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= $1) ORDER
     BY "priority", "retry_after", "id" LIMIT $2;
 
--- list what is dead: $1 group, $2 limit
+-- list what is dead: $1 queue, $2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "queue" = $1
     ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
@@ -652,7 +652,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_ordered
 
--- claim: $1 queue, $2 now, $3 excluded ids -> id, attempt, partition key, payload, priority, retry_after
+-- claim: $1 subscription queue, $2 now, $3 excluded ids -> id, attempt, partition key, payload, priority, retry_after
 SELECT rowq_head.* FROM unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "account",
     "payload", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE
@@ -661,7 +661,7 @@ SELECT rowq_head.* FROM unnest(CAST(NULLIF(current_setting('rowq.groups', true),
     "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) FOR UPDATE
     SKIP LOCKED) AS rowq_head;
 
--- free groups: $1 queue, $2 now, $3 excluded ids, $4 limit -> group
+-- claim: $1 subscription queue, $2 now, $3 excluded ids, $4 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT "account" FROM "jobs"
     WHERE "processed_at" IS NULL AND "queue" = $1 AND "account" > rowq_group ORDER BY "account"
@@ -675,7 +675,7 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
     rowq_free) IS NOT NULL;
 
--- free groups behind one: $1 queue, $2 group, $3 now, $4 excluded ids, $5 limit -> group
+-- claim: $1 subscription queue, $2 queue, $3 now, $4 excluded ids, $5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 AND "account" > $2 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT
     "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = $1 AND "account" > rowq_group
@@ -689,7 +689,7 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
     rowq_free) IS NOT NULL;
 
--- free group: $1 queue, $2 group, $3 now, $4 excluded ids, $5 limit -> group
+-- claim: $1 subscription queue, $2 queue, $3 now, $4 excluded ids, $5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 AND "account" = $2 ORDER BY "account" LIMIT 1)), rowq_free AS MATERIALIZED
     (SELECT rowq_group FROM rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" =
@@ -712,20 +712,20 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
 
--- dead_letter: $1 destination, $2 id
+-- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
 
--- look: $1 id -> id
+-- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <= $2 AND "processed_at" IS
     NULL AND COALESCE("id" <> ALL($3), true));
 
--- unfinished: $1 queue -> seen
+-- finding unfinished jobs: $1 subscription queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = $1 AND "account" IS NOT NULL AND "processed_at" IS
     NULL LIMIT 1;
 
@@ -749,7 +749,7 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY "priority", "retry_after", "id"
     LIMIT $3 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $3;
 
--- claim behind a row: $1 behind priority, $2 behind retry_after, $3 behind id, $4 now, $5 excluded ids, $6 limit -> id, attempt, headers, payload, priority, retry_after
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 excluded ids, $6 limit -> id, attempt, headers, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after" FROM "jobs"
     WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "retry_after" <= $4 AND COALESCE("id"
     <> ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED;
@@ -765,7 +765,7 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
 
--- dead_letter: $1 id
+-- dead letter: $1 id
 WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "priority",
     "retry_after", "attempt", "locked_until", "processed_at", "account", "cents", "headers",
     "payload"), rowq_moved AS (INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after",
@@ -782,15 +782,15 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     CAST(concat('rowq: ', '"graveyard"', ' did not store the moved row; check its triggers and
     rules') AS integer) END FROM rowq_gone;
 
--- look: $1 id -> id
+-- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 now, $3 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 now, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true));
 
--- unfinished -> seen
+-- finding unfinished jobs -> seen
 SELECT 1 FROM "jobs" WHERE true LIMIT 1;
 
 -- insert: $1 payload -> id
@@ -824,7 +824,7 @@ INSERT INTO "jobs" ("payload") VALUES ($1), ($2) RETURNING "id";
 -- redrive: find: $1 limit -> id
 SELECT "id" FROM "graveyard" WHERE true ORDER BY "id" LIMIT $1;
 
--- redrive: find behind a row: $1 behind id, $2 limit -> id
+-- redrive: find after a row: $1 cursor id, $2 limit -> id
 SELECT "id" FROM "graveyard" WHERE true AND "id" > $1 ORDER BY "id" LIMIT $2;
 
 -- redrive: lock: $1 ids -> id
@@ -848,7 +848,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents" FROM "jobs" WHERE COALESCE("id" <>
     ALL($1), true) ORDER BY "id" LIMIT $2 FOR UPDATE SKIP LOCKED;
 
--- claim behind a row: $1 behind id, $2 excluded ids, $3 limit -> id, attempt, data, data, data
+-- claim: $1 cursor id, $2 excluded ids, $3 limit -> id, attempt, data, data, data
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents" FROM "jobs" WHERE ("id") > ($1) AND
     COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP LOCKED;
 
@@ -859,7 +859,11 @@ DELETE FROM "jobs" WHERE "id" = $1;
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE("attempt", 1) + 1 END WHERE "id" = $1;
 
--- dead_letter: $1 id
+-- retry_after: $1 id
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE("attempt", 1) + 1 END WHERE "id" = $1;
+
+-- dead letter: $1 id
 WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "priority",
     "retry_after", "attempt", "locked_until", "processed_at", "account", "cents", "headers",
     "payload"), rowq_moved AS (INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after",
@@ -876,15 +880,15 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     CAST(concat('rowq: ', '"graveyard"', ' did not store the moved row; check its triggers and
     rules') AS integer) END FROM rowq_gone;
 
--- look: $1 id -> id
+-- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
 
--- due groups: $1 ids, $2 excluded ids -> seen
+-- polling for due jobs: $1 ids, $2 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
     text[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)) AS rowq_groups WHERE EXISTS
     (SELECT 1 FROM "jobs" WHERE COALESCE("id" <> ALL($2), true));
 
--- unfinished: $1 skipped ids -> seen
+-- finding unfinished jobs: $1 skipped ids -> seen
 SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" <> ALL($1), true) LIMIT 1;
 
 -- insert: $1 id, $2 data -> id

@@ -1,16 +1,16 @@
 ---- advisory_bare
 
--- candidates: ?1 excluded ids, ?2 limit -> id, key
+-- claim: ?1 excluded ids, ?2 limit -> id, key
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS
     text), '') FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true) ORDER
     BY "id" LIMIT ?2;
 
--- candidates behind a row: ?1 behind id, ?2 excluded ids, ?3 limit -> id, key
+-- claim: ?1 cursor id, ?2 excluded ids, ?3 limit -> id, key
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS
     text), '') FROM "jobs" WHERE "id" > ?1 AND COALESCE("id" NOT IN (SELECT value FROM
     json_each(?2)), true) ORDER BY "id" LIMIT ?3;
 
--- still due: ?1 ids, ?2 excluded ids -> id, payload, key
+-- claim: ?1 ids, ?2 excluded ids -> id, payload, key
 SELECT "id", "payload", 'accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
     COALESCE(CAST("cents" AS text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN
     "jobs" WHERE "id" = rowq_id AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true);
@@ -18,7 +18,7 @@ SELECT "id", "payload", 'accounts-' || COALESCE(CAST("account" AS text), '') || 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
 
--- dead_letter: ?1 id
+-- dead letter: ?1 id
 INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",
     "processed_at", "account", "cents", "headers", "payload") SELECT "id", "queue", "priority",
     "retry_after", "attempt", "locked_until", "processed_at", "account", "cents", "headers",
@@ -27,18 +27,18 @@ INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "l
     pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3) FROM pragma_table_xinfo('jobs')
     WHERE hidden <> 1 ORDER BY cid) AS rowq_columns) = 12;
 
--- dead_letter: ?1 id
+-- dead letter: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM
     json_each(?2)), true));
 
--- unfinished: ?1 skipped ids -> seen
+-- finding unfinished jobs: ?1 skipped ids -> seen
 SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true)
     LIMIT 1;
 
@@ -65,12 +65,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- advisory_usual
 
--- candidates: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, key, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, key, retry_after
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM "jobs" WHERE
     "queue" = ?1 AND "retry_after" <= ?2 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)),
     true) ORDER BY "retry_after", "id" LIMIT ?4;
 
--- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 excluded ids, ?5 limit, ?6 now -> id, key, retry_after
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, key, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM
     "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND "queue" = ?3 AND COALESCE("id" NOT IN (SELECT
     value FROM json_each(?4)), true) ORDER BY "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM
@@ -78,13 +78,13 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
     WHERE "retry_after" > ?1 AND "queue" = ?3 AND "retry_after" <= ?6 AND COALESCE("id" NOT IN
     (SELECT value FROM json_each(?4)), true) ORDER BY "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
--- still due: ?1 ids, ?2 group, ?3 now, ?4 excluded ids -> id, attempt, payload, key
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, payload, key
 SELECT "id", COALESCE("attempt", 1), "payload", 'accounts-' || COALESCE(CAST("account" AS text), '')
     FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND
     "queue" = ?2 AND "retry_after" <= ?3 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
     true);
 
--- take: ?1 ids
+-- claim: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE("attempt", 1) + 1 END WHERE "id" IN (SELECT value FROM json_each(?1));
 
@@ -94,30 +94,30 @@ DELETE FROM "jobs" WHERE "id" = ?1;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
--- give_back: ?1 attempt refund, ?2 id
+-- release: ?1 attempt refund, ?2 id
 UPDATE "jobs" SET "attempt" = "attempt" - COALESCE(?1, 1) WHERE "id" = ?2;
 
--- give_back_later: ?1 due_at, ?2 id
+-- release: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1 WHERE "id" = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1 WHERE "id" = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
     ?2 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
 
--- insert: ?1 payload, ?2 group -> id
+-- insert: ?1 payload, ?2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2) RETURNING "id";
 
--- insert with everything: ?1 payload, ?2 group, ?3 due_at -> id
+-- insert with everything: ?1 payload, ?2 queue, ?3 due_at -> id
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES (?1, ?2, ?3) RETURNING "id";
 
 -- stats: ?1 now
@@ -134,7 +134,7 @@ SELECT "id", "queue", CASE WHEN "retry_after" > ?1 THEN 'delayed' ELSE 'due' END
     "retry_after", "payload" FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER
     BY "retry_after", "id" LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "queue" = ?1
     ORDER BY "retry_after", "id" LIMIT ?2;
 
@@ -143,7 +143,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- advisory_undated
 
--- candidates: ?1 group, ?2 excluded ids, ?3 limit, ?4 now -> id, key, retry_after
+-- claim: ?1 queue, ?2 excluded ids, ?3 limit, ?4 now -> id, key, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM
     "jobs" WHERE "queue" = ?1 AND "retry_after" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM
     json_each(?2)), true) ORDER BY "retry_after", "id" LIMIT ?3) UNION ALL SELECT * FROM (SELECT
@@ -151,7 +151,7 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
     "queue" = ?1 AND "retry_after" <= ?4 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)),
     true) ORDER BY "retry_after", "id" LIMIT ?3) LIMIT ?3;
 
--- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 excluded ids, ?5 limit, ?6 now -> id, key, retry_after
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, key, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM
     "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND "queue" = ?3 AND COALESCE("id" NOT IN (SELECT
     value FROM json_each(?4)), true) ORDER BY "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM
@@ -160,7 +160,7 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
     COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY "retry_after", "id" LIMIT
     ?5) LIMIT ?5;
 
--- still due: ?1 ids, ?2 group, ?3 now, ?4 excluded ids -> id, payload, key
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, payload, key
 SELECT "id", "payload", 'accounts-' || COALESCE(CAST("account" AS text), '') FROM (SELECT value AS
     rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND
     ("retry_after" IS NULL OR "retry_after" <= ?3) AND COALESCE("id" NOT IN (SELECT value FROM
@@ -172,24 +172,24 @@ DELETE FROM "jobs" WHERE "id" = ?1;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1 WHERE "id" = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS
     NULL OR "retry_after" <= ?2) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
 
--- insert: ?1 payload, ?2 group -> id
+-- insert: ?1 payload, ?2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2) RETURNING "id";
 
--- insert with everything: ?1 payload, ?2 group, ?3 due_at -> id
+-- insert with everything: ?1 payload, ?2 queue, ?3 due_at -> id
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES (?1, ?2, ?3) RETURNING "id";
 
 -- stats: ?1 now
@@ -206,7 +206,7 @@ SELECT "id", "queue", CASE WHEN "retry_after" > ?1 THEN 'delayed' ELSE 'due' END
     "retry_after", "payload" FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER
     BY "retry_after", "id" LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT "id", "queue", 'dead', NULL, "retry_after", "payload" FROM "jobs" WHERE "queue" = ?1 ORDER BY
     "retry_after", "id" LIMIT ?2;
 
@@ -215,13 +215,13 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- advisory_full
 
--- candidates: ?1 behind priority, ?2 group, ?3 now, ?4 excluded ids, ?5 limit -> id, key, priority, retry_after
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, key, priority, retry_after
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM
     "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS
     NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY "priority",
     "retry_after", "id" LIMIT ?5;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 excluded ids, ?6 limit, ?7 now -> id, key, priority, retry_after
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, key, priority, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
     "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND
     "queue" = ?4 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM
@@ -231,17 +231,17 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
     ?7 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)
     ORDER BY "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
--- next priority: ?1 behind priority, ?2 group -> priority
+-- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1;
 
--- still due: ?1 ids, ?2 group, ?3 now, ?4 excluded ids -> id, attempt, headers, payload, key
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, headers, payload, key
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", 'accounts-' || COALESCE(CAST("account" AS
     text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" =
     rowq_id AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND COALESCE("id"
     NOT IN (SELECT value FROM json_each(?4)), true);
 
--- take: ?1 ids
+-- claim: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE("attempt", 1) + 1 END WHERE "id" IN (SELECT value FROM json_each(?1));
 
@@ -251,30 +251,30 @@ UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
--- give_back: ?1 attempt refund, ?2 id
+-- release: ?1 attempt refund, ?2 id
 UPDATE "jobs" SET "attempt" = "attempt" - COALESCE(?1, 1) WHERE "id" = ?2;
 
--- give_back_later: ?1 due_at, ?2 id
+-- release: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1 WHERE "id" = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1 WHERE "id" = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
     ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "processed_at" IS NULL LIMIT 1;
 
--- insert: ?1 payload, ?2 group -> id
+-- insert: ?1 payload, ?2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2) RETURNING "id";
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 headers -> id
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 headers -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VALUES (?1, ?2, ?3,
     ?4, ?5) RETURNING "id";
 
@@ -296,22 +296,22 @@ SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "pro
     "jobs" WHERE "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY
     "priority", "retry_after", "id" LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
--- insert two rows: ?1 payload, ?2 group, ?3 payload -> id
+-- insert two rows: ?1 payload, ?2 queue, ?3 payload -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2), (?3, ?2) RETURNING "id";
 
--- redrive: find: ?1 group, ?2 limit -> id
+-- redrive: find: ?1 queue, ?2 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "queue" = ?1 AND "processed_at" IS NULL ORDER BY "id" LIMIT
     ?2;
 
--- redrive: find behind a row: ?1 behind id, ?2 group, ?3 limit -> id
+-- redrive: find after a row: ?1 cursor id, ?2 queue, ?3 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "id" > ?1 AND "queue" = ?2 AND "processed_at" IS NULL ORDER
     BY "id" LIMIT ?3;
 
--- redrive: lock: ?1 ids, ?2 group -> id
+-- redrive: lock: ?1 ids, ?2 queue -> id
 SELECT "id" FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND "queue" = ?2 AND
     "processed_at" IS NULL;
 
@@ -319,14 +319,14 @@ SELECT "id" FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND "que
 UPDATE "jobs" SET "queue" = ?1, "attempt" = 1, "retry_after" = ?2 WHERE "id" IN (SELECT value FROM
     json_each(?3));
 
--- purge: find: ?1 now, ?2 group, ?3 limit -> id
+-- purge: find: ?1 now, ?2 queue, ?3 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "processed_at" <= ?1 AND "queue" = ?2 ORDER BY "id" LIMIT ?3;
 
--- purge: find behind a row: ?1 behind id, ?2 now, ?3 group, ?4 limit -> id
+-- purge: find after a row: ?1 cursor id, ?2 now, ?3 queue, ?4 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "id" > ?1 AND "processed_at" <= ?2 AND "queue" = ?3 ORDER BY
     "id" LIMIT ?4;
 
--- purge: lock: ?1 ids, ?2 now, ?3 group -> id
+-- purge: lock: ?1 ids, ?2 now, ?3 queue -> id
 SELECT "id" FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND "processed_at" <= ?2 AND
     "queue" = ?3;
 
@@ -339,13 +339,13 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- advisory_keyed
 
--- candidates: ?1 behind priority, ?2 group, ?3 partition keys, ?4 now, ?5 excluded ids, ?6 limit -> id, key, priority, retry_after
+-- claim: ?1 cursor priority, ?2 queue, ?3 partition keys, ?4 now, ?5 excluded ids, ?6 limit -> id, key, priority, retry_after
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM
     "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND COALESCE(CAST("account" AS text) NOT IN
     (SELECT value FROM json_each(?3)), true) AND "retry_after" <= ?4 AND COALESCE("id" NOT IN
     (SELECT value FROM json_each(?5)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?6;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 partition keys, ?6 excluded ids, ?7 limit, ?8 now -> id, key, priority, retry_after
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 partition keys, ?6 excluded ids, ?7 limit, ?8 now -> id, key, priority, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
     "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND
     "queue" = ?4 AND COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?5)),
@@ -356,18 +356,18 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
     value FROM json_each(?5)), true) AND "retry_after" <= ?8 AND COALESCE("id" NOT IN (SELECT value
     FROM json_each(?6)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?7) LIMIT ?7;
 
--- next priority: ?1 behind priority, ?2 group -> priority
+-- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- still due: ?1 ids, ?2 group, ?3 partition keys, ?4 now, ?5 excluded ids -> id, attempt, partition key, payload, key
+-- claim: ?1 ids, ?2 queue, ?3 partition keys, ?4 now, ?5 excluded ids -> id, attempt, partition key, payload, key
 SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload", 'accounts-' ||
     COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS
     JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND COALESCE(CAST("account" AS text) NOT IN
     (SELECT value FROM json_each(?3)), true) AND "retry_after" <= ?4 AND COALESCE("id" NOT IN
     (SELECT value FROM json_each(?5)), true);
 
--- take: ?1 ids
+-- claim: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE("attempt", 1) + 1 END WHERE "id" IN (SELECT value FROM json_each(?1));
 
@@ -377,30 +377,30 @@ DELETE FROM "jobs" WHERE "id" = ?1;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
--- give_back: ?1 attempt refund, ?2 id
+-- release: ?1 attempt refund, ?2 id
 UPDATE "jobs" SET "attempt" = "attempt" - COALESCE(?1, 1) WHERE "id" = ?2;
 
--- give_back_later: ?1 due_at, ?2 id
+-- release: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1 WHERE "id" = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1 WHERE "id" = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
     ?2 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
 
--- insert: ?1 payload, ?2 group -> id
+-- insert: ?1 payload, ?2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2) RETURNING "id";
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 partition key -> id
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 partition key -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "account") VALUES (?1, ?2, ?3,
     ?4, ?5) RETURNING "id";
 
@@ -418,7 +418,7 @@ SELECT "id", "queue", CASE WHEN "retry_after" > ?1 THEN 'delayed' ELSE 'due' END
     "retry_after", "payload" FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER
     BY "priority", "retry_after", "id" LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "queue" = ?1
     ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
@@ -427,12 +427,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- advisory_one_queue
 
--- candidates: ?1 behind priority, ?2 now, ?3 excluded ids, ?4 limit -> id, key, priority, retry_after
+-- claim: ?1 cursor priority, ?2 now, ?3 excluded ids, ?4 limit -> id, key, priority, retry_after
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM
     "jobs" WHERE "priority" IS ?1 AND "retry_after" <= ?2 AND COALESCE("id" NOT IN (SELECT value
     FROM json_each(?3)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?4;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 excluded ids, ?5 limit, ?6 now -> id, key, priority, retry_after
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 excluded ids, ?5 limit, ?6 now -> id, key, priority, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
     "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND
     COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY "priority",
@@ -441,16 +441,16 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
     ?1 AND "retry_after" > ?2 AND "retry_after" <= ?6 AND COALESCE("id" NOT IN (SELECT value FROM
     json_each(?4)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
--- next priority: ?1 behind priority -> priority
+-- claim: ?1 cursor priority -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
 
--- still due: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, headers, payload, key
+-- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, headers, payload, key
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", 'accounts-' || COALESCE(CAST("account" AS
     text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" =
     rowq_id AND "retry_after" <= ?2 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)),
     true);
 
--- take: ?1 ids
+-- claim: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE("attempt", 1) + 1 END WHERE "id" IN (SELECT value FROM json_each(?1));
 
@@ -460,13 +460,13 @@ DELETE FROM "jobs" WHERE "id" = ?1;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
--- give_back: ?1 attempt refund, ?2 id
+-- release: ?1 attempt refund, ?2 id
 UPDATE "jobs" SET "attempt" = "attempt" - COALESCE(?1, 1) WHERE "id" = ?2;
 
--- give_back_later: ?1 due_at, ?2 id
+-- release: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1 WHERE "id" = ?2;
 
--- dead_letter: ?1 id
+-- dead letter: ?1 id
 INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",
     "processed_at", "account", "cents", "headers", "payload") SELECT "id", "queue", "priority",
     "retry_after", "attempt", "locked_until", "processed_at", "account", "cents", "headers",
@@ -475,18 +475,18 @@ INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "l
     pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3) FROM pragma_table_xinfo('jobs')
     WHERE hidden <> 1 ORDER BY cid) AS rowq_columns) = 12;
 
--- dead_letter: ?1 id
+-- dead letter: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "retry_after" <= ?2 AND COALESCE("id" NOT
     IN (SELECT value FROM json_each(?3)), true));
 
--- unfinished -> seen
+-- finding unfinished jobs -> seen
 SELECT 1 FROM "jobs" WHERE true LIMIT 1;
 
 -- insert: ?1 payload -> id
@@ -520,7 +520,7 @@ INSERT INTO "jobs" ("payload") VALUES (?1), (?2) RETURNING "id";
 -- redrive: find: ?1 limit -> id
 SELECT "id" FROM "graveyard" WHERE true ORDER BY "id" LIMIT ?1;
 
--- redrive: find behind a row: ?1 behind id, ?2 limit -> id
+-- redrive: find after a row: ?1 cursor id, ?2 limit -> id
 SELECT "id" FROM "graveyard" WHERE true AND "id" > ?1 ORDER BY "id" LIMIT ?2;
 
 -- redrive: lock: ?1 ids -> id
@@ -540,33 +540,36 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 ---- advisory_rows
 
--- candidates: ?1 excluded ids, ?2 limit -> id, key
+-- claim: ?1 excluded ids, ?2 limit -> id, key
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS
     text), '') FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true) ORDER
     BY "id" LIMIT ?2;
 
--- candidates behind a row: ?1 behind id, ?2 excluded ids, ?3 limit -> id, key
+-- claim: ?1 cursor id, ?2 excluded ids, ?3 limit -> id, key
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS
     text), '') FROM "jobs" WHERE "id" > ?1 AND COALESCE("id" NOT IN (SELECT value FROM
     json_each(?2)), true) ORDER BY "id" LIMIT ?3;
 
--- still due: ?1 ids, ?2 excluded ids -> id, attempt, data, data, data, key
+-- claim: ?1 ids, ?2 excluded ids -> id, attempt, data, data, data, key
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents", 'accounts-' ||
     COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS text), '') FROM (SELECT
     value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND COALESCE("id"
     NOT IN (SELECT value FROM json_each(?2)), true);
 
--- take: ?1 ids
+-- claim: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE("attempt", 1) + 1 END WHERE "id" IN (SELECT value FROM json_each(?1));
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
 
--- give_back: ?1 attempt refund, ?2 id
+-- release: ?1 attempt refund, ?2 id
 UPDATE "jobs" SET "attempt" = "attempt" - COALESCE(?1, 1) WHERE "id" = ?2;
 
--- dead_letter: ?1 id
+-- release: ?1 attempt refund, ?2 id
+UPDATE "jobs" SET "attempt" = "attempt" - COALESCE(?1, 1) WHERE "id" = ?2;
+
+-- dead letter: ?1 id
 INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",
     "processed_at", "account", "cents", "headers", "payload") SELECT "id", "queue", "priority",
     "retry_after", "attempt", "locked_until", "processed_at", "account", "cents", "headers",
@@ -575,18 +578,18 @@ INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "l
     pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3) FROM pragma_table_xinfo('jobs')
     WHERE hidden <> 1 ORDER BY cid) AS rowq_columns) = 12;
 
--- dead_letter: ?1 id
+-- dead letter: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM
     json_each(?2)), true));
 
--- unfinished: ?1 skipped ids -> seen
+-- finding unfinished jobs: ?1 skipped ids -> seen
 SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true)
     LIMIT 1;
 

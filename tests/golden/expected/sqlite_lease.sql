@@ -1,14 +1,14 @@
 ---- lease_bare
 
--- candidates: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, payload
+-- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, payload
 SELECT "id", "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND
     COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true) ORDER BY "id" LIMIT ?3;
 
--- candidates behind a row: ?1 behind id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, payload
+-- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, payload
 SELECT "id", "payload" FROM "jobs" WHERE "id" > ?1 AND ("locked_until" IS NULL OR "locked_until" <=
     ?2) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true) ORDER BY "id" LIMIT ?4;
 
--- take: ?1 expiry, ?2 ids
+-- claim: ?1 expiry, ?2 ids
 UPDATE "jobs" SET "locked_until" = ?1 WHERE "id" IN (SELECT value FROM json_each(?2));
 
 -- ack: ?1 id, ?2 token
@@ -17,10 +17,16 @@ DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry: ?1 id, ?2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 
--- give_back: ?1 released lease, ?2 id, ?3 token
+-- retry_after: ?1 id, ?2 token
+UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
+
+-- release: ?1 released lease, ?2 id, ?3 token
 UPDATE "jobs" SET "locked_until" = ?1 WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- dead_letter: ?1 id, ?2 token
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE "jobs" SET "locked_until" = ?1 WHERE "id" = ?2 AND "locked_until" = ?3;
+
+-- dead letter: ?1 id, ?2 token
 INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",
     "processed_at", "account", "cents", "headers", "payload") SELECT "id", "queue", "priority",
     "retry_after", "attempt", NULL, "processed_at", "account", "cents", "headers", "payload" FROM
@@ -29,10 +35,10 @@ INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "l
     pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3) FROM pragma_table_xinfo('jobs')
     WHERE hidden <> 1 ORDER BY cid) AS rowq_columns) = 12;
 
--- dead_letter: ?1 id, ?2 token
+-- dead letter: ?1 id, ?2 token
 DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ?1;
 
 -- renew: ?1 ids, ?2 tokens, ?3 expiry -> id, token
@@ -41,12 +47,12 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     "locked_until") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t ON t.key =
     i.key) RETURNING "id", "locked_until";
 
--- due groups: ?1 ids, ?2 lease cutoff, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 lease cutoff, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until"
     <= ?2) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
--- unfinished: ?1 skipped ids -> seen
+-- finding unfinished jobs: ?1 skipped ids -> seen
 SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true)
     LIMIT 1;
 
@@ -77,13 +83,13 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_usual
 
--- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, payload, retry_after, crashed attempt
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, payload, retry_after, crashed attempt
 SELECT "id", COALESCE("attempt", 1), "payload", "retry_after", CASE WHEN "locked_until" IS NOT NULL
     THEN "attempt" END FROM "jobs" WHERE "queue" = ?1 AND "retry_after" <= ?2 AND ("locked_until" IS
     NULL OR "locked_until" <= ?3) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)
     ORDER BY "retry_after", "id" LIMIT ?5;
 
--- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, payload, retry_after, crashed attempt
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, payload, retry_after, crashed attempt
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "payload", "retry_after", CASE WHEN
     "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "retry_after" IS ?1 AND "id" >
     ?2 AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND COALESCE("id" NOT
@@ -94,7 +100,7 @@ SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "payload", "retry_after", CA
     COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY "retry_after", "id" LIMIT
     ?6) LIMIT ?6;
 
--- take: ?1 suspect threshold, ?2 expiry, ?3 ids
+-- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= ?1 THEN
     "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1)
     + 1 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM json_each(?3));
@@ -108,18 +114,18 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+-- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
 UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
     "locked_until" = ?4;
 
--- give_back_later: ?1 due_at, ?2 id, ?3 token
+-- release: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
     ?2 AND "locked_until" = ?3;
 
--- dead_letter: ?1 destination, ?2 id, ?3 token
+-- dead letter: ?1 destination, ?2 id, ?3 token
 UPDATE "jobs" SET "queue" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ?1;
 
 -- renew: ?1 ids, ?2 tokens, ?3 expiry -> id, token
@@ -128,19 +134,19 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     "locked_until") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t ON t.key =
     i.key) RETURNING "id", "locked_until";
 
--- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
     ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND COALESCE("id" NOT IN (SELECT value
     FROM json_each(?4)), true));
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
 
--- insert: ?1 payload, ?2 group -> id
+-- insert: ?1 payload, ?2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2) RETURNING "id";
 
--- insert with everything: ?1 payload, ?2 group, ?3 due_at -> id
+-- insert with everything: ?1 payload, ?2 queue, ?3 due_at -> id
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES (?1, ?2, ?3) RETURNING "id";
 
 -- stats: ?1 now
@@ -162,7 +168,7 @@ SELECT "id", "queue", CASE WHEN "locked_until" > ?1 THEN 'running' WHEN ("locked
     "retry_after", "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND
     ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "retry_after", "id" LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "queue" = ?1
     ORDER BY "retry_after", "id" LIMIT ?2;
 
@@ -171,7 +177,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- lease_undated
 
--- candidates: ?1 group, ?2 lease cutoff, ?3 excluded ids, ?4 limit, ?5 now -> id, payload, retry_after
+-- claim: ?1 queue, ?2 lease cutoff, ?3 excluded ids, ?4 limit, ?5 now -> id, payload, retry_after
 SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND
     "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND COALESCE("id" NOT
     IN (SELECT value FROM json_each(?3)), true) ORDER BY "retry_after", "id" LIMIT ?4) UNION ALL
@@ -179,7 +185,7 @@ SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE "queue" =
     "retry_after" <= ?5 AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND COALESCE("id" NOT
     IN (SELECT value FROM json_each(?3)), true) ORDER BY "retry_after", "id" LIMIT ?4) LIMIT ?4;
 
--- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, payload, retry_after
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, payload, retry_after
 SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE "retry_after" IS ?1 AND "id"
     > ?2 AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND COALESCE("id" NOT
     IN (SELECT value FROM json_each(?5)), true) ORDER BY "retry_after", "id" LIMIT ?6) UNION ALL
@@ -188,7 +194,7 @@ SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE "retry_af
     "locked_until" <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY
     "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
--- take: ?1 expiry, ?2 ids
+-- claim: ?1 expiry, ?2 ids
 UPDATE "jobs" SET "locked_until" = ?1 WHERE "id" IN (SELECT value FROM json_each(?2));
 
 -- ack: ?1 id, ?2 token
@@ -200,13 +206,16 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- give_back: ?1 released lease, ?2 id, ?3 token
+-- release: ?1 released lease, ?2 id, ?3 token
 UPDATE "jobs" SET "locked_until" = ?1 WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- dead_letter: ?1 destination, ?2 id, ?3 token
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE "jobs" SET "locked_until" = ?1 WHERE "id" = ?2 AND "locked_until" = ?3;
+
+-- dead letter: ?1 destination, ?2 id, ?3 token
 UPDATE "jobs" SET "queue" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ?1;
 
 -- renew: ?1 ids, ?2 tokens, ?3 expiry -> id, token
@@ -215,19 +224,19 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     "locked_until") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t ON t.key =
     i.key) RETURNING "id", "locked_until";
 
--- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS
     NULL OR "retry_after" <= ?2) AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND
     COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
 
--- insert: ?1 payload, ?2 group -> id
+-- insert: ?1 payload, ?2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2) RETURNING "id";
 
--- insert with everything: ?1 payload, ?2 group, ?3 due_at -> id
+-- insert with everything: ?1 payload, ?2 queue, ?3 due_at -> id
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES (?1, ?2, ?3) RETURNING "id";
 
 -- stats: ?1 now
@@ -249,7 +258,7 @@ SELECT "id", "queue", CASE WHEN "locked_until" > ?1 THEN 'running' WHEN ("locked
     "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after"
     IS NULL OR "retry_after" <= ?1) ORDER BY "retry_after", "id" LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT "id", "queue", 'dead', NULL, "retry_after", "payload" FROM "jobs" WHERE "queue" = ?1 ORDER BY
     "retry_after", "id" LIMIT ?2;
 
@@ -258,11 +267,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- lease_fifo
 
--- before the claim: ?1 group, ?2 lease cutoff
-UPDATE "jobs" SET "locked_until" = NULL WHERE "queue" = ?1 AND "processed_at" IS NULL AND
-    "locked_until" <= ?2;
-
--- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids -> id, attempt, headers, payload, priority, retry_after
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids -> id, attempt, headers, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after" FROM "jobs"
     WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?1 AND "processed_at" IS NULL ORDER BY
     "priority", "retry_after", "id" LIMIT 1) AND "queue" = ?1 AND "retry_after" <= ?2 AND
@@ -270,7 +275,11 @@ SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_af
     NOT IN (SELECT value FROM json_each(?4)), true) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE
     "queue" = ?1 AND "processed_at" IS NULL AND "locked_until" IS NOT NULL);
 
--- take: ?1 expiry, ?2 ids
+-- claim: ?1 queue, ?2 lease cutoff
+UPDATE "jobs" SET "locked_until" = NULL WHERE "queue" = ?1 AND "processed_at" IS NULL AND
+    "locked_until" <= ?2;
+
+-- claim: ?1 expiry, ?2 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE("attempt", 1) + 1 END, "locked_until" = ?1 WHERE "id" IN (SELECT value FROM
     json_each(?2));
@@ -284,18 +293,18 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+-- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
 UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
     "locked_until" = ?4;
 
--- give_back_later: ?1 due_at, ?2 id, ?3 token
+-- release: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
     ?2 AND "locked_until" = ?3;
 
--- dead_letter: ?1 destination, ?2 id, ?3 token
+-- dead letter: ?1 destination, ?2 id, ?3 token
 UPDATE "jobs" SET "queue" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ?1;
 
 -- renew: ?1 ids, ?2 tokens, ?3 expiry -> id, token
@@ -304,19 +313,19 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     "locked_until") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t ON t.key =
     i.key) RETURNING "id", "locked_until";
 
--- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
     ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND
     COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "processed_at" IS NULL LIMIT 1;
 
--- insert: ?1 payload, ?2 group -> id
+-- insert: ?1 payload, ?2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2) RETURNING "id";
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 headers -> id
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 headers -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VALUES (?1, ?2, ?3,
     ?4, ?5) RETURNING "id";
 
@@ -343,7 +352,7 @@ SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "pro
     "locked_until" <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority",
     "retry_after", "id" LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
@@ -353,11 +362,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_fifo_all
 
--- before the claim: ?1 group, ?2 lease cutoff
-UPDATE "jobs" SET "locked_until" = NULL WHERE "queue" = ?1 AND "processed_at" IS NULL AND
-    "locked_until" <= ?2;
-
--- candidates: ?1 group, ?2 now, ?3 lease cutoff, ?4 excluded ids -> id, attempt, headers, group, payload, priority, retry_after
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids -> id, attempt, headers, queue, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "headers", "queue", "payload", "priority", "retry_after" FROM
     "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?1 AND "processed_at" IS NULL ORDER
     BY "priority", "retry_after", "id" LIMIT 1) AND "queue" = ?1 AND "retry_after" <= ?2 AND
@@ -365,12 +370,16 @@ SELECT "id", COALESCE("attempt", 1), "headers", "queue", "payload", "priority", 
     NOT IN (SELECT value FROM json_each(?4)), true) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE
     "queue" = ?1 AND "processed_at" IS NULL AND "locked_until" IS NOT NULL);
 
--- take: ?1 expiry, ?2 ids
+-- claim: ?1 queue, ?2 lease cutoff
+UPDATE "jobs" SET "locked_until" = NULL WHERE "queue" = ?1 AND "processed_at" IS NULL AND
+    "locked_until" <= ?2;
+
+-- claim: ?1 expiry, ?2 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE("attempt", 1) + 1 END, "locked_until" = ?1 WHERE "id" IN (SELECT value FROM
     json_each(?2));
 
--- free groups: ?1 destination, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> group
+-- claim: ?1 destination, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" IS NOT NULL ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM
     "jobs" WHERE "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM
@@ -382,7 +391,7 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND "locked_until" > ?3)
     LIMIT ?5;
 
--- free groups behind one: ?1 group, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> group
+-- claim: ?1 queue, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" > ?1 ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs"
     WHERE "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups
@@ -403,18 +412,18 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+-- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
 UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
     "locked_until" = ?4;
 
--- give_back_later: ?1 due_at, ?2 id, ?3 token
+-- release: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
     ?2 AND "locked_until" = ?3;
 
--- dead_letter: ?1 destination, ?2 id, ?3 token
+-- dead letter: ?1 destination, ?2 id, ?3 token
 UPDATE "jobs" SET "queue" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ?1;
 
 -- renew: ?1 ids, ?2 tokens, ?3 expiry -> id, token
@@ -423,19 +432,19 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     "locked_until") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t ON t.key =
     i.key) RETURNING "id", "locked_until";
 
--- due groups: ?1 ids, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" <> ?2 AND "retry_after" <= ?3 AND
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND COALESCE("id"
     NOT IN (SELECT value FROM json_each(?5)), true));
 
--- unfinished: ?1 destination -> seen
+-- finding unfinished jobs: ?1 destination -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" <> ?1 AND "processed_at" IS NULL LIMIT 1;
 
--- insert: ?1 payload, ?2 group -> id
+-- insert: ?1 payload, ?2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2) RETURNING "id";
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 headers -> id
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 headers -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VALUES (?1, ?2, ?3,
     ?4, ?5) RETURNING "id";
 
@@ -462,7 +471,7 @@ SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "pro
     "locked_until" <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority",
     "retry_after", "id" LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
@@ -472,14 +481,14 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- lease_full
 
--- candidates: ?1 behind priority, ?2 group, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, attempt, headers, payload, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, attempt, headers, payload, priority, retry_after, crashed attempt
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after", CASE WHEN
     "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND "queue" =
     ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
     "locked_until" <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY
     "priority", "retry_after", "id" LIMIT ?6;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 lease cutoff, ?6 excluded ids, ?7 limit, ?8 now -> id, attempt, headers, payload, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 limit, ?8 now -> id, attempt, headers, payload, priority, retry_after, crashed attempt
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after",
     CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND
     "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND "processed_at" IS NULL AND
@@ -491,11 +500,11 @@ SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload", "prior
     ("locked_until" IS NULL OR "locked_until" <= ?5) AND COALESCE("id" NOT IN (SELECT value FROM
     json_each(?6)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?7) LIMIT ?7;
 
--- next priority: ?1 behind priority, ?2 group -> priority
+-- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1;
 
--- take: ?1 suspect threshold, ?2 expiry, ?3 ids
+-- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= ?1 THEN
     "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1)
     + 1 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM json_each(?3));
@@ -509,18 +518,18 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+-- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
 UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
     "locked_until" = ?4;
 
--- give_back_later: ?1 due_at, ?2 id, ?3 token
+-- release: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
     ?2 AND "locked_until" = ?3;
 
--- dead_letter: ?1 destination, ?2 id, ?3 token
+-- dead letter: ?1 destination, ?2 id, ?3 token
 UPDATE "jobs" SET "queue" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ?1;
 
 -- renew: ?1 ids, ?2 tokens, ?3 expiry -> id, token
@@ -529,19 +538,19 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     "locked_until") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t ON t.key =
     i.key) RETURNING "id", "locked_until";
 
--- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
     ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND
     COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "processed_at" IS NULL LIMIT 1;
 
--- insert: ?1 payload, ?2 group -> id
+-- insert: ?1 payload, ?2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2) RETURNING "id";
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 headers -> id
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 headers -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VALUES (?1, ?2, ?3,
     ?4, ?5) RETURNING "id";
 
@@ -568,22 +577,22 @@ SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "pro
     "locked_until" <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority",
     "retry_after", "id" LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
--- insert two rows: ?1 payload, ?2 group, ?3 payload -> id
+-- insert two rows: ?1 payload, ?2 queue, ?3 payload -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2), (?3, ?2) RETURNING "id";
 
--- redrive: find: ?1 group, ?2 lease cutoff, ?3 limit -> id
+-- redrive: find: ?1 queue, ?2 lease cutoff, ?3 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "queue" = ?1 AND "processed_at" IS NULL AND ("locked_until"
     IS NULL OR "locked_until" <= ?2) ORDER BY "id" LIMIT ?3;
 
--- redrive: find behind a row: ?1 behind id, ?2 group, ?3 lease cutoff, ?4 limit -> id
+-- redrive: find after a row: ?1 cursor id, ?2 queue, ?3 lease cutoff, ?4 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "id" > ?1 AND "queue" = ?2 AND "processed_at" IS NULL AND
     ("locked_until" IS NULL OR "locked_until" <= ?3) ORDER BY "id" LIMIT ?4;
 
--- redrive: lock: ?1 ids, ?2 group, ?3 lease cutoff -> id
+-- redrive: lock: ?1 ids, ?2 queue, ?3 lease cutoff -> id
 SELECT "id" FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND "queue" = ?2 AND
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3);
 
@@ -591,14 +600,14 @@ SELECT "id" FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND "que
 UPDATE "jobs" SET "queue" = ?1, "attempt" = 1, "retry_after" = ?2, "locked_until" = NULL WHERE "id"
     IN (SELECT value FROM json_each(?3));
 
--- purge: find: ?1 now, ?2 group, ?3 limit -> id
+-- purge: find: ?1 now, ?2 queue, ?3 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "processed_at" <= ?1 AND "queue" = ?2 ORDER BY "id" LIMIT ?3;
 
--- purge: find behind a row: ?1 behind id, ?2 now, ?3 group, ?4 limit -> id
+-- purge: find after a row: ?1 cursor id, ?2 now, ?3 queue, ?4 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "id" > ?1 AND "processed_at" <= ?2 AND "queue" = ?3 ORDER BY
     "id" LIMIT ?4;
 
--- purge: lock: ?1 ids, ?2 now, ?3 group -> id
+-- purge: lock: ?1 ids, ?2 now, ?3 queue -> id
 SELECT "id" FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND "processed_at" <= ?2 AND
     "queue" = ?3;
 
@@ -611,7 +620,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_keyed
 
--- candidates: ?1 behind priority, ?2 group, ?3 partition keys, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, attempt, partition key, payload, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 queue, ?3 partition keys, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, attempt, partition key, payload, priority, retry_after, crashed attempt
 SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload", "priority", "retry_after",
     CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND
     "queue" = ?2 AND COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?3)),
@@ -619,7 +628,7 @@ SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload", "priori
     COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true) ORDER BY "priority",
     "retry_after", "id" LIMIT ?7;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 partition keys, ?6 lease cutoff, ?7 excluded ids, ?8 limit, ?9 now -> id, attempt, partition key, payload, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 partition keys, ?6 lease cutoff, ?7 excluded ids, ?8 limit, ?9 now -> id, attempt, partition key, payload, priority, retry_after, crashed attempt
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload", "priority",
     "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE
     "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND
@@ -633,11 +642,11 @@ SELECT * FROM (SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "pa
     NULL OR "locked_until" <= ?6) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?7)), true)
     ORDER BY "priority", "retry_after", "id" LIMIT ?8) LIMIT ?8;
 
--- next priority: ?1 behind priority, ?2 group -> priority
+-- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- take: ?1 suspect threshold, ?2 expiry, ?3 ids
+-- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= ?1 THEN
     "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1)
     + 1 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM json_each(?3));
@@ -651,18 +660,18 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+-- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
 UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
     "locked_until" = ?4;
 
--- give_back_later: ?1 due_at, ?2 id, ?3 token
+-- release: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
     ?2 AND "locked_until" = ?3;
 
--- dead_letter: ?1 destination, ?2 id, ?3 token
+-- dead letter: ?1 destination, ?2 id, ?3 token
 UPDATE "jobs" SET "queue" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ?1;
 
 -- renew: ?1 ids, ?2 tokens, ?3 expiry -> id, token
@@ -671,19 +680,19 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     "locked_until") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t ON t.key =
     i.key) RETURNING "id", "locked_until";
 
--- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
     ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND COALESCE("id" NOT IN (SELECT value
     FROM json_each(?4)), true));
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
 
--- insert: ?1 payload, ?2 group -> id
+-- insert: ?1 payload, ?2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2) RETURNING "id";
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 partition key -> id
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 partition key -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "account") VALUES (?1, ?2, ?3,
     ?4, ?5) RETURNING "id";
 
@@ -706,7 +715,7 @@ SELECT "id", "queue", CASE WHEN "locked_until" > ?1 THEN 'running' WHEN ("locked
     "retry_after", "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND
     ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "queue" = ?1
     ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
@@ -715,11 +724,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- lease_ordered
 
--- before the claim: ?1 queue, ?2 group, ?3 lease cutoff
-UPDATE "jobs" SET "locked_until" = NULL WHERE "queue" = ?1 AND "account" = ?2 AND "processed_at" IS
-    NULL AND "locked_until" <= ?3;
-
--- candidates: ?1 queue, ?2 group, ?3 now, ?4 lease cutoff, ?5 excluded ids -> id, attempt, partition key, payload, priority, retry_after
+-- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids -> id, attempt, partition key, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "account", "payload", "priority", "retry_after" FROM "jobs"
     WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?1 AND "account" = ?2 AND "processed_at"
     IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) AND "queue" = ?1 AND "account" = ?2
@@ -728,12 +733,16 @@ SELECT "id", COALESCE("attempt", 1), "account", "payload", "priority", "retry_af
     1 FROM "jobs" WHERE "queue" = ?1 AND "account" = ?2 AND "processed_at" IS NULL AND
     "locked_until" IS NOT NULL);
 
--- take: ?1 expiry, ?2 ids
+-- claim: ?1 subscription queue, ?2 queue, ?3 lease cutoff
+UPDATE "jobs" SET "locked_until" = NULL WHERE "queue" = ?1 AND "account" = ?2 AND "processed_at" IS
+    NULL AND "locked_until" <= ?3;
+
+-- claim: ?1 expiry, ?2 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE("attempt", 1) + 1 END, "locked_until" = ?1 WHERE "id" IN (SELECT value FROM
     json_each(?2));
 
--- free groups: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> group
+-- claim: ?1 subscription queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 AND "account" IS NOT NULL ORDER BY "account" LIMIT 1) UNION ALL SELECT
     (SELECT "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = ?1 AND "account" >
@@ -745,7 +754,7 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     value FROM json_each(?4)), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND
     "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" > ?3) LIMIT ?5;
 
--- free groups behind one: ?1 queue, ?2 group, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> group
+-- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 AND "account" > ?2 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT
     "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = ?1 AND "account" > rowq_group
@@ -766,18 +775,18 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+-- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
 UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
     "locked_until" = ?4;
 
--- give_back_later: ?1 due_at, ?2 id, ?3 token
+-- release: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
     ?2 AND "locked_until" = ?3;
 
--- dead_letter: ?1 destination, ?2 id, ?3 token
+-- dead letter: ?1 destination, ?2 id, ?3 token
 UPDATE "jobs" SET "queue" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ?1;
 
 -- renew: ?1 ids, ?2 tokens, ?3 expiry -> id, token
@@ -786,13 +795,13 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     "locked_until") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t ON t.key =
     i.key) RETURNING "id", "locked_until";
 
--- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
     ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND
     COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
--- unfinished: ?1 queue -> seen
+-- finding unfinished jobs: ?1 subscription queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "account" IS NOT NULL AND "processed_at" IS
     NULL LIMIT 1;
 
@@ -802,13 +811,13 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 
 ---- lease_one_queue
 
--- candidates: ?1 behind priority, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, headers, payload, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, headers, payload, priority, retry_after, crashed attempt
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after", CASE WHEN
     "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND
     "retry_after" <= ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND COALESCE("id" NOT
     IN (SELECT value FROM json_each(?4)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?5;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, headers, payload, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, headers, payload, priority, retry_after, crashed attempt
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after",
     CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND
     "retry_after" IS ?2 AND "id" > ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND
@@ -819,10 +828,10 @@ SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload", "prior
     AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM
     json_each(?5)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
--- next priority: ?1 behind priority -> priority
+-- claim: ?1 cursor priority -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
 
--- take: ?1 suspect threshold, ?2 expiry, ?3 ids
+-- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= ?1 THEN
     "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1)
     + 1 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM json_each(?3));
@@ -836,15 +845,15 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry_after: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
 
--- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+-- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
 UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
     "locked_until" = ?4;
 
--- give_back_later: ?1 due_at, ?2 id, ?3 token
+-- release: ?1 due_at, ?2 id, ?3 token
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = "attempt" - 1, "locked_until" = NULL WHERE "id" =
     ?2 AND "locked_until" = ?3;
 
--- dead_letter: ?1 id, ?2 token
+-- dead letter: ?1 id, ?2 token
 INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",
     "processed_at", "account", "cents", "headers", "payload") SELECT "id", "queue", "priority",
     "retry_after", "attempt", NULL, "processed_at", "account", "cents", "headers", "payload" FROM
@@ -853,10 +862,10 @@ INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "l
     pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3) FROM pragma_table_xinfo('jobs')
     WHERE hidden <> 1 ORDER BY cid) AS rowq_columns) = 12;
 
--- dead_letter: ?1 id, ?2 token
+-- dead letter: ?1 id, ?2 token
 DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ?1;
 
 -- renew: ?1 ids, ?2 tokens, ?3 expiry -> id, token
@@ -865,12 +874,12 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     "locked_until") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t ON t.key =
     i.key) RETURNING "id", "locked_until";
 
--- due groups: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "retry_after" <= ?2 AND ("locked_until" IS
     NULL OR "locked_until" <= ?3) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
--- unfinished -> seen
+-- finding unfinished jobs -> seen
 SELECT 1 FROM "jobs" WHERE true LIMIT 1;
 
 -- insert: ?1 payload -> id
@@ -909,7 +918,7 @@ INSERT INTO "jobs" ("payload") VALUES (?1), (?2) RETURNING "id";
 SELECT "id" FROM "graveyard" WHERE true AND ("locked_until" IS NULL OR "locked_until" <= ?1) ORDER
     BY "id" LIMIT ?2;
 
--- redrive: find behind a row: ?1 behind id, ?2 lease cutoff, ?3 limit -> id
+-- redrive: find after a row: ?1 cursor id, ?2 lease cutoff, ?3 limit -> id
 SELECT "id" FROM "graveyard" WHERE true AND "id" > ?1 AND ("locked_until" IS NULL OR "locked_until"
     <= ?2) ORDER BY "id" LIMIT ?3;
 
@@ -931,17 +940,17 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 ---- lease_rows
 
--- candidates: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, attempt, data, data, data, crashed attempt
+-- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, attempt, data, data, data, crashed attempt
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents", CASE WHEN "locked_until" IS NOT NULL
     THEN "attempt" END FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND
     COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true) ORDER BY "id" LIMIT ?3;
 
--- candidates behind a row: ?1 behind id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, attempt, data, data, data, crashed attempt
+-- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, attempt, data, data, data, crashed attempt
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents", CASE WHEN "locked_until" IS NOT NULL
     THEN "attempt" END FROM "jobs" WHERE "id" > ?1 AND ("locked_until" IS NULL OR "locked_until" <=
     ?2) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true) ORDER BY "id" LIMIT ?4;
 
--- take: ?1 suspect threshold, ?2 expiry, ?3 ids
+-- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= ?1 THEN
     "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1)
     + 1 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM json_each(?3));
@@ -952,11 +961,18 @@ DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;
 -- retry: ?1 id, ?2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
 
--- give_back: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+-- retry_after: ?1 id, ?2 token
+UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ?1 AND "locked_until" = ?2;
+
+-- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
 UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
     "locked_until" = ?4;
 
--- dead_letter: ?1 id, ?2 token
+-- release: ?1 released lease, ?2 attempt refund, ?3 id, ?4 token
+UPDATE "jobs" SET "locked_until" = ?1, "attempt" = "attempt" - COALESCE(?2, 1) WHERE "id" = ?3 AND
+    "locked_until" = ?4;
+
+-- dead letter: ?1 id, ?2 token
 INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",
     "processed_at", "account", "cents", "headers", "payload") SELECT "id", "queue", "priority",
     "retry_after", "attempt", NULL, "processed_at", "account", "cents", "headers", "payload" FROM
@@ -965,10 +981,10 @@ INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "l
     pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3) FROM pragma_table_xinfo('jobs')
     WHERE hidden <> 1 ORDER BY cid) AS rowq_columns) = 12;
 
--- dead_letter: ?1 id, ?2 token
+-- dead letter: ?1 id, ?2 token
 DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ?1;
 
 -- renew: ?1 ids, ?2 tokens, ?3 expiry -> id, token
@@ -977,12 +993,12 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     "locked_until") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t ON t.key =
     i.key) RETURNING "id", "locked_until";
 
--- due groups: ?1 ids, ?2 lease cutoff, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 lease cutoff, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until"
     <= ?2) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
--- unfinished: ?1 skipped ids -> seen
+-- finding unfinished jobs: ?1 skipped ids -> seen
 SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true)
     LIMIT 1;
 
@@ -1012,17 +1028,17 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_quoted
 
--- candidates: ?1 group, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, payload
+-- claim: ?1 queue, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, payload
 SELECT "The ""Id""", "payload" FROM "main"."Two ""Words""" WHERE "select" = ?1 AND ("lease end" IS
     NULL OR "lease end" <= ?2) AND rowq_is_id("The ""Id""") AND COALESCE("The ""Id""" NOT IN (SELECT
     value FROM json_each(?3)), true) ORDER BY "The ""Id""" LIMIT ?4;
 
--- candidates behind a row: ?1 behind id, ?2 group, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, payload
+-- claim: ?1 cursor id, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, payload
 SELECT "The ""Id""", "payload" FROM "main"."Two ""Words""" WHERE "The ""Id""" > ?1 AND "select" = ?2
     AND ("lease end" IS NULL OR "lease end" <= ?3) AND rowq_is_id("The ""Id""") AND COALESCE("The
     ""Id""" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY "The ""Id""" LIMIT ?5;
 
--- take: ?1 expiry, ?2 ids
+-- claim: ?1 expiry, ?2 ids
 UPDATE "main"."Two ""Words""" SET "lease end" = ?1 WHERE "The ""Id""" IN (SELECT value FROM
     json_each(?2));
 
@@ -1032,14 +1048,20 @@ DELETE FROM "main"."Two ""Words""" WHERE "The ""Id""" = ?1 AND "lease end" = ?2;
 -- retry: ?1 id, ?2 token
 UPDATE "main"."Two ""Words""" SET "lease end" = NULL WHERE "The ""Id""" = ?1 AND "lease end" = ?2;
 
--- give_back: ?1 released lease, ?2 id, ?3 token
+-- retry_after: ?1 id, ?2 token
+UPDATE "main"."Two ""Words""" SET "lease end" = NULL WHERE "The ""Id""" = ?1 AND "lease end" = ?2;
+
+-- release: ?1 released lease, ?2 id, ?3 token
 UPDATE "main"."Two ""Words""" SET "lease end" = ?1 WHERE "The ""Id""" = ?2 AND "lease end" = ?3;
 
--- dead_letter: ?1 destination, ?2 id, ?3 token
+-- release: ?1 released lease, ?2 id, ?3 token
+UPDATE "main"."Two ""Words""" SET "lease end" = ?1 WHERE "The ""Id""" = ?2 AND "lease end" = ?3;
+
+-- dead letter: ?1 destination, ?2 id, ?3 token
 UPDATE "main"."Two ""Words""" SET "select" = ?1, "lease end" = NULL WHERE "The ""Id""" = ?2 AND
     "lease end" = ?3;
 
--- look: ?1 id -> id, token
+-- inspecting a row: ?1 id -> id, token
 SELECT "The ""Id""", "lease end" FROM "main"."Two ""Words""" WHERE "The ""Id""" = ?1;
 
 -- renew: ?1 ids, ?2 tokens, ?3 expiry -> id, token
@@ -1048,25 +1070,25 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
     ("The ""Id""", "lease end") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t
     ON t.key = i.key) RETURNING "The ""Id""", "lease end";
 
--- due groups: ?1 ids, ?2 lease cutoff, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 lease cutoff, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "main"."Two ""Words""" WHERE "select" = rowq_group AND
     ("lease end" IS NULL OR "lease end" <= ?2) AND rowq_is_id("The ""Id""") AND COALESCE("The
     ""Id""" NOT IN (SELECT value FROM json_each(?3)), true));
 
--- unfinished: ?1 group, ?2 skipped ids -> seen
+-- finding unfinished jobs: ?1 queue, ?2 skipped ids -> seen
 SELECT 1 FROM "main"."Two ""Words""" WHERE true AND "select" = ?1 AND COALESCE("The ""Id""" NOT IN
     (SELECT value FROM json_each(?2)), true) AND rowq_is_id("The ""Id""") LIMIT 1;
 
--- unreadable: ?1 group, ?2 lease cutoff, ?3 excluded ids
+-- finding invalid ids: ?1 queue, ?2 lease cutoff, ?3 excluded ids
 SELECT count(*) OVER (), rowid FROM "main"."Two ""Words""" WHERE "select" = ?1 AND ("lease end" IS
     NULL OR "lease end" <= ?2) AND NOT rowq_is_id("The ""Id""") AND COALESCE("The ""Id""" NOT IN
     (SELECT value FROM json_each(?3)), true) LIMIT 5;
 
--- insert: ?1 group, ?2 payload -> id
+-- insert: ?1 queue, ?2 payload -> id
 INSERT INTO "main"."Two ""Words""" ("select", "payload") VALUES (?1, ?2) RETURNING "The ""Id""";
 
--- insert with everything: ?1 group, ?2 payload -> id
+-- insert with everything: ?1 queue, ?2 payload -> id
 INSERT INTO "main"."Two ""Words""" ("select", "payload") VALUES (?1, ?2) RETURNING "The ""Id""";
 
 -- stats: ?1 now
@@ -1083,7 +1105,7 @@ SELECT "The ""Id""", "select", CASE WHEN "lease end" > ?1 THEN 'running' ELSE 'd
     "payload" FROM "main"."Two ""Words""" WHERE ("lease end" IS NULL OR "lease end" <= ?1) ORDER BY
     "The ""Id""" LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT "The ""Id""", "select", 'dead', NULL, NULL, "payload" FROM "main"."Two ""Words""" WHERE
     "select" = ?1 ORDER BY "The ""Id""" LIMIT ?2;
 

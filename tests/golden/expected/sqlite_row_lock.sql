@@ -1,21 +1,21 @@
 ---- row_lock_bare
 
--- candidates: ?1 excluded ids, ?2 limit -> id
+-- claim: ?1 excluded ids, ?2 limit -> id
 SELECT "id" FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true) ORDER BY
     "id" LIMIT ?2;
 
--- candidates behind a row: ?1 behind id, ?2 excluded ids, ?3 limit -> id
+-- claim: ?1 cursor id, ?2 excluded ids, ?3 limit -> id
 SELECT "id" FROM "jobs" WHERE "id" > ?1 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)),
     true) ORDER BY "id" LIMIT ?3;
 
--- still due: ?1 ids, ?2 excluded ids -> id, payload
+-- claim: ?1 ids, ?2 excluded ids -> id, payload
 SELECT "id", "payload" FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE
     "id" = rowq_id AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true);
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
 
--- dead_letter: ?1 id
+-- dead letter: ?1 id
 INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",
     "processed_at", "account", "cents", "headers", "payload") SELECT "id", "queue", "priority",
     "retry_after", "attempt", "locked_until", "processed_at", "account", "cents", "headers",
@@ -24,18 +24,18 @@ INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "l
     pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3) FROM pragma_table_xinfo('jobs')
     WHERE hidden <> 1 ORDER BY cid) AS rowq_columns) = 12;
 
--- dead_letter: ?1 id
+-- dead letter: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM
     json_each(?2)), true));
 
--- unfinished: ?1 skipped ids -> seen
+-- finding unfinished jobs: ?1 skipped ids -> seen
 SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true)
     LIMIT 1;
 
@@ -62,18 +62,18 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- row_lock_usual
 
--- candidates: ?1 group, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after
 SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND "retry_after" <= ?2 AND COALESCE("id"
     NOT IN (SELECT value FROM json_each(?3)), true) ORDER BY "retry_after", "id" LIMIT ?4;
 
--- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 excluded ids, ?5 limit, ?6 now -> id, retry_after
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, retry_after
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND
     "queue" = ?3 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY
     "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs"
     WHERE "retry_after" > ?1 AND "queue" = ?3 AND "retry_after" <= ?6 AND COALESCE("id" NOT IN
     (SELECT value FROM json_each(?4)), true) ORDER BY "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
--- still due: ?1 ids, ?2 group, ?3 now, ?4 excluded ids -> id, attempt, payload
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, payload
 SELECT "id", COALESCE("attempt", 1), "payload" FROM (SELECT value AS rowq_id FROM json_each(?1))
     CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3 AND
     COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true);
@@ -89,25 +89,25 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
     ?2 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
 
--- insert: ?1 payload, ?2 group -> id
+-- insert: ?1 payload, ?2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2) RETURNING "id";
 
--- insert with everything: ?1 payload, ?2 group, ?3 due_at -> id
+-- insert with everything: ?1 payload, ?2 queue, ?3 due_at -> id
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES (?1, ?2, ?3) RETURNING "id";
 
 -- stats: ?1 now
@@ -124,7 +124,7 @@ SELECT "id", "queue", CASE WHEN "retry_after" > ?1 THEN 'delayed' ELSE 'due' END
     "retry_after", "payload" FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER
     BY "retry_after", "id" LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "queue" = ?1
     ORDER BY "retry_after", "id" LIMIT ?2;
 
@@ -133,14 +133,14 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- row_lock_undated
 
--- candidates: ?1 group, ?2 excluded ids, ?3 limit, ?4 now -> id, retry_after
+-- claim: ?1 queue, ?2 excluded ids, ?3 limit, ?4 now -> id, retry_after
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND "retry_after" IS NULL
     AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true) ORDER BY "retry_after", "id"
     LIMIT ?3) UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND
     "retry_after" <= ?4 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true) ORDER BY
     "retry_after", "id" LIMIT ?3) LIMIT ?3;
 
--- candidates behind a row: ?1 behind retry_after, ?2 behind id, ?3 group, ?4 excluded ids, ?5 limit, ?6 now -> id, retry_after
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, retry_after
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND
     "queue" = ?3 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY
     "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs"
@@ -148,7 +148,7 @@ SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "retry_after" IS ?1 
     COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY "retry_after", "id" LIMIT
     ?5) LIMIT ?5;
 
--- still due: ?1 ids, ?2 group, ?3 now, ?4 excluded ids -> id, payload
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, payload
 SELECT "id", "payload" FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE
     "id" = rowq_id AND "queue" = ?2 AND ("retry_after" IS NULL OR "retry_after" <= ?3) AND
     COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true);
@@ -159,24 +159,24 @@ DELETE FROM "jobs" WHERE "id" = ?1;
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1 WHERE "id" = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS
     NULL OR "retry_after" <= ?2) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
 
--- insert: ?1 payload, ?2 group -> id
+-- insert: ?1 payload, ?2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2) RETURNING "id";
 
--- insert with everything: ?1 payload, ?2 group, ?3 due_at -> id
+-- insert with everything: ?1 payload, ?2 queue, ?3 due_at -> id
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES (?1, ?2, ?3) RETURNING "id";
 
 -- stats: ?1 now
@@ -193,7 +193,7 @@ SELECT "id", "queue", CASE WHEN "retry_after" > ?1 THEN 'delayed' ELSE 'due' END
     "retry_after", "payload" FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER
     BY "retry_after", "id" LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT "id", "queue", 'dead', NULL, "retry_after", "payload" FROM "jobs" WHERE "queue" = ?1 ORDER BY
     "retry_after", "id" LIMIT ?2;
 
@@ -202,13 +202,13 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- row_lock_fifo
 
--- candidates: ?1 group, ?2 now, ?3 excluded ids -> id, priority, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE
     "queue" = ?1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) AND
     "queue" = ?1 AND "retry_after" <= ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT
     value FROM json_each(?3)), true);
 
--- still due: ?1 ids, ?2 group, ?3 now, ?4 excluded ids -> id, attempt, headers, payload
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, headers, payload
 SELECT "id", COALESCE("attempt", 1), "headers", "payload" FROM (SELECT value AS rowq_id FROM
     json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3
     AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) AND
@@ -226,25 +226,25 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
     ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "processed_at" IS NULL LIMIT 1;
 
--- insert: ?1 payload, ?2 group -> id
+-- insert: ?1 payload, ?2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2) RETURNING "id";
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 headers -> id
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 headers -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VALUES (?1, ?2, ?3,
     ?4, ?5) RETURNING "id";
 
@@ -266,7 +266,7 @@ SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "pro
     "jobs" WHERE "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY
     "priority", "retry_after", "id" LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
@@ -276,21 +276,13 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- row_lock_fifo_all
 
--- candidates: ?1 group, ?2 now, ?3 excluded ids -> id, group, priority, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids -> id, queue, priority, retry_after
 SELECT "id", "queue", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs"
     WHERE "queue" = ?1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1)
     AND "queue" = ?1 AND "retry_after" <= ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN
     (SELECT value FROM json_each(?3)), true);
 
--- still due: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, headers, group, payload
-SELECT "id", COALESCE("attempt", 1), "headers", "queue", "payload" FROM (SELECT value AS rowq_id
-    FROM json_each(?1)) CROSS JOIN "jobs" AS rowq_row WHERE "id" = rowq_id AND "queue" =
-    rowq_row."queue" AND "retry_after" <= ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN
-    (SELECT value FROM json_each(?3)), true) AND "id" = (SELECT "id" FROM "jobs" WHERE "queue" =
-    rowq_row."queue" AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id"
-    LIMIT 1);
-
--- free groups: ?1 destination, ?2 now, ?3 excluded ids, ?4 limit -> group
+-- claim: ?1 destination, ?2 now, ?3 excluded ids, ?4 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" IS NOT NULL ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM
     "jobs" WHERE "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM
@@ -300,7 +292,7 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     AND "retry_after" <= ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM
     json_each(?3)), true)) LIMIT ?4;
 
--- free groups behind one: ?1 group, ?2 destination, ?3 now, ?4 excluded ids, ?5 limit -> group
+-- claim: ?1 queue, ?2 destination, ?3 now, ?4 excluded ids, ?5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" > ?1 ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs"
     WHERE "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups
@@ -309,6 +301,14 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) AND
     "retry_after" <= ?3 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM
     json_each(?4)), true)) LIMIT ?5;
+
+-- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, headers, queue, payload
+SELECT "id", COALESCE("attempt", 1), "headers", "queue", "payload" FROM (SELECT value AS rowq_id
+    FROM json_each(?1)) CROSS JOIN "jobs" AS rowq_row WHERE "id" = rowq_id AND "queue" =
+    rowq_row."queue" AND "retry_after" <= ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?3)), true) AND "id" = (SELECT "id" FROM "jobs" WHERE "queue" =
+    rowq_row."queue" AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id"
+    LIMIT 1);
 
 -- ack: ?1 now, ?2 id
 UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
@@ -321,25 +321,25 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 destination, ?3 now, ?4 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 destination, ?3 now, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" <> ?2 AND "retry_after" <= ?3 AND
     "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
--- unfinished: ?1 destination -> seen
+-- finding unfinished jobs: ?1 destination -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" <> ?1 AND "processed_at" IS NULL LIMIT 1;
 
--- insert: ?1 payload, ?2 group -> id
+-- insert: ?1 payload, ?2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2) RETURNING "id";
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 headers -> id
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 headers -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VALUES (?1, ?2, ?3,
     ?4, ?5) RETURNING "id";
 
@@ -361,7 +361,7 @@ SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "pro
     "jobs" WHERE "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY
     "priority", "retry_after", "id" LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
@@ -371,12 +371,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- row_lock_isolated
 
--- candidates: ?1 behind priority, ?2 group, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND
     "retry_after" <= ?3 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY
     "priority", "retry_after", "id" LIMIT ?5;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 excluded ids, ?6 limit, ?7 now -> id, priority, retry_after
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, priority, retry_after
 SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
     "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND COALESCE("id" NOT IN (SELECT value FROM
     json_each(?5)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?6) UNION ALL SELECT * FROM
@@ -384,11 +384,11 @@ SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priorit
     ?2 AND "queue" = ?4 AND "retry_after" <= ?7 AND COALESCE("id" NOT IN (SELECT value FROM
     json_each(?5)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
--- next priority: ?1 behind priority, ?2 group -> priority
+-- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- still due: ?1 ids, ?2 group, ?3 now, ?4 excluded ids -> id, attempt, headers, payload
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, headers, payload
 SELECT "id", COALESCE("attempt", 1), "headers", "payload" FROM (SELECT value AS rowq_id FROM
     json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3
     AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true);
@@ -404,25 +404,25 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
     ?2 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
 
--- insert: ?1 payload, ?2 group -> id
+-- insert: ?1 payload, ?2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2) RETURNING "id";
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 headers -> id
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 headers -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VALUES (?1, ?2, ?3,
     ?4, ?5) RETURNING "id";
 
@@ -440,7 +440,7 @@ SELECT "id", "queue", CASE WHEN "retry_after" > ?1 THEN 'delayed' ELSE 'due' END
     "retry_after", "payload" FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER
     BY "priority", "retry_after", "id" LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "queue" = ?1
     ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
@@ -449,12 +449,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_full
 
--- candidates: ?1 behind priority, ?2 group, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND
     "retry_after" <= ?3 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM
     json_each(?4)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?5;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 excluded ids, ?6 limit, ?7 now -> id, priority, retry_after
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, priority, retry_after
 SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
     "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND "processed_at" IS NULL AND COALESCE("id"
     NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY "priority", "retry_after", "id" LIMIT
@@ -463,11 +463,11 @@ SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priorit
     AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY "priority",
     "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
--- next priority: ?1 behind priority, ?2 group -> priority
+-- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1;
 
--- still due: ?1 ids, ?2 group, ?3 now, ?4 excluded ids -> id, attempt, headers, payload
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, headers, payload
 SELECT "id", COALESCE("attempt", 1), "headers", "payload" FROM (SELECT value AS rowq_id FROM
     json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3
     AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true);
@@ -483,25 +483,25 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
     ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "processed_at" IS NULL LIMIT 1;
 
--- insert: ?1 payload, ?2 group -> id
+-- insert: ?1 payload, ?2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2) RETURNING "id";
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 headers -> id
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 headers -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VALUES (?1, ?2, ?3,
     ?4, ?5) RETURNING "id";
 
@@ -523,22 +523,22 @@ SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "pro
     "jobs" WHERE "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY
     "priority", "retry_after", "id" LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
--- insert two rows: ?1 payload, ?2 group, ?3 payload -> id
+-- insert two rows: ?1 payload, ?2 queue, ?3 payload -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2), (?3, ?2) RETURNING "id";
 
--- redrive: find: ?1 group, ?2 limit -> id
+-- redrive: find: ?1 queue, ?2 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "queue" = ?1 AND "processed_at" IS NULL ORDER BY "id" LIMIT
     ?2;
 
--- redrive: find behind a row: ?1 behind id, ?2 group, ?3 limit -> id
+-- redrive: find after a row: ?1 cursor id, ?2 queue, ?3 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "id" > ?1 AND "queue" = ?2 AND "processed_at" IS NULL ORDER
     BY "id" LIMIT ?3;
 
--- redrive: lock: ?1 ids, ?2 group -> id
+-- redrive: lock: ?1 ids, ?2 queue -> id
 SELECT "id" FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND "queue" = ?2 AND
     "processed_at" IS NULL;
 
@@ -546,14 +546,14 @@ SELECT "id" FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND "que
 UPDATE "jobs" SET "queue" = ?1, "attempt" = 1, "retry_after" = ?2 WHERE "id" IN (SELECT value FROM
     json_each(?3));
 
--- purge: find: ?1 now, ?2 group, ?3 limit -> id
+-- purge: find: ?1 now, ?2 queue, ?3 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "processed_at" <= ?1 AND "queue" = ?2 ORDER BY "id" LIMIT ?3;
 
--- purge: find behind a row: ?1 behind id, ?2 now, ?3 group, ?4 limit -> id
+-- purge: find after a row: ?1 cursor id, ?2 now, ?3 queue, ?4 limit -> id
 SELECT "id" FROM "jobs" WHERE true AND "id" > ?1 AND "processed_at" <= ?2 AND "queue" = ?3 ORDER BY
     "id" LIMIT ?4;
 
--- purge: lock: ?1 ids, ?2 now, ?3 group -> id
+-- purge: lock: ?1 ids, ?2 now, ?3 queue -> id
 SELECT "id" FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND "processed_at" <= ?2 AND
     "queue" = ?3;
 
@@ -566,13 +566,13 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- row_lock_keyed
 
--- candidates: ?1 behind priority, ?2 group, ?3 partition keys, ?4 now, ?5 excluded ids, ?6 limit -> id, priority, retry_after
+-- claim: ?1 cursor priority, ?2 queue, ?3 partition keys, ?4 now, ?5 excluded ids, ?6 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND
     COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?3)), true) AND
     "retry_after" <= ?4 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY
     "priority", "retry_after", "id" LIMIT ?6;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 group, ?5 partition keys, ?6 excluded ids, ?7 limit, ?8 now -> id, priority, retry_after
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 partition keys, ?6 excluded ids, ?7 limit, ?8 now -> id, priority, retry_after
 SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
     "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND COALESCE(CAST("account" AS text) NOT IN
     (SELECT value FROM json_each(?5)), true) AND COALESCE("id" NOT IN (SELECT value FROM
@@ -582,11 +582,11 @@ SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priorit
     json_each(?5)), true) AND "retry_after" <= ?8 AND COALESCE("id" NOT IN (SELECT value FROM
     json_each(?6)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?7) LIMIT ?7;
 
--- next priority: ?1 behind priority, ?2 group -> priority
+-- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- still due: ?1 ids, ?2 group, ?3 partition keys, ?4 now, ?5 excluded ids -> id, attempt, partition key, payload
+-- claim: ?1 ids, ?2 queue, ?3 partition keys, ?4 now, ?5 excluded ids -> id, attempt, partition key, payload
 SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload" FROM (SELECT value AS
     rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND
     COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?3)), true) AND
@@ -603,25 +603,25 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
     ?2 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
--- unfinished: ?1 group -> seen
+-- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
 
--- insert: ?1 payload, ?2 group -> id
+-- insert: ?1 payload, ?2 queue -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2) RETURNING "id";
 
--- insert with everything: ?1 payload, ?2 group, ?3 priority, ?4 due_at, ?5 partition key -> id
+-- insert with everything: ?1 payload, ?2 queue, ?3 priority, ?4 due_at, ?5 partition key -> id
 INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "account") VALUES (?1, ?2, ?3,
     ?4, ?5) RETURNING "id";
 
@@ -639,7 +639,7 @@ SELECT "id", "queue", CASE WHEN "retry_after" > ?1 THEN 'delayed' ELSE 'due' END
     "retry_after", "payload" FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER
     BY "priority", "retry_after", "id" LIMIT ?2;
 
--- list what is dead: ?1 group, ?2 limit
+-- list what is dead: ?1 queue, ?2 limit
 SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "queue" = ?1
     ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
@@ -648,21 +648,13 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_ordered
 
--- candidates: ?1 queue, ?2 group, ?3 now, ?4 excluded ids -> id, partition key, priority, retry_after
+-- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 excluded ids -> id, partition key, priority, retry_after
 SELECT "id", "account", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs"
     WHERE "queue" = ?1 AND "account" = ?2 AND "processed_at" IS NULL ORDER BY "priority",
     "retry_after", "id" LIMIT 1) AND "queue" = ?1 AND "account" = ?2 AND "retry_after" <= ?3 AND
     "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true);
 
--- still due: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, partition key, payload
-SELECT "id", COALESCE("attempt", 1), "account", "payload" FROM (SELECT value AS rowq_id FROM
-    json_each(?1)) CROSS JOIN "jobs" AS rowq_row WHERE "id" = rowq_id AND "queue" = ?2 AND "account"
-    = rowq_row."account" AND "retry_after" <= ?3 AND "processed_at" IS NULL AND COALESCE("id" NOT IN
-    (SELECT value FROM json_each(?4)), true) AND "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?2
-    AND "account" = rowq_row."account" AND "processed_at" IS NULL ORDER BY "account", "priority",
-    "retry_after", "id" LIMIT 1);
-
--- free groups: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> group
+-- claim: ?1 subscription queue, ?2 now, ?3 excluded ids, ?4 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 AND "account" IS NOT NULL ORDER BY "account" LIMIT 1) UNION ALL SELECT
     (SELECT "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = ?1 AND "account" >
@@ -672,7 +664,7 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     "account", "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= ?2 AND "processed_at"
     IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) LIMIT ?4;
 
--- free groups behind one: ?1 queue, ?2 group, ?3 now, ?4 excluded ids, ?5 limit -> group
+-- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 AND "account" > ?2 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT
     "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = ?1 AND "account" > rowq_group
@@ -681,6 +673,14 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER BY "account",
     "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= ?3 AND "processed_at" IS NULL AND
     COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) LIMIT ?5;
+
+-- claim: ?1 ids, ?2 subscription queue, ?3 now, ?4 excluded ids -> id, attempt, partition key, payload
+SELECT "id", COALESCE("attempt", 1), "account", "payload" FROM (SELECT value AS rowq_id FROM
+    json_each(?1)) CROSS JOIN "jobs" AS rowq_row WHERE "id" = rowq_id AND "queue" = ?2 AND "account"
+    = rowq_row."account" AND "retry_after" <= ?3 AND "processed_at" IS NULL AND COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?4)), true) AND "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?2
+    AND "account" = rowq_row."account" AND "processed_at" IS NULL ORDER BY "account", "priority",
+    "retry_after", "id" LIMIT 1);
 
 -- ack: ?1 now, ?2 id
 UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
@@ -693,19 +693,19 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
 
--- dead_letter: ?1 destination, ?2 id
+-- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
     ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
     ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
--- unfinished: ?1 queue -> seen
+-- finding unfinished jobs: ?1 subscription queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "account" IS NOT NULL AND "processed_at" IS
     NULL LIMIT 1;
 
@@ -715,12 +715,12 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 
 ---- row_lock_one_queue
 
--- candidates: ?1 behind priority, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
+-- claim: ?1 cursor priority, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" <= ?2
     AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true) ORDER BY "priority",
     "retry_after", "id" LIMIT ?4;
 
--- candidates behind a row: ?1 behind priority, ?2 behind retry_after, ?3 behind id, ?4 excluded ids, ?5 limit, ?6 now -> id, priority, retry_after
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 excluded ids, ?5 limit, ?6 now -> id, priority, retry_after
 SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
     "retry_after" IS ?2 AND "id" > ?3 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
     true) ORDER BY "priority", "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM (SELECT "id",
@@ -728,10 +728,10 @@ SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priorit
     "retry_after" <= ?6 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY
     "priority", "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
--- next priority: ?1 behind priority -> priority
+-- claim: ?1 cursor priority -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
 
--- still due: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, headers, payload
+-- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, headers, payload
 SELECT "id", COALESCE("attempt", 1), "headers", "payload" FROM (SELECT value AS rowq_id FROM
     json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "retry_after" <= ?2 AND COALESCE("id"
     NOT IN (SELECT value FROM json_each(?3)), true);
@@ -747,7 +747,7 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
 
--- dead_letter: ?1 id
+-- dead letter: ?1 id
 INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",
     "processed_at", "account", "cents", "headers", "payload") SELECT "id", "queue", "priority",
     "retry_after", CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1)
@@ -757,18 +757,18 @@ INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "l
     hidden IN (2, 3) FROM pragma_table_xinfo('jobs') WHERE hidden <> 1 ORDER BY cid) AS
     rowq_columns) = 12;
 
--- dead_letter: ?1 id
+-- dead letter: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 now, ?3 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "retry_after" <= ?2 AND COALESCE("id" NOT
     IN (SELECT value FROM json_each(?3)), true));
 
--- unfinished -> seen
+-- finding unfinished jobs -> seen
 SELECT 1 FROM "jobs" WHERE true LIMIT 1;
 
 -- insert: ?1 payload -> id
@@ -802,7 +802,7 @@ INSERT INTO "jobs" ("payload") VALUES (?1), (?2) RETURNING "id";
 -- redrive: find: ?1 limit -> id
 SELECT "id" FROM "graveyard" WHERE true ORDER BY "id" LIMIT ?1;
 
--- redrive: find behind a row: ?1 behind id, ?2 limit -> id
+-- redrive: find after a row: ?1 cursor id, ?2 limit -> id
 SELECT "id" FROM "graveyard" WHERE true AND "id" > ?1 ORDER BY "id" LIMIT ?2;
 
 -- redrive: lock: ?1 ids -> id
@@ -822,15 +822,15 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 ---- row_lock_rows
 
--- candidates: ?1 excluded ids, ?2 limit -> id
+-- claim: ?1 excluded ids, ?2 limit -> id
 SELECT "id" FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true) ORDER BY
     "id" LIMIT ?2;
 
--- candidates behind a row: ?1 behind id, ?2 excluded ids, ?3 limit -> id
+-- claim: ?1 cursor id, ?2 excluded ids, ?3 limit -> id
 SELECT "id" FROM "jobs" WHERE "id" > ?1 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)),
     true) ORDER BY "id" LIMIT ?3;
 
--- still due: ?1 ids, ?2 excluded ids -> id, attempt, data, data, data
+-- claim: ?1 ids, ?2 excluded ids -> id, attempt, data, data, data
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents" FROM (SELECT value AS rowq_id FROM
     json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND COALESCE("id" NOT IN (SELECT value
     FROM json_each(?2)), true);
@@ -842,7 +842,11 @@ DELETE FROM "jobs" WHERE "id" = ?1;
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
     COALESCE("attempt", 1) + 1 END WHERE "id" = ?1;
 
--- dead_letter: ?1 id
+-- retry_after: ?1 id
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE("attempt", 1) + 1 END WHERE "id" = ?1;
+
+-- dead letter: ?1 id
 INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",
     "processed_at", "account", "cents", "headers", "payload") SELECT "id", "queue", "priority",
     "retry_after", CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1)
@@ -852,18 +856,18 @@ INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "l
     hidden IN (2, 3) FROM pragma_table_xinfo('jobs') WHERE hidden <> 1 ORDER BY cid) AS
     rowq_columns) = 12;
 
--- dead_letter: ?1 id
+-- dead letter: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
 
--- look: ?1 id -> id
+-- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
--- due groups: ?1 ids, ?2 excluded ids -> seen
+-- polling for due jobs: ?1 ids, ?2 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM
     json_each(?2)), true));
 
--- unfinished: ?1 skipped ids -> seen
+-- finding unfinished jobs: ?1 skipped ids -> seen
 SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true)
     LIMIT 1;
 

@@ -19,41 +19,41 @@ public:
     WatchedSession(db::PooledConnection connection, DisconnectMonitor& monitor) noexcept;
     WatchedSession(WatchedSession&& other) noexcept;
     WatchedSession& operator=(WatchedSession&& other) noexcept;
-    ~WatchedSession() { let_go(); }
+    ~WatchedSession() { unwatch(); }
 
     [[nodiscard]] db::Connection& operator*() const noexcept { return *connection_; }
     [[nodiscard]] db::Connection* operator->() const noexcept { return &*connection_; }
     [[nodiscard]] explicit operator bool() const noexcept { return bool(connection_); }
 
     void watch(std::function<void()> on_end);
-    void rest() noexcept {
+    void pause_watch() noexcept {
         if (watch_ != 0) monitor_->rest(watch_);
     }
     void discard() noexcept;
 
 private:
-    void let_go() noexcept;
+    void unwatch() noexcept;
 
     db::PooledConnection connection_;
     DisconnectMonitor* monitor_ = nullptr;
     DisconnectMonitor::Number watch_ = 0;
 };
 
-class HeldBySession : public Held {
+class SessionClaim : public Held {
 public:
-    HeldBySession(
+    SessionClaim(
         Content&& content, WatchedSession session, const std::function<void(const Id&)>& on_lost);
-    ~HeldBySession() override;
+    ~SessionClaim() override;
 
     void open_transaction() override;
     void let_go() noexcept override;
 
     // Pauses monitoring and transfers the session to the caller, who must handle any later
     // disconnect. Throws `lock_lost` if the connection is already closed.
-    [[nodiscard]] WatchedSession take(const Queue& queue);
-    // Like take(queue), but prepares for a settlement: keeps the handler's writes for an ack and
-    // rolls them back otherwise. Throws for an ack if some of the writes were lost.
-    [[nodiscard]] WatchedSession take(const Queue& queue, Outcome::Kind settlement);
+    [[nodiscard]] WatchedSession take_session(const Queue& queue);
+    // Like take_session(queue), but prepares for a settlement: keeps the handler's writes for an
+    // ack and rolls them back otherwise. Throws for an ack if some of the writes were lost.
+    [[nodiscard]] WatchedSession take_session(const Queue& queue, Outcome::Kind settlement);
 
     Value version; // the row version, if the row-lock strategy needs it
     // Advisory strategy only: the lock on the job's key, and the limits for the handler's

@@ -20,21 +20,21 @@ public:
     // closed, throws `lock_not_available` without running it.
     template <class Work>
     auto pass(const Work& work) {
-        if (!ask()) {
+        if (!admit()) {
             Error::Details details;
             details.cause = ErrorCause::lock_not_available;
             throw Error(ErrorCode::database, "the table is locked", std::move(details));
         }
-        const auto begun = Time::clock::now();
+        const auto started = Time::clock::now();
         try {
             auto result = work();
-            told_free();
+            record_unlocked();
             return result;
         } catch (const Error& error) {
             if (error.cause() == ErrorCause::lock_not_available)
-                told_locked(begun);
+                record_locked(started);
             else
-                told_free();
+                record_unlocked();
             throw;
         }
     }
@@ -51,7 +51,7 @@ public:
     [[nodiscard]] bool should_warn() noexcept {
         const auto since = locked_since_.load();
         return since != Time::min() && Time::clock::now() - since > long_lock &&
-               !told_.exchange(true);
+               !warned_.exchange(true);
     }
 
     static constexpr std::chrono::seconds long_lock{5};
@@ -63,26 +63,26 @@ private:
     // If the admitted caller takes longer than this, another one is admitted.
     static constexpr std::chrono::seconds max_wait{2};
 
-    [[nodiscard]] bool ask() noexcept {
+    [[nodiscard]] bool admit() noexcept {
         auto until = closed_until_.load();
         if (until == Time::min()) return true;
         const auto now = Time::clock::now();
         return until <= now && closed_until_.compare_exchange_strong(until, now + max_wait);
     }
-    void told_locked(Time since) noexcept {
+    void record_locked(Time since) noexcept {
         if (!locked()) locked_since_ = since;
         closed_until_ = Time::clock::now() + pause;
     }
-    void told_free() noexcept {
+    void record_unlocked() noexcept {
         if (closed_until_.load() == Time::min()) return;
         locked_since_ = Time::min();
-        told_ = false;
+        warned_ = false;
         closed_until_ = Time::min();
     }
 
     std::atomic<Time> closed_until_{Time::min()};
     std::atomic<Time> locked_since_{Time::min()};
-    std::atomic<bool> told_{false};
+    std::atomic<bool> warned_{false};
 };
 
 } // namespace rowq::detail::claim

@@ -8,6 +8,8 @@
 #include <rowq/value.hpp>
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -22,7 +24,7 @@ struct NewRow {
     std::int64_t priority = 0;
     std::string headers = "{}";
     Value partition_key = {};
-    // The payload or, in row mode, the members' values in order. Prepared::call() moves from them.
+    // The payload or, in row mode, the members' values in order. bind() moves from them.
     std::span<Value> values = {};
 };
 
@@ -42,8 +44,8 @@ struct ExcludedIds {
 
 // Values for all statement parameters. Callers set only those that their statement uses.
 struct Inputs {
-    Value group = {};
-    std::string queue = {};
+    Value queue = {};
+    std::string subscription_queue = {};
     std::string channel = {};
     Timestamp now = {};
     Timestamp oldest_lease = Timestamp::max(); // the earliest end of the subscription's own leases
@@ -55,7 +57,6 @@ struct Inputs {
     std::string destination = {};
     std::string ids = {};
     std::string tokens = {};
-    std::string key = {};
     Value lock = {};
     std::string locks = {};
     Value version = {};
@@ -65,35 +66,21 @@ struct Inputs {
     std::optional<Timestamp> released_lease = {};
     bool refunds_attempt = true;
     const NewRow* row = nullptr;      // inserts only
-    const Position* behind = nullptr; // the cursor, for statements that resume after a row
+    const Position* cursor = nullptr; // the cursor, for statements that resume after a row
 };
 
-class Prepared {
-public:
-    Prepared() = default;
-    explicit Prepared(sql::Statement statement);
+// Throws `dialect` if a required row value or cursor is missing. The call refers to `statement`.
+[[nodiscard]] db::Call bind(const sql::Statement& statement, const Inputs& inputs);
 
-    [[nodiscard]] bool empty() const noexcept { return statement_.empty(); }
-    [[nodiscard]] const sql::Statement& statement() const noexcept { return statement_; }
-    [[nodiscard]] const db::Query& query() const noexcept;
-    // Binds `inputs`. Throws `dialect` if a required row value or cursor is missing.
-    [[nodiscard]] db::Call call(const Inputs& inputs) const;
-
-    // Makes later calls use the text of `other`, unless its parameters or outputs differ.
-    // statement() keeps the original text. Safe while other threads make or run calls, but only one
-    // thread at a time may replace.
-    void replace_text(const Prepared& other) const;
-
-private:
-    struct Versions;
-
-    sql::Statement statement_;
-    std::shared_ptr<Versions> versions_; // null for an empty statement
-};
+// Executes one call and returns its result.
+using RunCall = std::function<db::Result(const db::Call&)>;
+[[nodiscard]] RunCall run_in(db::Transaction& transaction);
+// Gives each call its own write transaction. `limits` must outlive the result.
+[[nodiscard]] RunCall run_in(db::Database& database, const db::Limits& limits);
 
 // Runs one read-only statement and returns its result.
-[[nodiscard]] db::Result ask(
-    db::Database& database, const Prepared& prepared, const Inputs& inputs);
+[[nodiscard]] db::Result fetch(
+    db::Database& database, const sql::Statement& statement, const Inputs& inputs);
 
 // A decoded result row of a claim, or of any other statement that declares its outputs.
 struct ClaimedRow {
@@ -112,7 +99,15 @@ struct ClaimedRow {
 [[nodiscard]] ClaimedRow read_claimed(
     const sql::Statement& statement, db::Result& result, std::size_t row);
 
-[[nodiscard]] Position place_of(const ClaimedRow& row);
+// Decodes all rows of `result` and appends them to `rows`.
+void append_claimed(
+    std::vector<ClaimedRow>& rows, const sql::Statement& statement, db::Result result);
+
+// Runs a read-only statement that selects jobs, and returns them by id.
+[[nodiscard]] std::map<Id, Content> read_jobs(
+    db::Database& database, const sql::Statement& statement, const Inputs& inputs);
+
+[[nodiscard]] Position position_of(const ClaimedRow& row);
 
 // Returns a result row's cursor. Unlike read_claimed(), does not move values out of `result`.
 [[nodiscard]] Position position_of(

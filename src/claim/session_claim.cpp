@@ -1,5 +1,5 @@
 // Monitors and settles claims that are tied to a database session.
-#include "claim/session.hpp"
+#include "claim/session_claim.hpp"
 
 #include "claim/settle/settlement.hpp"
 
@@ -15,7 +15,7 @@ WatchedSession::WatchedSession(WatchedSession&& other) noexcept
 
 WatchedSession& WatchedSession::operator=(WatchedSession&& other) noexcept {
     if (this == &other) return *this;
-    let_go();
+    unwatch();
     connection_ = std::move(other.connection_);
     monitor_ = other.monitor_;
     watch_ = std::exchange(other.watch_, 0);
@@ -29,17 +29,17 @@ void WatchedSession::watch(std::function<void()> on_end) {
         monitor_->watch_on(watch_, std::move(on_end));
 }
 
-void WatchedSession::let_go() noexcept {
+void WatchedSession::unwatch() noexcept {
     if (watch_ == 0) return;
     monitor_->forget(std::exchange(watch_, 0), !connection_ || connection_->socket() < 0);
 }
 
 void WatchedSession::discard() noexcept {
-    let_go();
+    unwatch();
     connection_.discard();
 }
 
-HeldBySession::HeldBySession(
+SessionClaim::SessionClaim(
     Content&& c, WatchedSession session, const std::function<void(const Id&)>& on_lost)
     : Held(std::move(c)), session_(std::move(session)) {
     session_.watch([shared = signal, id = content.id, report = on_lost] {
@@ -48,12 +48,12 @@ HeldBySession::HeldBySession(
     });
 }
 
-HeldBySession::~HeldBySession() {
+SessionClaim::~SessionClaim() {
     if (lock) session_.discard(); // closing the session releases its advisory lock
 }
 
 // Closes the connection, unless the handler is running a statement or has borrowed the session.
-void HeldBySession::let_go() noexcept {
+void SessionClaim::let_go() noexcept {
     if (transaction) {
         transaction->close();
         if (transaction->busy() || transaction->lent())
@@ -63,7 +63,7 @@ void HeldBySession::let_go() noexcept {
 }
 
 // With row locks, the claim's transaction is already open, so the handler gets a savepoint in it.
-void HeldBySession::open_transaction() {
+void SessionClaim::open_transaction() {
     transaction = std::make_shared<db::OpenTransaction>([this]() -> db::Connection& {
         if (!session_)
             throw Error(ErrorCode::lock_lost, "the connection that held the job's lock was lost");
@@ -75,8 +75,8 @@ void HeldBySession::open_transaction() {
     });
 }
 
-WatchedSession HeldBySession::take(const Queue& queue, Outcome::Kind settlement) {
-    auto session = take(queue);
+WatchedSession SessionClaim::take_session(const Queue& queue, Outcome::Kind settlement) {
+    auto session = take_session(queue);
     if (!wrote()) return session;
     try {
         if (settlement == Outcome::Kind::ack)
@@ -95,9 +95,9 @@ WatchedSession HeldBySession::take(const Queue& queue, Outcome::Kind settlement)
     }
 }
 
-WatchedSession HeldBySession::take(const Queue& queue) {
+WatchedSession SessionClaim::take_session(const Queue& queue) {
     static_cast<void>(wrote()); // waits for any running statement of the handler
-    session_.rest();
+    session_.pause_watch();
     if (!session_ || !session_->usable()) {
         signal->lost = true;
         session_.discard();
@@ -143,9 +143,9 @@ void check_settled(
     };
     check(ran);
     if (!changed_nothing(ran.results)) return;
-    auto looked = session.try_run({look_at(queue, id), {}});
-    check(looked);
-    throw unchanged_error(queue, kind, id, std::move(looked.results));
+    auto inspected = session.try_run({look_at(queue, id), {}});
+    check(inspected);
+    throw unchanged_error(queue, kind, id, std::move(inspected.results));
 }
 
 } // namespace rowq::detail::claim

@@ -1,5 +1,5 @@
 // Binds statement parameters and decodes claimed rows.
-#include "query/prepared.hpp"
+#include "query/bind.hpp"
 
 #include "base/value_conversions.hpp"
 
@@ -7,8 +7,6 @@
 
 #include <algorithm>
 #include <array>
-#include <atomic>
-#include <forward_list>
 #include <limits>
 
 namespace rowq::detail::query {
@@ -31,15 +29,15 @@ Value argument_of_insert(sql::Parameter parameter, const NewRow* row, std::size_
     throw Error(ErrorCode::dialect, "internal error: an insert is missing a column value");
 }
 
-const Position& behind(const Inputs& inputs) {
-    if (inputs.behind != nullptr) return *inputs.behind;
+const Position& cursor(const Inputs& inputs) {
+    if (inputs.cursor != nullptr) return *inputs.cursor;
     throw Error(ErrorCode::dialect, "internal error: a statement is missing its claim cursor");
 }
 
 Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& written) {
     switch (parameter) {
-    case sql::Parameter::group: return inputs.group;
     case sql::Parameter::queue: return inputs.queue;
+    case sql::Parameter::subscription_queue: return inputs.subscription_queue;
     case sql::Parameter::now: return inputs.now;
     case sql::Parameter::suspect_threshold:
         return inputs.suspect_threshold > 0 ? std::int64_t{inputs.suspect_threshold} : Value{};
@@ -59,13 +57,12 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
     case sql::Parameter::destination: return inputs.destination;
     case sql::Parameter::ids: return inputs.ids;
     case sql::Parameter::tokens: return inputs.tokens;
-    case sql::Parameter::key: return inputs.key;
     case sql::Parameter::lock: return inputs.lock;
     case sql::Parameter::locks: return inputs.locks;
     case sql::Parameter::version: return inputs.version;
-    case sql::Parameter::behind_priority: return behind(inputs).priority;
-    case sql::Parameter::behind_retry_after: return behind(inputs).retry_after;
-    case sql::Parameter::behind_id: return to_value(behind(inputs).id);
+    case sql::Parameter::cursor_priority: return cursor(inputs).priority;
+    case sql::Parameter::cursor_retry_after: return cursor(inputs).retry_after;
+    case sql::Parameter::cursor_id: return to_value(cursor(inputs).id);
     case sql::Parameter::partition_keys: return inputs.partition_keys;
     case sql::Parameter::excluded_ids: return inputs.excluded ? inputs.excluded->all : Value{};
     case sql::Parameter::skipped_ids: return inputs.excluded ? inputs.excluded->skipped : Value{};
@@ -111,7 +108,7 @@ void read_output(ClaimedRow& row, sql::Output output, Value& value) {
         if (!std::holds_alternative<Null>(value)) row.lock = std::move(value);
         break;
     case sql::Output::key: row.key = as_text(value).value_or(""); break;
-    case sql::Output::group: row.content.queue = as_text(value).value_or(""); break;
+    case sql::Output::queue: row.content.queue = as_text(value).value_or(""); break;
     case sql::Output::partition_key: row.content.partition_key = as_text(value); break;
     case sql::Output::awaited: row.awaited = as_text(value).value_or(""); break;
     case sql::Output::seen: row.seen = as_integer(value).value_or(0); break;
@@ -123,42 +120,26 @@ void read_output(ClaimedRow& row, sql::Output output, Value& value) {
 
 } // namespace
 
-// Calls in flight point to their text, so every version lives as long as the statement.
-struct Prepared::Versions {
-    std::forward_list<db::Query> all;
-    std::atomic<const db::Query*> current{nullptr};
-};
-
-Prepared::Prepared(sql::Statement statement) : statement_(std::move(statement)) {
-    if (statement_.empty()) return;
-    versions_ = std::make_shared<Versions>();
-    versions_->current = &versions_->all.emplace_front(statement_.text);
-}
-
-const db::Query& Prepared::query() const noexcept {
-    static const db::Query no_query;
-    return versions_ ? *versions_->current : no_query;
-}
-
-void Prepared::replace_text(const Prepared& other) const {
-    if (empty() || other.empty() || other.statement_.parameters != statement_.parameters ||
-        other.statement_.outputs != statement_.outputs)
-        return;
-    auto& all = versions_->all;
-    const auto known = std::ranges::find(all, other.query());
-    versions_->current = known != all.end() ? &*known : &all.emplace_front(other.query());
-}
-
-db::Call Prepared::call(const Inputs& inputs) const {
-    db::Call call{&query(), {}, false, statement_.locks_names};
+db::Call bind(const sql::Statement& statement, const Inputs& inputs) {
+    db::Call call{&statement.query(), {}, false, statement.locks_names};
     std::size_t written = 0;
-    for (const auto parameter : statement_.parameters)
+    for (const auto parameter : statement.parameters)
         call.parameters.push_back(argument(parameter, inputs, written));
     return call;
 }
 
-db::Result ask(db::Database& database, const Prepared& prepared, const Inputs& inputs) {
-    const std::array calls{prepared.call(inputs)};
+RunCall run_in(db::Transaction& transaction) {
+    return [&](const db::Call& call) { return std::move(transaction.run({&call, 1}).front()); };
+}
+
+RunCall run_in(db::Database& database, const db::Limits& limits) {
+    return [&](const db::Call& call) {
+        return std::move(database.write({&call, 1}, limits).front());
+    };
+}
+
+db::Result fetch(db::Database& database, const sql::Statement& statement, const Inputs& inputs) {
+    const std::array calls{bind(statement, inputs)};
     return std::move(database.read(calls).front());
 }
 
@@ -169,17 +150,37 @@ ClaimedRow read_claimed(const sql::Statement& statement, db::Result& result, std
     return claimed;
 }
 
-Position place_of(const ClaimedRow& row) { return {row.priority, row.retry_after, row.content.id}; }
+void append_claimed(
+    std::vector<ClaimedRow>& rows, const sql::Statement& statement, db::Result result) {
+    if (rows.empty()) rows.reserve(result.rows());
+    for (std::size_t i = 0; i < result.rows(); ++i)
+        rows.push_back(read_claimed(statement, result, i));
+}
+
+std::map<Id, Content> read_jobs(
+    db::Database& database, const sql::Statement& statement, const Inputs& inputs) {
+    auto found = fetch(database, statement, inputs);
+    std::map<Id, Content> jobs;
+    for (std::size_t i = 0; i < found.rows(); ++i) {
+        auto content = read_claimed(statement, found, i).content;
+        jobs.emplace(content.id, std::move(content));
+    }
+    return jobs;
+}
+
+Position position_of(const ClaimedRow& row) {
+    return {row.priority, row.retry_after, row.content.id};
+}
 
 Position position_of(const sql::Statement& statement, const db::Result& result, std::size_t row) {
-    Position place;
+    Position position;
     for (std::size_t i = 0; i < statement.outputs.size(); ++i) {
         const Value& value = result.at(row, i);
-        if (statement.outputs[i] == sql::Output::priority) place.priority = value;
-        if (statement.outputs[i] == sql::Output::retry_after) place.retry_after = value;
-        if (statement.outputs[i] == sql::Output::id) place.id = as_id(value).value_or(Id{});
+        if (statement.outputs[i] == sql::Output::priority) position.priority = value;
+        if (statement.outputs[i] == sql::Output::retry_after) position.retry_after = value;
+        if (statement.outputs[i] == sql::Output::id) position.id = as_id(value).value_or(Id{});
     }
-    return place;
+    return position;
 }
 
 } // namespace rowq::detail::query

@@ -1,0 +1,31 @@
+// Subqueries and conditions on FIFO groups. They take no locks. A group's head is its first
+// unfinished row, due or not. See sql/predicates.hpp for the `group` argument.
+#pragma once
+
+#include "sql/predicates.hpp"
+
+namespace rowq::detail::sql {
+
+// The alias of the group that a scan of all groups is examining.
+inline constexpr const char* scanned_group = "rowq_group";
+
+[[nodiscard]] Sql head_id(const TableSql& t, std::string_view group = {});
+[[nodiscard]] Sql has_due_head(const TableSql& t, std::string_view group);
+// The row is the head, and claimable. An expired lease blocks the group too: if the claim could not
+// clear it, it is being renewed.
+[[nodiscard]] Sql is_claimable_head(const TableSql& t, std::string_view group = {});
+
+// No job of the group has such a lease. Empty for row locks, because the transaction that holds a
+// job also holds the group's lock.
+enum class Leases : std::uint8_t { active, active_or_expired };
+[[nodiscard]] Sql group_has_no(const TableSql& t, Leases leases, std::string_view group = {});
+
+// The row is an unfinished job of the group, and its lease has expired.
+[[nodiscard]] Sql has_expired_lease(const TableSql& t, std::string_view group = {});
+
+// A subquery for the first group with unfinished jobs that satisfies `comparison`, such as " > x".
+[[nodiscard]] Sql first_group(const TableSql& t, const Sql& comparison);
+// The recursive term of the CTE rowq_groups, which visits the groups with one index lookup each.
+[[nodiscard]] Sql union_later_groups(const TableSql& t);
+
+} // namespace rowq::detail::sql

@@ -1,0 +1,254 @@
+// MySQL and MariaDB: statements that claim jobs, renew leases and ack in bulk. The placeholder for
+// a list of ids is written "?1...".
+#include "sql/mysql/plan.hpp"
+
+#include "sql/fifo.hpp"
+#include "sql/inspection.hpp"
+#include "sql/mysql/advisory_plan.hpp"
+#include "sql/mysql/catalog.hpp"
+#include "sql/settlement.hpp"
+
+namespace rowq::detail::sql {
+
+namespace { namespace mysql {
+
+// The condition that the FIFO group's lock is held. A subscription to all groups needs none,
+// because its group scan has already locked the group.
+Sql holds_group(const TableSql& t) { return t.table.all_groups() ? "" : "@rowq_group_taken = 1"; }
+
+// The columns of the locking read: the job data and the sort key. Lease claims read the job data
+// later, because large rows can take seconds to read and the locks would block settlements.
+ResultColumns locked_columns(const TableSql& t) {
+    auto columns = t.with_sort_key(
+        t.uses(ClaimStrategy::lease) ? ResultColumns{{t.id, Output::id}} : t.job_columns());
+    if (t.table.has_crash_marker()) columns.push_back(t.crashed_attempt());
+    return columns;
+}
+
+// Returns the table with an index hint for lookups by id. Without the hint, the server may scan a
+// small table in full and wait for every row that other sessions have locked.
+std::string rows_by_id(const TableSql& t) {
+    const CatalogIndex* best = nullptr;
+    for (const auto& index : t.catalog.indexes) {
+        const bool by_id = !index.columns.empty() && index.columns[0] == t.table.column(Role::id);
+        if (by_id && (best == nullptr || index.name == "PRIMARY")) best = &index;
+    }
+    return t.hinted(best);
+}
+
+// Finds due rows without locks, then locks each by id. A locking read in claim order would keep
+// skipped rows locked until the transaction ends on MariaDB, and would lock all candidates on both
+// servers if no index serves the order. The index hint avoids reading and sorting all due rows.
+Statement lock_due_rows(const TableSql& t, const Sql& range = {}) {
+    std::vector<std::string> order; // the subquery's aliases for the sort columns; id is last
+    std::vector<std::string> selected;
+    for (const auto& column : t.sort_columns()) {
+        order.push_back("rowq_" + std::to_string(order.size() + 1));
+        selected.push_back(column.name + " AS " + order.back());
+    }
+    Sql recheck = conjunction({in_queue(t), is_claimable(t)});
+    Sql search = where({range, recheck});
+    if (t.table.fifo()) {
+        search = where({in_queue(t), is_unfinished(t), is_not_skipped(t)}) + " ORDER BY " +
+                 t.claim_order() + " LIMIT 1";
+        recheck =
+            conjunction({recheck, holds_group(t), group_has_no(t, Leases::active_or_expired)});
+    }
+    return t.select(
+        locked_columns(t), "(SELECT " + joined(selected, ", ") + " FROM " +
+                               t.hinted(t.claim_index().index) + search +
+                               ") AS rowq_due STRAIGHT_JOIN " + rows_by_id(t) + " ON " + t.id +
+                               " = " + order.back() + " WHERE " + recheck + " ORDER BY " +
+                               joined(order, ", ") + " LIMIT " + Parameter::limit + skip_locked);
+}
+
+// Compares column by column, because neither server uses an index for a row comparison. Whether the
+// statement exists must not depend on indexes, which can change while the subscription runs.
+std::optional<Statement> lock_after_cursor(const TableSql& t) {
+    if (t.table.fifo() || t.nullable(Role::retry_after) || t.nullable(Role::priority)) return {};
+    Sql after;
+    for (auto order = t.sort_columns(); !order.empty(); order.pop_back()) {
+        const auto& [role, name, cursor] = order.back();
+        const Sql greater = name + " > " + cursor;
+        after = role == Role::id
+                    ? greater
+                    : "(" + greater + " OR " + name + " = " + cursor + " AND " + after + ")";
+    }
+    return lock_due_rows(t, after);
+}
+
+// Returns an expression that tries to lock the FIFO group `rowq_group`. WEIGHT_STRING maps names
+// that are equal under the column's collation to the same lock.
+std::string try_group_lock(const Table& table) {
+    return "GET_LOCK(SHA2(CONCAT('rowq group ', " + mysql_database(table) + ", " +
+           literal("." + lower(table.relation()) + " ") +
+           (table.queue_column() != nullptr ? ", HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' '" : "") +
+           ", HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0)";
+}
+
+// Tries to lock the FIFO group for the transaction, as every claim on the group does. This is a
+// separate statement so that the claim sees what the previous lock holder committed. COALESCE with
+// an arbitrary row gives the name the column's collation. For an empty table, MAX yields NULL.
+Statement lock_group(const TableSql& t) {
+    Sql text = "SELECT MAX(" + try_group_lock(t.table) +
+               ") INTO @rowq_group_taken FROM (SELECT COALESCE(" + Parameter::queue + ", " +
+               t.column(Role::queue) + ") AS rowq_group FROM " + t.name + " LIMIT 1) AS rowq_named";
+    auto statement = t.statement(text);
+    statement.locks_names = true;
+    return statement;
+}
+
+// Clears expired leases. A locked row keeps its lease, so the claim finds nothing: its holder may
+// be stalled in a renewal. LIMIT makes the server select the rows before it updates any.
+Statement clear_expired_leases(const TableSql& t) {
+    return t.statement(
+        "UPDATE (SELECT " + t.id + " AS rowq_id FROM " + t.hinted_if_skewed(t.lease_index()) +
+        where({has_expired_lease(t), holds_group(t)}) + " LIMIT 1000" + skip_locked +
+        ") AS rowq_ended STRAIGHT_JOIN " + rows_by_id(t) + " ON " + t.id + " = rowq_id SET " +
+        t.column(Role::locked_until) + " = NULL");
+}
+
+std::vector<Statement> claim_setup(const TableSql& t) {
+    std::vector<Statement> setup;
+    if (t.table.fifo() && !t.table.all_groups()) setup.push_back(lock_group(t));
+    if (t.table.fifo() && t.uses(ClaimStrategy::lease)) setup.push_back(clear_expired_leases(t));
+    return setup;
+}
+
+// Selects the next page of FIFO groups after Parameter::queue, with one index lookup each. Pages
+// are small because the server reads the whole page before it tries the first group.
+Sql group_page(const TableSql& t) {
+    const std::string group = t.column(Role::queue);
+    Sql rows = group + " AS rowq_group";
+    if (const auto* queue = t.table.queue_column())
+        rows << ", " << t.dialect.quote(*queue) << " AS rowq_queue";
+    const Sql after =
+        "(" + Parameter::queue + " IS NULL OR " + group + " > " + Parameter::queue + ")";
+    rows << " FROM " << t.hinted(t.claim_index().index) << where({after, in_subscription_queue(t)});
+    // Finished rows distort the statistics, and the server then reads each group to its end instead
+    // of skipping to the next. So a page is a limited number of unfinished rows, not of groups.
+    const bool by_rows = t.has(Role::processed_at) && t.claim_index().skips_finished;
+    if (by_rows)
+        rows = "* FROM (SELECT " + rows + " AND " + is_unfinished(t) + " AND " + group +
+               " IS NOT NULL ORDER BY " + group + " LIMIT 200) AS rowq_page";
+    const bool many = t.uses(ClaimStrategy::lease); // a row lock claim takes one group
+    return "(SELECT DISTINCT " + rows + " ORDER BY " + (by_rows ? scanned_group : group) +
+           " LIMIT " + (many ? "100" : "20") + ") AS rowq_groups";
+}
+
+// Like group_has_no(), but reads only the latest lease, the group's last index entry, because a
+// filter would scan every entry. That is not possible if finished rows could be in the way.
+Sql scanned_group_has_no(const TableSql& t, Leases leases) {
+    if (!t.uses(ClaimStrategy::lease) || !t.table.condition().empty() ||
+        (t.has(Role::processed_at) && !t.lease_index().skips_finished))
+        return group_has_no(t, leases, scanned_group);
+    const std::string lease = t.column(Role::locked_until);
+    const Sql latest = "(SELECT " + lease + " FROM " + t.hinted_if_skewed(t.lease_index()) +
+                       where({in_queue(t, scanned_group), is_unfinished(t)}) + " ORDER BY " +
+                       t.column(Role::queue) + " DESC, " + lease + " DESC LIMIT 1)";
+    if (leases == Leases::active_or_expired) return latest + " IS NULL";
+    return "COALESCE(" + latest + " <= " + Parameter::lease_cutoff + ", true)";
+}
+
+// Must be given the same Parameter::queue cursor as the scan that found the groups.
+std::optional<Statement> lock_heads(const TableSql& t) {
+    if (!t.table.all_groups()) return std::nullopt;
+    const Sql claimable = where(
+        {in_queue(t, scanned_group), is_claimable(t),
+         scanned_group_has_no(t, Leases::active_or_expired)});
+    return t.select(
+        locked_columns(t), "(SELECT rowq_group, " + head_id(t, scanned_group) +
+                               " AS rowq_head FROM " + group_page(t) + " WHERE rowq_group IN (" +
+                               Parameter::ids + t.list_suffix(Role::queue) +
+                               "...)) AS rowq_heads STRAIGHT_JOIN " + rows_by_id(t) + " ON " +
+                               t.id + " = rowq_head" + claimable + skip_locked);
+}
+
+GroupScan group_scan(const TableSql& t) {
+    const ResultColumns group{{scanned_group, Output::queue}};
+    const Sql free =
+        conjunction({has_due_head(t, scanned_group), scanned_group_has_no(t, Leases::active)});
+    const Sql locked = "CASE WHEN " + free + " THEN " + try_group_lock(t.table) + " = 1 END";
+    auto page = t.select(
+        group, group_page(t) + where({is_not_dead_letter(t, scanned_group), locked}) + " LIMIT " +
+                   Parameter::limit);
+    page.locks_names = true;
+    return PagedGroupScan{
+        page, t.select(group, group_page(t) + " ORDER BY rowq_group DESC LIMIT 1")};
+}
+
+Sql where_listed(const TableSql& t) {
+    return " WHERE " + t.id + " IN (" + Parameter::ids + t.list_suffix(Role::id) + "...)";
+}
+
+Statement select_tokens(const TableSql& t, const Sql& clauses) {
+    return t.select(
+        {{t.id, Output::id}, {t.column(Role::locked_until), Output::token}},
+        rows_by_id(t) + clauses);
+}
+
+LeasePlan lease_plan(const TableSql& t) {
+    const Sql listed = where_listed(t);
+    const Sql update = "UPDATE " + rows_by_id(t) + " SET ";
+    const Sql expiry = t.column(Role::locked_until) + " = " + Parameter::expiry;
+    const LeasePlan::SelectUpdateRead method{
+        {claim_setup(t), t.statement(update + t.set_lease() + listed)},
+        t.select(t.job_columns(true), rows_by_id(t) + listed + " AND " + expiry),
+        lock_heads(t)};
+    const LeasePlan::LockThenRenew renewal{
+        .lock_rows = select_tokens(t, listed + skip_locked),
+        .update = t.statement(update + expiry + listed),
+        .read_tokens = select_tokens(t, listed)};
+    LeasePlan plan{method, CandidateScan{lock_due_rows(t), lock_after_cursor(t)}, {}, renewal};
+    if (t.table.all_groups()) plan.groups = group_scan(t);
+    return plan;
+}
+
+// The placeholder for a list of (id, token) pairs is written "?1(...)". Only the multi-table DELETE
+// syntax accepts an index hint.
+SettlementPlan::ByList settle_by_list(const TableSql& t) {
+    const Sql held = where_listed(t) + " AND (" + t.id + ", " + t.column(Role::locked_until) +
+                     ") IN (" + Parameter::tokens + t.list_suffix(Role::id) + "(...))";
+    const Sql ack = t.has(Role::processed_at)
+                        ? "UPDATE " + rows_by_id(t) + " SET " + set_processed(t)
+                        : "DELETE " + t.name + " FROM " + rows_by_id(t);
+    return {
+        .ack = {select_tokens(t, held + " FOR UPDATE"), t.statement(ack + held)},
+        .lock_rows = select_tokens(t, where_listed(t) + skip_locked)};
+}
+
+ClaimPlan claim_plan(const TableSql& t, bool row_lock_cursor) {
+    if (t.uses(ClaimStrategy::lease)) return lease_plan(t);
+    if (t.uses(ClaimStrategy::advisory)) return mysql_advisory_plan(t);
+    RowLockPlan plan{{claim_setup(t), lock_due_rows(t)}};
+    if (row_lock_cursor) plan.claim.after_cursor = lock_after_cursor(t);
+    if (t.table.all_groups()) {
+        plan.method = RowLockPlan::GroupThenHead{group_scan(t)};
+    } else if (t.table.locks_separately()) {
+        const Sql row = where({t.id + " = " + Parameter::id, in_queue(t), is_claimable(t)});
+        plan.method =
+            RowLockPlan::FindThenLock{t.select(locked_columns(t), t.name + row + skip_locked)};
+    }
+    return plan;
+}
+
+Sql due_queues(const TableSql& t) {
+    const std::string rows = t.hinted_if_skewed(t.claim_index());
+    if (t.table.named_column().empty())
+        return "SELECT 0 FROM " + rows + where({in_subscription(t), is_claimable(t)}) + " LIMIT 1";
+    const std::string queue = t.dialect.quote(t.table.named_column());
+    return "SELECT DISTINCT FIELD(" + queue + ", " + Parameter::ids + "...) - 1 FROM " + rows +
+           where({queue + " IN (" + Parameter::ids + "...)", is_due(t)});
+}
+
+}} // namespace ::mysql
+
+QueuePlan mysql_plan(const TableSql& t, bool row_lock_cursor) {
+    QueuePlan plan{
+        mysql::claim_plan(t, row_lock_cursor), settlement_plan(t),
+        inspection_plan(t, mysql::due_queues(t))};
+    if (t.uses(ClaimStrategy::lease)) plan.settlement.batching = mysql::settle_by_list(t);
+    return plan;
+}
+
+} // namespace rowq::detail::sql

@@ -1,0 +1,95 @@
+// Enumerates the statements of a plan.
+#include "sql/plan.hpp"
+
+#include <type_traits>
+#include <utility>
+
+namespace rowq::detail::sql {
+
+namespace {
+
+struct StatementList {
+    using Name = std::string_view;
+    std::vector<NamedStatement> all;
+
+    template <class... Parts>
+    void add_all(Name name, const Parts&... parts) {
+        (add(name, parts), ...);
+    }
+
+    void add(Name name, const Statement& statement) { all.push_back({name, &statement}); }
+    void add(Name name, const std::vector<Statement>& steps) {
+        for (const auto& step : steps) add(name, step);
+    }
+    template <class Part>
+    void add(Name name, const std::optional<Part>& part) {
+        if (part) add(name, *part);
+    }
+    template <class... Parts>
+    void add(Name name, const std::variant<Parts...>& choice) {
+        std::visit(
+            [&]<class Part>(const Part& part) {
+                if constexpr (!std::is_empty_v<Part>) this->add(name, part);
+            },
+            choice);
+    }
+
+    void add(Name n, const ClaimQuery& p) { add_all(n, p.setup, p.from_head, p.after_cursor); }
+    void add(Name n, const CandidateScan& p) {
+        add_all(n, p.from_head, p.after_cursor, p.next_priority);
+    }
+    void add(Name n, const RecursiveGroupScan& p) { add_all(n, p.from_first, p.after_group); }
+    void add(Name n, const PagedGroupScan& p) { add_all(n, p.page, p.last_of_page); }
+    void add(Name n, const LeasePlan& p) { add_all(n, p.candidates, p.method, p.groups); }
+    void add(Name n, const LeasePlan::UpdateReturning& p) { add(n, p.claim); }
+    void add(Name n, const LeasePlan::SelectUpdate& p) { add_all(n, p.setup, p.update); }
+    void add(Name n, const LeasePlan::SelectUpdateRead& p) {
+        add_all(n, p.setup, p.update, p.read_jobs, p.lock_heads);
+    }
+    void add(Name n, const LeasePlan::RenewReturning& p) { add(n, p.update); }
+    void add(Name n, const LeasePlan::LockThenRenew& p) {
+        add_all(n, p.lock_rows, p.update, p.read_tokens);
+    }
+    void add(Name n, const RowLockPlan& p) { add_all(n, p.claim, p.method); }
+    void add(Name n, const RowLockPlan::FindThenLock& p) { add(n, p.lock_by_id); }
+    void add(Name n, const RowLockPlan::GroupThenHead& p) { add(n, p.groups); }
+    void add(Name n, const RowLockPlan::GroupWithHead& p) { add_all(n, p.groups, p.check_group); }
+    void add(Name n, const AdvisoryPlan& p) { add_all(n, p.claim, p.method, p.two_steps); }
+    void add(Name n, const AdvisoryPlan::FilterFreeKeys& p) { add(n, p.count_candidates); }
+    void add(Name n, const AdvisoryPlan::TwoSteps& p) { add_all(n, p.lock, p.count_attempt); }
+    void add(Name n, const FileLockPlan& p) {
+        add_all(n, p.candidates, p.groups, p.recheck, p.count_attempts);
+    }
+    void add(Name n, const SettlementPlan::ByList& p) { add_all(n, p.ack, p.lock_rows); }
+};
+
+} // namespace
+
+std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
+    const auto& [claim, settlement, inspection, custom] = plan;
+    StatementList list;
+    list.add("claim", claim);
+    list.add_all("ack", settlement.ack, settlement.batching);
+    list.add("retry", settlement.retry);
+    list.add("retry_after", settlement.retry_after);
+    list.add_all("release", settlement.release, settlement.release_later);
+    list.add("dead letter", settlement.dead_letter);
+    list.add("inspecting a row", inspection.find_row);
+    if (const auto* lease = std::get_if<LeasePlan>(&claim)) list.add("renew", lease->renewal);
+    list.add("polling for due jobs", inspection.due_queues);
+    list.add("finding unfinished jobs", inspection.unfinished);
+    list.add("finding invalid ids", inspection.invalid_ids);
+    if (const auto* keys = std::get_if<AdvisoryPlan>(&claim)) list.add("unlock", keys->unlock);
+    list.add("renew", custom.renew);
+    list.add("fetch", custom.fetch);
+    for (const auto& each : custom.settlements) list.add("a custom settlement", each);
+    return std::move(list.all);
+}
+
+void replace_texts(const QueuePlan& plan, const QueuePlan& regenerated) {
+    const auto from = list_statements(regenerated), to = list_statements(plan);
+    for (std::size_t i = 0; i < from.size(); ++i)
+        to.at(i).statement->replace_text(*from[i].statement);
+}
+
+} // namespace rowq::detail::sql

@@ -1,0 +1,200 @@
+// The statements that a subscription runs, grouped by the algorithm that uses them. A variant
+// selects among algorithms. An optional statement depends on a column or on a subscription option.
+#pragma once
+
+#include "sql/statement.hpp"
+
+#include <array>
+#include <optional>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace rowq::detail::sql {
+
+// A claim that takes one round trip.
+struct ClaimQuery {
+    // Run first, in the same transaction. For a FIFO group they lock the group, so that the claim
+    // sees everything the previous holder committed, and clear expired leases, so that a late
+    // holder cannot renew or settle while the next job runs.
+    std::vector<Statement> setup;
+    Statement from_head;
+    // Absent if a cursor cannot be used, as with FIFO groups or nullable sort columns.
+    std::optional<Statement> after_cursor = {};
+};
+
+// Selects due rows in claim order, with their sort keys, without claiming them.
+struct CandidateScan {
+    Statement from_head;
+    std::optional<Statement> after_cursor = {};
+    // For tables that are read one priority at a time: selects the next priority, or the first if
+    // given NULL.
+    std::optional<Statement> next_priority = {};
+};
+
+// A group scan serves subscriptions to all FIFO groups. It selects up to `limit` groups with a
+// claimable head, in name order. On a server it also locks them for the transaction.
+struct RecursiveGroupScan {
+    Statement from_first;
+    Statement after_group; // starts after Parameter::queue
+};
+struct PagedGroupScan {
+    Statement page; // examines one page of groups after Parameter::queue; NULL: the first page
+    Statement last_of_page;
+};
+using GroupScan = std::variant<RecursiveGroupScan, PagedGroupScan>;
+
+struct LeasePlan {
+    // PostgreSQL. When sent after a group scan, `claim` leases the heads of all groups found.
+    struct UpdateReturning {
+        ClaimQuery claim;
+    };
+    // SQLite: the candidates include the job data, and `update` leases a list of them.
+    struct SelectUpdate {
+        std::vector<Statement> setup; // see ClaimQuery
+        Statement update;
+    };
+    // MySQL: the candidates omit the job data to keep their locks short. It is read after the
+    // commit.
+    struct SelectUpdateRead : SelectUpdate {
+        Statement read_jobs;
+        std::optional<Statement> lock_heads; // with `groups`: the candidates of the listed groups
+    };
+
+    // Renews a list of leases, and returns the id and token of those still held.
+    struct RenewReturning {
+        Statement update;
+    };
+    struct LockThenRenew {
+        Statement lock_rows; // returns ids and tokens; skips rows that are locked elsewhere
+        Statement update;
+        Statement read_tokens;
+    };
+
+    std::variant<UpdateReturning, SelectUpdate, SelectUpdateRead> method;
+    // UpdateReturning needs candidates only to skip unclaimable rows, so not for FIFO groups.
+    std::optional<CandidateScan> candidates;
+    std::optional<GroupScan> groups;
+    std::variant<RenewReturning, LockThenRenew> renewal;
+};
+
+struct RowLockPlan {
+    struct LockDirectly {};
+    // Above READ COMMITTED: `claim` only finds a row, and a second transaction locks it.
+    struct FindThenLock {
+        Statement lock_by_id; // returns the same columns as `claim`, if the row is still due
+    };
+    // All FIFO groups on MySQL: one round trip finds a group, and another runs `claim` on it.
+    struct GroupThenHead {
+        GroupScan groups;
+    };
+    // All FIFO groups on PostgreSQL: `claim` is sent with the scan and reads the group it found.
+    struct GroupWithHead {
+        GroupScan groups;
+        Statement check_group; // like the scan, for Parameter::queue only
+    };
+
+    ClaimQuery claim;
+    std::variant<LockDirectly, FindThenLock, GroupThenHead, GroupWithHead> method = LockDirectly{};
+};
+
+struct AdvisoryPlan {
+    // PostgreSQL: the claim reads candidates lazily, and returns Output::seen and Output::awaited.
+    struct TryEachKey {};
+    // MySQL: the claim reads `limit` candidates with free keys before it tries the first.
+    struct FilterFreeKeys {
+        Statement count_candidates; // selects Output::seen after an empty claim
+    };
+    // Claims with a separate update by id, so that a failure identifies its row.
+    struct TwoSteps {
+        ClaimQuery lock;
+        Statement count_attempt;
+    };
+
+    // Claims the first of `limit` due rows whose key and row are both free. Always returns one row.
+    // A NULL lock means that nothing was free. A lock with a NULL id means that a trigger
+    // suppressed the update, and the caller must release the lock.
+    ClaimQuery claim;
+    std::variant<TryEachKey, FilterFreeKeys> method;
+    Statement unlock;
+    std::optional<TwoSteps> two_steps = {}; // with an attempt column
+};
+
+// The row-lock and advisory strategies on SQLite.
+struct FileLockPlan {
+    CandidateScan candidates;
+    std::optional<GroupScan> groups;
+    Statement recheck; // returns the job data of the listed rows that are still due
+    std::optional<Statement> count_attempts; // advisory strategy with an attempt column
+};
+
+using ClaimPlan = std::variant<LeasePlan, RowLockPlan, AdvisoryPlan, FileLockPlan>;
+
+// The steps of each outcome. They run in one transaction, and each must change exactly one row. An
+// outcome has no steps if releasing the job's lock is enough.
+struct SettlementPlan {
+    using Steps = std::vector<Statement>;
+    Steps ack;
+    Steps retry;
+    Steps retry_after;
+    Steps release;       // returns an unstarted job to the queue and refunds its attempt
+    Steps release_later; // also delays it until `due_at`, if the table can record that
+    Steps dead_letter;
+
+    struct RowByRow {};
+    // Leases on a server.
+    struct ByList {
+        // The first step returns the id and token of each job whose token matched, or one row of
+        // NULLs if all matched.
+        Steps ack;
+        Statement lock_rows; // returns the listed rows that are not locked elsewhere
+    };
+    std::variant<RowByRow, ByList> batching;
+};
+
+struct InspectionPlan {
+    Statement find_row; // selects a row by id, with its lease token if there is one
+    // Given queue names in `ids`, selects the zero-based positions of those that have a due row,
+    // locked or not.
+    Statement due_queues;
+    Statement unfinished; // returns a row if the queue has an unfinished job, due or not
+    // If the id column can hold undecodable values: selects the first few due rows that have one.
+    // Each result row has the total count and a rowid.
+    std::optional<Statement> invalid_ids = {};
+};
+
+// Statements from CustomSql.
+struct CustomStatements {
+    std::array<std::optional<Statement>, 5> settlements; // by Outcome::Kind
+    std::optional<Statement> renew;
+    std::optional<Statement> fetch; // loads job contents separately from the claim
+};
+
+struct QueuePlan {
+    ClaimPlan claim;
+    SettlementPlan settlement;
+    InspectionPlan inspection;
+    CustomStatements custom = {};
+};
+
+struct NamedStatement {
+    std::string_view name; // for error messages
+    const Statement* statement;
+};
+// Lists every statement of the plan in a fixed order, with the custom ones last.
+[[nodiscard]] std::vector<NamedStatement> list_statements(const QueuePlan& plan);
+
+// Switches a plan that is in use to the texts that were generated from a newer catalog.
+void replace_texts(const QueuePlan& plan, const QueuePlan& regenerated);
+
+// Statements that change many rows in small batches to keep locks short. `lock` and `change` run in
+// one transaction per batch, either on a list of ids or once per id.
+struct BulkStatements {
+    Statement find;       // selects the first `limit` matching ids in order, without locks
+    Statement find_after; // like `find`, but starts after Parameter::cursor_id
+    // Locks the rows that still match and that no other session holds, and returns their ids.
+    Statement lock;
+    std::vector<Statement> change; // each must change as many rows as the one before
+};
+
+} // namespace rowq::detail::sql

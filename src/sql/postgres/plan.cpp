@@ -1,0 +1,262 @@
+// PostgreSQL: statements that claim jobs, renew leases and ack in bulk. Aliases start with rowq_ to
+// avoid collisions with the user's table and column names.
+#include "sql/postgres/plan.hpp"
+
+#include "sql/custom_sql.hpp"
+#include "sql/inspection.hpp"
+#include "sql/postgres/due_rows.hpp"
+#include "sql/postgres/fifo.hpp"
+#include "sql/postgres/lists.hpp"
+#include "sql/settlement.hpp"
+
+#include <functional>
+
+namespace rowq::detail::sql {
+
+namespace { namespace postgres {
+
+// A subquery's columns aliased as c0, c1, .., because a column such as the id may appear twice.
+struct Aliased {
+    std::string definitions;
+    std::string names;
+};
+
+template <class Column>
+Aliased aliased(const std::vector<Column>& columns, std::string Column::*expression, char letter) {
+    std::vector<std::string> definitions, names;
+    for (const auto& column : columns) {
+        names.push_back(letter + std::to_string(names.size()));
+        definitions.push_back(column.*expression + " AS " + names.back());
+    }
+    return {joined(definitions, ", "), joined(names, ", ")};
+}
+
+// Casts a list parameter to an array of the column's type.
+Sql typed_list(const TableSql& t, Parameter list, Role role) {
+    return "CAST(" + list + " AS " + postgres_widest_type(t.catalog.find(t.table.column(role))) +
+           "[])";
+}
+
+Sql id_list(const TableSql& t) { return typed_list(t, Parameter::ids, Role::id); }
+
+// Saves the selected row's ctid in a transaction-local setting, for postgres_saved_ctid.
+ResultColumn save_ctid() {
+    return {"set_config('rowq.row', CAST(ctid AS text), true)", Output::version};
+}
+
+// Returns the SELECT of a claim's candidates.
+using SelectDue = Sql (*)(const TableSql&, const Sql& columns, const Sql& locking);
+
+// Builds the variants of a claim by calling `claim` with each source of candidates.
+ClaimQuery claim_query(const TableSql& t, const std::function<Statement(SelectDue)>& claim) {
+    if (t.table.fifo()) return {postgres_fifo_setup(t), claim(postgres_due_heads)};
+    if (t.nullable(Role::priority) || t.table.keyed()) return {{}, claim(postgres_due_rows)};
+    return {{}, claim(postgres_due_rows), claim(postgres_due_rows_after)};
+}
+
+ClaimQuery lock_due_rows(const TableSql& t, const ResultColumns& columns) {
+    return claim_query(t, [&](SelectDue select) {
+        return t.statement(select(t, expressions(columns), skip_locked), outputs(columns));
+    });
+}
+
+RowLockPlan row_lock_plan(const TableSql& t) {
+    auto columns = t.with_sort_key(t.job_columns());
+    if (t.table.locks_separately()) columns.push_back({"CAST(ctid AS text)", Output::version});
+    RowLockPlan plan{lock_due_rows(t, columns)};
+    if (t.table.all_groups()) {
+        plan.method = RowLockPlan::GroupWithHead{postgres_group_scan(t), postgres_check_group(t)};
+    } else if (t.table.locks_separately()) {
+        columns.back() = save_ctid();
+        const Sql row = where(
+            {t.id + " = " + Parameter::id,
+             "ctid = CAST(CAST(" + Parameter::version + " AS text) AS tid)", in_queue(t),
+             is_claimable(t)});
+        plan.method = RowLockPlan::FindThenLock{t.select(columns, t.name + row + skip_locked)};
+    }
+    return plan;
+}
+
+// The due rows are materialised before the update. A plan that ran the subquery once per row would
+// claim more rows than the limit.
+Statement claim_leases(const TableSql& t, SelectDue select) {
+    auto columns = t.with_sort_key(t.job_columns(true, true));
+    std::string selected = t.id + " AS rowq_id";
+    if (t.table.has_crash_marker()) {
+        selected += ", " + t.crashed_attempt().expression + " AS rowq_crashed";
+        columns.push_back({"rowq_crashed", Output::crashed_attempt});
+    }
+    const auto job = aliased(columns, &ResultColumn::expression, 'c');
+    const auto order = aliased(t.sort_columns(), &TableSql::SortColumn::name, 'o');
+    return t.statement(
+        "WITH rowq_due AS MATERIALIZED (" + select(t, selected, skip_locked) +
+            "), rowq_taken AS (UPDATE " + t.name + " SET " + t.set_lease() +
+            " FROM rowq_due WHERE " + t.id + " = rowq_id RETURNING " + job.definitions + ", " +
+            order.definitions + ") SELECT " + job.names + " FROM rowq_taken ORDER BY " +
+            order.names,
+        outputs(columns));
+}
+
+// A table that pairs each listed id with its token, and the condition that joins it with the jobs.
+Sql listed_leases(const TableSql& t) {
+    return "unnest(" + id_list(t) + ", " + typed_list(t, Parameter::tokens, Role::locked_until) +
+           ") AS rowq_asked(rowq_id, rowq_token)";
+}
+
+Sql has_listed_lease(const TableSql& t) {
+    return t.id + " = rowq_id AND " + t.column(Role::locked_until) + Sql(t.dialect.token_equals()) +
+           "rowq_token";
+}
+
+// Skips rows locked by other sessions so that they do not delay the other renewals. Skipped rows
+// are returned with their old token.
+Statement renew(const TableSql& t) {
+    const std::string lease = t.column(Role::locked_until);
+    return t.statement(
+        "WITH rowq_asked AS MATERIALIZED (SELECT * FROM " + listed_leases(t) +
+            "), rowq_free AS MATERIALIZED (SELECT rowq_id FROM " + t.name +
+            " AS rowq_row JOIN rowq_asked ON " + has_listed_lease(t) +
+            " FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE " + t.name + " SET " +
+            lease + " = " + Parameter::expiry + " FROM rowq_free WHERE " + t.id +
+            " = rowq_id RETURNING rowq_id, " + lease +
+            " AS rowq_token) SELECT rowq_id, rowq_token FROM rowq_renewed" +
+            " UNION ALL SELECT rowq_id, rowq_token FROM rowq_asked JOIN " + t.name + " ON " +
+            has_listed_lease(t) + " WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed)",
+        {Output::id, Output::token});
+}
+
+LeasePlan lease_plan(const TableSql& t) {
+    const auto claim = claim_query(t, [&](SelectDue select) { return claim_leases(t, select); });
+    LeasePlan plan{LeasePlan::UpdateReturning{claim}, {}, {}, LeasePlan::RenewReturning{renew(t)}};
+    if (t.table.all_groups()) plan.groups = postgres_group_scan(t);
+    if (!t.table.fifo()) {
+        const auto sort_keys = lock_due_rows(t, t.with_sort_key({{t.id, Output::id}}));
+        plan.candidates = CandidateScan{sort_keys.from_head, sort_keys.after_cursor};
+    }
+    return plan;
+}
+
+SettlementPlan::ByList settle_by_list(const TableSql& t) {
+    const ResultColumns lease{{t.id, Output::id}, {t.column(Role::locked_until), Output::token}};
+    const Sql change = t.has(Role::processed_at)
+                           ? "UPDATE " + t.name + " SET " + set_processed(t) + " FROM "
+                           : "DELETE FROM " + t.name + " USING ";
+    const Sql ack =
+        "WITH rowq_done AS (" + change + listed_leases(t) + " WHERE " + has_listed_lease(t) +
+        " RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) = cardinality(" +
+        id_list(t) +
+        ") AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM rowq_done WHERE NOT (SELECT "
+        "rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is";
+    const Sql listed = t.name + " WHERE " + t.id + " = ANY(" + id_list(t) + ")";
+    return {{t.statement(ack, outputs(lease))}, t.select(lease, listed + skip_locked)};
+}
+
+std::string key_hash(const TableSql& t) { return "hashtextextended(" + t.lock_key() + ", 0)"; }
+
+// A condition that tries the advisory lock and then locks the row. The row's latest version
+// must still be due and have the same key, because the snapshot may predate the commit of the key's
+// previous holder. If the row is unavailable, the advisory lock is released immediately.
+// CASE fixes the evaluation order. IS TRUE makes the planner look the row up by id only.
+Sql try_key(const TableSql& t) {
+    const auto& [lock, unlock] = t.table.key_lock();
+    return "CASE WHEN " +
+           custom_lock(t.dialect, lock, "rowq_lock", "pg_try_advisory_lock(rowq_lock)") +
+           " THEN COALESCE((SELECT true FROM " + t.name + " WHERE " + t.id + " = rowq_id AND (" +
+           conjunction({key_hash(t) + " = rowq_lock", in_queue(t), is_claimable(t)}) +
+           ") IS TRUE FOR UPDATE SKIP LOCKED), " +
+           unlock_in_claim(t.dialect, unlock, "pg_advisory_unlock(rowq_lock)") + ") END";
+}
+
+// Output::awaited: the locks held by this subscription for which the claim skipped jobs.
+Sql awaited_locks(const TableSql& t) {
+    return "(SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,"
+           " rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), " +
+           Parameter::limit + ")) AS rowq_passed WHERE rowq_lock = ANY(CAST(" + Parameter::locks +
+           " AS bigint[])) AND rowq_id <> ALL(" + id_list(t) + "))";
+}
+
+// The advisory claim. It stops at the first row that it can take, and counts the candidates only if
+// it takes none. It commits asynchronously: a server crash releases the lock anyway, and losing the
+// attempt increment is acceptable.
+Statement claim_key(const TableSql& t, SelectDue select, bool counts) {
+    const auto columns = t.with_sort_key(t.job_columns(counts));
+    const auto job = aliased(columns, &ResultColumn::expression, 'c');
+    // UPDATE and FOR UPDATE see the row's latest version. A plain SELECT would see the snapshot.
+    const Sql read = counts ? "UPDATE " + t.name + " SET " + t.set_next_attempt() +
+                                  " FROM rowq_tried WHERE " + t.id + " = rowq_id RETURNING " +
+                                  job.definitions
+                            : "SELECT " + job.definitions + " FROM " + t.name +
+                                  " AS rowq_row JOIN rowq_tried ON rowq_row." + t.id +
+                                  " = rowq_id FOR UPDATE OF rowq_row";
+    auto returned = outputs(columns);
+    returned.insert(returned.begin(), {Output::lock, Output::seen, Output::awaited});
+    return t.statement(
+        "WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (" +
+            select(t, t.id + " AS rowq_id, " + key_hash(t) + " AS rowq_lock", "") +
+            ") AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE " +
+            try_key(t) + " LIMIT 1), rowq_taken AS (" + read +
+            ") SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due)" +
+            " END, " + awaited_locks(t) + ", " + job.names +
+            " FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one"
+            " LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true",
+        std::move(returned));
+}
+
+AdvisoryPlan advisory_plan(const TableSql& t) {
+    const bool counts = t.has(Role::attempt);
+    const auto& custom = t.table.key_lock().unlock;
+    AdvisoryPlan plan{
+        .claim = claim_query(t, [&](SelectDue select) { return claim_key(t, select, counts); }),
+        .method = AdvisoryPlan::TryEachKey{},
+        .unlock = custom.empty() ? t.statement("SELECT pg_advisory_unlock(" + Parameter::lock + ")")
+                                 : custom_unlock(t.dialect, custom, "bigint")};
+    if (counts)
+        plan.two_steps = AdvisoryPlan::TwoSteps{
+            {{}, claim_key(t, postgres_due_rows, false)},
+            update_claimed_row(t, {t.set_next_attempt()})};
+    return plan;
+}
+
+ClaimPlan claim_plan(const TableSql& t) {
+    if (t.uses(ClaimStrategy::lease)) return lease_plan(t);
+    if (t.uses(ClaimStrategy::advisory)) return advisory_plan(t);
+    return row_lock_plan(t);
+}
+
+// If the move would lose data, the statement fails, which rolls back the delete. Plain SQL cannot
+// raise an error, so the statement casts the error message to integer.
+Statement move_to_dead_letter_table(const TableSql& t) {
+    const auto moved = moved_columns(t);
+    const std::string destination = t.dialect.quote_table(t.dead_letter);
+    return t.statement(
+        "WITH rowq_gone AS (DELETE FROM " + t.name + where_claimed_row(t) + " RETURNING " +
+        moved.names + "), rowq_moved AS (INSERT INTO " + destination + " (" + moved.names +
+        ") OVERRIDING SYSTEM VALUE SELECT " + moved.values +
+        " FROM rowq_gone RETURNING 1) SELECT CASE WHEN NOT " + moved.unchanged +
+        " THEN CAST(concat('rowq: ', " + literal(t.name) +
+        ", ' changed its columns during the move') AS integer)"
+        " WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', " +
+        literal(destination) +
+        ", ' did not store the moved row; check its triggers and rules') AS integer) END"
+        " FROM rowq_gone");
+}
+
+}} // namespace ::postgres
+
+QueuePlan postgres_plan(const TableSql& t) {
+    const Sql queues = "SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST(" +
+                       Parameter::ids + " AS " +
+                       postgres_widest_type(t.catalog.find(t.table.named_column())) +
+                       "[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)";
+    ResultColumns row_columns;
+    if (t.table.locks_separately()) row_columns.push_back(postgres::save_ctid());
+    QueuePlan plan{
+        postgres::claim_plan(t), settlement_plan(t),
+        inspection_plan(t, select_due_queues(t, queues), row_columns)};
+    if (t.uses(ClaimStrategy::lease)) plan.settlement.batching = postgres::settle_by_list(t);
+    if (!t.dead_letter.empty() && !t.table.moves_dead_letters_to_queue())
+        plan.settlement.dead_letter = {postgres::move_to_dead_letter_table(t)};
+    return plan;
+}
+
+} // namespace rowq::detail::sql

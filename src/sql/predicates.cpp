@@ -1,0 +1,103 @@
+// The conditions that all dialects share.
+#include "sql/predicates.hpp"
+
+namespace rowq::detail::sql {
+
+namespace {
+
+// COALESCE accepts NULL as the empty list, and keeps planners from choosing an index by the list.
+Sql not_in_list(const Sql& value, ListSyntax words, const Sql& list) {
+    return "COALESCE(" + value + words.before + list + words.after + ", true)";
+}
+
+Sql id_not_in(const TableSql& t, Parameter list) {
+    return not_in_list(t.id, t.dialect.id_not_listed(), list + t.list_suffix(Role::id));
+}
+
+Sql queue_value(std::string_view group) {
+    return group.empty() ? Sql(Parameter::queue) : Sql(group);
+}
+
+Sql queue_matches(const TableSql& t, const Sql& comparison) {
+    if (!t.has(Role::queue)) return {};
+    return conjunction({in_subscription_queue(t), t.column(Role::queue) + comparison});
+}
+
+Sql has_due_time(const TableSql& t, DueTime time) {
+    if (!t.has(Role::retry_after) || time == DueTime::any) return {};
+    const std::string column = t.column(Role::retry_after);
+    if (time == DueTime::null) return column + " IS NULL";
+    Sql past = column + " <= " + Parameter::now;
+    if (time == DueTime::past || !t.nullable(Role::retry_after)) return past;
+    return "(" + column + " IS NULL OR " + past + ")";
+}
+
+} // namespace
+
+Sql in_queue(const TableSql& t, std::string_view group) {
+    return queue_matches(t, " = " + queue_value(group));
+}
+
+Sql in_subscription_queue(const TableSql& t) {
+    const auto* queue = t.table.queue_column();
+    return queue == nullptr ? Sql()
+                            : t.dialect.quote(*queue) + " = " + Parameter::subscription_queue;
+}
+
+Sql in_subscription(const TableSql& t) {
+    if (!t.table.all_groups()) return in_queue(t);
+    const Sql alive = is_not_dead_letter(t, t.column(Role::queue));
+    return alive.empty() ? queue_matches(t, " IS NOT NULL") : alive;
+}
+
+Sql is_not_dead_letter(const TableSql& t, const Sql& group) {
+    if (t.dead_letter.empty() || t.table.ordered_by_key()) return {};
+    return group + " <> " + Parameter::destination;
+}
+
+// If an expression names the FIFO group, the order starts with the group column. Otherwise MySQL
+// would sort all rows of the group.
+OrderedScan ordered_scan(const TableSql& t, std::string_view group) {
+    const auto* index = t.claim_index().index;
+    const bool as_range = t.dialect.index_features().prefers_primary_key && t.has(Role::queue) &&
+                          t.sort_columns().size() == 1 && index != nullptr &&
+                          !index->predicate.empty();
+    const Sql value = queue_value(group);
+    const std::string prefix = as_range || !group.empty() ? t.column(Role::queue) + ", " : "";
+    return {
+        queue_matches(t, as_range ? " BETWEEN " + value + " AND " + value : " = " + value),
+        " ORDER BY " + prefix + t.claim_order()};
+}
+
+Sql is_unfinished(const TableSql& t) {
+    const auto& custom = t.table.condition();
+    return conjunction(
+        {t.has(Role::processed_at) ? t.column(Role::processed_at) + " IS NULL" : "",
+         custom.empty() ? "" : "(" + custom + ")"});
+}
+
+Sql has_no_active_lease(const TableSql& t) {
+    if (!t.has(Role::locked_until)) return {};
+    const std::string lease = t.column(Role::locked_until);
+    return "(" + lease + " IS NULL OR " + lease + " <= " + Parameter::lease_cutoff + ")";
+}
+
+Sql is_not_skipped(const TableSql& t) {
+    return t.has(Role::retry_after) ? Sql() : id_not_in(t, Parameter::skipped_ids);
+}
+
+Sql is_due(const TableSql& t, DueTime time, const Sql& extra) {
+    return conjunction(
+        {has_due_time(t, time), is_unfinished(t), has_no_active_lease(t), extra,
+         id_not_in(t, Parameter::excluded_ids)});
+}
+
+Sql is_claimable(const TableSql& t, DueTime time, const Sql& extra) {
+    if (!t.table.keyed()) return is_due(t, time, extra);
+    const std::string key = t.as_text(t.column(Role::partition_key));
+    return conjunction(
+        {not_in_list(key, t.dialect.not_listed(), Parameter::partition_keys),
+         is_due(t, time, extra)});
+}
+
+} // namespace rowq::detail::sql

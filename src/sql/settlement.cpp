@@ -1,0 +1,94 @@
+// The settlement statements that all dialects share.
+#include "sql/settlement.hpp"
+
+namespace rowq::detail::sql {
+
+namespace {
+
+Sql clear_lease(const TableSql& t) {
+    return t.uses(ClaimStrategy::lease) ? t.column(Role::locked_until) + " = NULL" : "";
+}
+
+SettlementPlan::Steps update_steps(const TableSql& t, const std::vector<Sql>& assignments) {
+    if (separated(assignments, "").empty()) return {};
+    return {update_claimed_row(t, assignments)};
+}
+
+} // namespace
+
+Sql where_claimed_row(const TableSql& t) {
+    Sql text = " WHERE " + t.id + " = " + Parameter::id;
+    if (t.uses(ClaimStrategy::lease))
+        text << " AND " << t.column(Role::locked_until) << t.dialect.token_equals()
+             << Parameter::token;
+    if (t.table.locks_separately()) text << t.dialect.locked_row_condition();
+    return text;
+}
+
+Statement update_claimed_row(const TableSql& t, const std::vector<Sql>& assignments) {
+    return t.statement(
+        "UPDATE " + t.name + " SET " + separated(assignments, ", ") + where_claimed_row(t));
+}
+
+Sql set_processed(const TableSql& t) {
+    return separated({t.column(Role::processed_at) + " = " + Parameter::now, clear_lease(t)}, ", ");
+}
+
+MovedColumns moved_columns(const TableSql& t) {
+    std::vector<std::string> names, values;
+    for (const auto& column : t.catalog.columns) {
+        if (column.computed) continue;
+        const auto is = [&](Role role) {
+            return t.has(role) && t.table.column(role) == column.name;
+        };
+        names.push_back(t.dialect.quote(column.name));
+        values.push_back(is(Role::locked_until) ? "NULL" : names.back());
+        if (is(Role::attempt) && t.uses(ClaimStrategy::row_lock)) values.back() = t.next_attempt();
+    }
+    return {
+        joined(names, ", "), joined(values, ", "),
+        "(SELECT count(*) FROM (" + t.dialect.catalog_columns(t.table).text() +
+            ") AS rowq_columns) = " + std::to_string(t.catalog.columns.size())};
+}
+
+// With row locks, the settlement counts the attempt. With other strategies the claim has done so,
+// and a release refunds it.
+SettlementPlan settlement_plan(const TableSql& t) {
+    const auto set = [&](Role role, const Sql& value) {
+        return t.has(role) ? t.column(role) + " = " + value : Sql();
+    };
+    const bool counts = t.has(Role::attempt) && t.uses(ClaimStrategy::row_lock);
+    const bool refunds = t.has(Role::attempt) && !counts;
+    const auto refund = [&](const Sql& amount) {
+        return refunds ? set(Role::attempt, t.column(Role::attempt) + " - " + amount) : Sql();
+    };
+    const Sql end_attempt = counts ? t.set_next_attempt() : clear_lease(t);
+    const Sql delay = set(Role::retry_after, Parameter::due_at);
+    const Statement remove = t.statement("DELETE FROM " + t.name + where_claimed_row(t));
+
+    SettlementPlan plan;
+    plan.ack = {t.has(Role::processed_at) ? update_claimed_row(t, {set_processed(t)}) : remove};
+    plan.retry = update_steps(t, {end_attempt});
+    plan.retry_after = update_steps(t, {delay, end_attempt});
+    plan.release = update_steps(
+        t, {set(Role::locked_until, Parameter::released_lease),
+            refund("COALESCE(" + Parameter::attempt_refund + ", 1)")});
+    plan.release_later = refunds && t.has(Role::retry_after)
+                             ? update_steps(t, {delay, refund("1"), clear_lease(t)})
+                             : plan.release;
+    if (t.dead_letter.empty()) return plan;
+    if (t.table.moves_dead_letters_to_queue()) {
+        const auto* queue = t.table.queue_column();
+        const auto column = queue != nullptr ? t.dialect.quote(*queue) : t.column(Role::queue);
+        plan.dead_letter = update_steps(t, {column + " = " + Parameter::destination, end_attempt});
+    } else {
+        const auto moved = moved_columns(t);
+        const Sql copy = "INSERT INTO " + t.dialect.quote_table(t.dead_letter) + " (" +
+                         moved.names + ") SELECT " + moved.values + " FROM " + t.name +
+                         where_claimed_row(t) + " AND " + moved.unchanged;
+        plan.dead_letter = {t.statement(copy), remove};
+    }
+    return plan;
+}
+
+} // namespace rowq::detail::sql

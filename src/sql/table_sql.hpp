@@ -1,0 +1,80 @@
+// A table's names, column expressions and result columns in one dialect.
+#pragma once
+
+#include "sql/text.hpp"
+
+namespace rowq::detail::sql {
+
+inline constexpr const char* skip_locked = " FOR UPDATE SKIP LOCKED";
+
+// The input of every function that generates SQL for a table, by convention named `t`.
+struct TableSql {
+    static const Catalog& no_catalog();
+
+    const Dialect& dialect;
+    const Table& table;
+    const Catalog& catalog = no_catalog();
+    std::string_view dead_letter = {}; // see Dialect::plan()
+    std::string valid_id = {}; // a condition that excludes rows with undecodable ids, or empty
+    std::string name = dialect.quote_table(table.name());
+    std::string id = dialect.quote(table.column(Role::id));
+
+    [[nodiscard]] bool has(Role role) const noexcept { return table.has(role); }
+    [[nodiscard]] bool uses(ClaimStrategy strategy) const { return table.strategy() == strategy; }
+    [[nodiscard]] std::string column(Role role) const { return dialect.quote(table.column(role)); }
+    // False if the table has no such column.
+    [[nodiscard]] bool nullable(Role role) const;
+    // Dialect::list_suffix() for the column.
+    [[nodiscard]] std::string_view list_suffix(Role role) const;
+    [[nodiscard]] std::string as_text(const std::string& expression) const;
+
+    [[nodiscard]] IndexChoice claim_index() const {
+        return choose_claim_index(dialect, table, catalog);
+    }
+    [[nodiscard]] IndexChoice lease_index() const {
+        return choose_lease_index(dialect, table, catalog);
+    }
+    // The table with an index hint, where the dialect uses hints and the index exists.
+    [[nodiscard]] std::string hinted(const CatalogIndex* index) const;
+    // Like hinted(), but only for tables that keep finished rows, whose statistics mislead the
+    // planner.
+    [[nodiscard]] std::string hinted_if_skewed(const IndexChoice& choice) const;
+    // True if scans read one priority at a time, to avoid the delayed rows between priorities.
+    [[nodiscard]] bool scans_by_priority() const;
+
+    struct SortColumn {
+        Role role;
+        std::string name;
+        Parameter cursor;
+    };
+    // The sort columns of the claim order that the table has: priority, retry_after, id.
+    [[nodiscard]] std::vector<SortColumn> sort_columns() const;
+    [[nodiscard]] std::string claim_order() const;
+
+    // An expression for attempt + 1. Treats NULL as 1 and saturates at the 32-bit maximum.
+    [[nodiscard]] std::string next_attempt() const;
+    [[nodiscard]] std::string set_next_attempt() const;
+    // The SET list of a lease claim: counts the attempt and writes the expiry.
+    [[nodiscard]] Sql set_lease() const;
+    // The rendered lock key, as a text expression; NULL renders as empty text.
+    [[nodiscard]] std::string lock_key() const;
+
+    // The columns that a claim returns: id, attempt, token if asked for, headers, group or
+    // partition key, then the payload or data columns. If the attempt was already `counted`, the
+    // result subtracts it again.
+    [[nodiscard]] ResultColumns job_columns(bool counted = false, bool with_token = false) const;
+    // Adds the sort columns other than the id, so that a later claim can resume after the row.
+    [[nodiscard]] ResultColumns with_sort_key(ResultColumns columns) const;
+    [[nodiscard]] ResultColumn crashed_attempt() const;
+    // The result column that identifies a row's FIFO group, for claims across all groups.
+    [[nodiscard]] ResultColumn group_column() const;
+
+    [[nodiscard]] Statement statement(const Sql& text, std::vector<Output> returned = {}) const {
+        return text.build(dialect, std::move(returned));
+    }
+    [[nodiscard]] Statement select(const ResultColumns& columns, const Sql& from) const {
+        return statement("SELECT " + expressions(columns) + " FROM " + from, outputs(columns));
+    }
+};
+
+} // namespace rowq::detail::sql

@@ -60,7 +60,7 @@ public:
         std::string table = {};        ///< as written in the table description
         std::optional<Id> row = {};    ///< the id of the job being settled
         /// The five-character SQLSTATE, or SQLite's numeric result code.
-        std::string sqlstate;
+        std::string sqlstate = {};
         std::string server_text = {};         ///< the server's original message
         bool retryable = false;               ///< the same statement may succeed if sent again
         bool connection_lost = false;         ///< see Error::connection_lost()

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <random>
 
 namespace rowq::detail {
 
@@ -20,5 +21,11 @@ struct Backoff {
         return full - std::chrono::duration_cast<std::chrono::microseconds>(full * (jitter / 2));
     }
 };
+
+// A random `jitter` for Backoff::delay(), for code that has no injected source of randomness.
+[[nodiscard]] inline double random_jitter() {
+    thread_local std::minstd_rand random(std::random_device{}());
+    return std::uniform_real_distribution<double>()(random);
+}
 
 } // namespace rowq::detail

@@ -5,7 +5,6 @@
 #include <array>
 #include <charconv>
 #include <cmath>
-#include <cstring>
 #include <string>
 #include <utility>
 
@@ -156,19 +155,10 @@ std::string shortest(double number) {
     return {text.data(), end};
 }
 
-template <class Number>
-std::optional<Number> whole(std::string_view text) {
-    Number number{};
-    const char* const end = text.data() + text.size();
-    const auto [stop, error] = std::from_chars(text.data(), end, number);
-    if (error != std::errc{} || stop != end) return std::nullopt;
-    return number;
-}
-
 // Parses a double, but rejects text with more precision than the double preserves (15 to 17
 // digits).
 std::optional<double> exact_double(std::string_view text) {
-    const std::optional<double> number = whole<double>(text);
+    const std::optional<double> number = parse_number<double>(text);
     if (!number || !std::isfinite(*number)) return number;
     if (decimal(text) != decimal(shortest(*number))) return std::nullopt;
     return number;
@@ -233,7 +223,8 @@ std::optional<Timestamp> as_timestamp(const Value& value) {
 std::optional<std::int64_t> as_integer(const Value& value) {
     if (const auto* number = std::get_if<std::int64_t>(&value)) return *number;
     if (const auto* number = std::get_if<double>(&value)) return exact_integer(*number);
-    if (const auto* text = std::get_if<std::string>(&value)) return whole<std::int64_t>(*text);
+    if (const auto* text = std::get_if<std::string>(&value))
+        return parse_number<std::int64_t>(*text);
     if (const auto* flag = std::get_if<bool>(&value)) return *flag ? 1 : 0;
     return std::nullopt;
 }
@@ -263,9 +254,7 @@ std::optional<std::string> as_text(const Value& value) {
     if (const auto* instant = std::get_if<Timestamp>(&value)) return format_timestamp(*instant);
     const auto* bytes = std::get_if<Bytes>(&value);
     if (bytes == nullptr) return std::nullopt;
-    std::string text(bytes->size(), '\0');
-    if (!bytes->empty()) std::memcpy(text.data(), bytes->data(), bytes->size());
-    return text;
+    return std::string(as_chars(*bytes));
 }
 
 std::optional<Id> as_id(const Value& value) {

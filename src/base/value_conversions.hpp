@@ -4,6 +4,7 @@
 #include <rowq/value.hpp>
 
 #include <array>
+#include <charconv>
 #include <cstddef>
 #include <optional>
 #include <string>
@@ -20,6 +21,24 @@ using TimestampText = std::array<char, 26>;
 // Parses the TimestampText format. The only variations accepted are 'T' for the space, fewer or no
 // fractional digits, and a trailing Z or offset (+00, +02:00).
 [[nodiscard]] std::optional<Timestamp> parse_timestamp(std::string_view text);
+
+// Returns empty unless the whole text is a number that the type can hold.
+template <class Number>
+[[nodiscard]] std::optional<Number> parse_number(std::string_view text) {
+    Number number{};
+    const char* const end = text.data() + text.size();
+    const auto [stop, error] = std::from_chars(text.data(), end, number);
+    if (error != std::errc{} || stop != end) return std::nullopt;
+    return number;
+}
+
+[[nodiscard]] inline std::string_view as_chars(const Bytes& bytes) noexcept {
+    return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
+}
+[[nodiscard]] inline Bytes copy_bytes(std::string_view content) {
+    const auto* const first = reinterpret_cast<const std::byte*>(content.data());
+    return {first, first + content.size()};
+}
 
 // The approximate memory use of a value, in bytes.
 [[nodiscard]] std::size_t size_of(const Value& value) noexcept;

@@ -78,7 +78,4 @@ struct Result {
 // One Result per Call, in call order.
 using Results = SmallVector<Result, 2>;
 
-// Throws `database` unless a statement with `expected` parameters was given that many values.
-void check_parameter_count(std::size_t expected, std::size_t given);
-
 } // namespace rowq::detail::db

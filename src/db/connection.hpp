@@ -2,6 +2,7 @@
 #pragma once
 
 #include "db/call.hpp"
+#include "db/errors.hpp"
 
 #include <rowq/detail/tx_state.hpp>
 #include <rowq/error.hpp>
@@ -79,16 +80,6 @@ public:
     virtual Results run(std::span<const Call> calls, Frame frame = {}) = 0;
 };
 
-// The error for a handler that ended its transaction itself.
-[[nodiscard]] Error transaction_ended_error();
-// The error for a handler that runs more statements after push() dropped one of its temporary
-// tables.
-[[nodiscard]] Error shadowed_table_error();
-
-// Throws if a call marked `completes_move` affected a different number of rows than the preceding
-// call.
-void check_moves(std::span<const Call> calls, const Results& results);
-
 // A database session. Sends all calls of a run in one round trip if the protocol allows it (on
 // PostgreSQL, as one pipeline with one sync). Statements are prepared on first use. If a response
 // takes longer than Options::statement_timeout, the session is closed and the error has
@@ -108,11 +99,16 @@ public:
     Results run(std::span<const Call> calls, Frame frame = {}) override = 0;
 
     // Like run(), but returns the error instead of throwing it.
-    [[nodiscard]] Ran try_run(const Run& one);
+    [[nodiscard]] Ran try_run(const Run& one) {
+        return ran([&] { return run(one.calls, one.frame); });
+    }
 
     // Executes two runs, pipelined into one round trip if the protocol allows it. Each behaves as
     // in run(). If the first leaves its transaction aborted, the second fails too.
-    [[nodiscard]] virtual std::pair<Ran, Ran> run_both(const Run& first, const Run& second);
+    [[nodiscard]] virtual std::pair<Ran, Ran> run_both(const Run& first, const Run& second) {
+        auto before = try_run(first);
+        return {std::move(before), try_run(second)};
+    }
 
     // Rolls back an open transaction. If that fails, closes the session, which has the same effect.
     virtual void rollback() noexcept = 0;

@@ -98,10 +98,10 @@ public:
 
     // The pool, for callers that need a dedicated connection. Null on SQLite, whose connections
     // cannot hold row or advisory locks.
-    [[nodiscard]] virtual Pool* pool() noexcept = 0;
+    [[nodiscard]] virtual Pool* pool() noexcept { return nullptr; }
 
     // Opens a connection outside the pool. Throws `connect`. Returns null on SQLite.
-    [[nodiscard]] virtual std::unique_ptr<Connection> connect_unpooled() = 0;
+    [[nodiscard]] virtual std::unique_ptr<Connection> connect_unpooled() { return nullptr; }
 
     // Starts watching for external commits. Returns null if the database uses LISTEN instead or
     // cannot be watched at all. Throws `listen` if the watch cannot be set up.
@@ -112,7 +112,7 @@ public:
     [[nodiscard]] virtual std::unique_ptr<UserSession> borrow(void* handle) = 0;
 
     // SQLite's substitute for row and advisory locks. Null on other databases.
-    [[nodiscard]] virtual FileLocks* file_locks() noexcept = 0;
+    [[nodiscard]] virtual FileLocks* file_locks() noexcept { return nullptr; }
 
     // Reduces the page cache of an embedded database, for a process that only appends rows.
     virtual void shrink_cache() {}

@@ -1,9 +1,9 @@
-// Waiting on a socket with a timeout.
+// Timeouts, and waiting on a socket until a timeout or shutdown.
 #pragma once
 
-#include "db/cutoff.hpp"
-
 #include <poll.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -11,6 +11,36 @@
 #include <chrono>
 
 namespace rowq::detail::db {
+
+// Caps timeouts, so that adding one to the current time cannot overflow.
+inline constexpr std::chrono::milliseconds max_timeout = std::chrono::hours(24 * 365);
+
+// Ends all waits for the server at the shutdown deadline.
+// A timer that waiting threads poll together with their socket, so it can be set while they wait.
+// If the timer could not be created (out of file descriptors), only each wait's own timeout
+// applies. Thread safe.
+class Cutoff {
+public:
+    Cutoff() noexcept : timer_(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)) {}
+    ~Cutoff() {
+        if (timer_ >= 0) close(timer_);
+    }
+    Cutoff(const Cutoff&) = delete;
+    Cutoff& operator=(const Cutoff&) = delete;
+
+    void set(std::chrono::steady_clock::time_point at) const noexcept {
+        const auto nanoseconds = std::chrono::nanoseconds(at.time_since_epoch()).count();
+        const itimerspec alarm{{}, {nanoseconds / std::nano::den, nanoseconds % std::nano::den}};
+        timerfd_settime(timer_, TFD_TIMER_ABSTIME, &alarm, nullptr);
+    }
+
+    // Becomes readable at the deadline and stays so; do not read from it. Negative if there is no
+    // timer, which poll() ignores.
+    [[nodiscard]] int descriptor() const noexcept { return timer_; }
+
+private:
+    int timer_;
+};
 
 // Ends a wait at the time `at` or when the shared Cutoff fires, whichever comes first.
 struct Deadline {
@@ -28,9 +58,8 @@ struct Deadline {
 
 [[nodiscard]] inline Deadline deadline_after(
     std::chrono::milliseconds limit, const Cutoff& cutoff) {
-    constexpr std::chrono::milliseconds longest = std::chrono::hours(24 * 365);
     const auto now = std::chrono::steady_clock::now();
-    return {now + std::min(limit, longest), cutoff.descriptor(), now};
+    return {now + std::min(limit, max_timeout), cutoff.descriptor(), now};
 }
 
 // Returns the socket's poll events, 0 if the deadline passed first, or POLLHUP if poll() fails.

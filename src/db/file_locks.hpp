@@ -2,26 +2,28 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 
 namespace rowq::detail::db {
 
-class FileLocks;
+class OfdFileLocks;
+
+struct ReleaseFileLock {
+    std::uint64_t number = 0;
+    void operator()(OfdFileLocks* locks) const noexcept;
+};
 
 // Owns the lock on one number. Released by the destructor, or by the kernel if the process dies.
 class FileLock {
 public:
     FileLock() = default;
-    FileLock(FileLocks& holds, std::uint64_t number) noexcept : holds_(&holds), number_(number) {}
-    FileLock(FileLock&& other) noexcept;
-    FileLock& operator=(FileLock&& other) noexcept;
-    ~FileLock();
-    void release() noexcept;
-    [[nodiscard]] explicit operator bool() const noexcept { return holds_ != nullptr; }
+    FileLock(OfdFileLocks& locks, std::uint64_t number) noexcept : locks_(&locks, {number}) {}
+    void release() noexcept { locks_.reset(); }
+    [[nodiscard]] explicit operator bool() const noexcept { return locks_ != nullptr; }
 
 private:
-    FileLocks* holds_ = nullptr;
-    std::uint64_t number_ = 0;
+    std::unique_ptr<OfdFileLocks, ReleaseFileLock> locks_;
 };
 
 // Exclusive locks identified by 63-bit numbers. A set excludes other threads; a one-byte open file
@@ -35,10 +37,6 @@ public:
     // Returns empty, without waiting, if the number is already locked. The top bit is ignored.
     // Throws `database` if the lock file is unusable.
     [[nodiscard]] virtual std::optional<FileLock> try_lock(std::uint64_t number) = 0;
-
-private:
-    friend class FileLock;
-    virtual void release(std::uint64_t number) noexcept = 0;
 };
 
 } // namespace rowq::detail::db

@@ -33,11 +33,9 @@ struct flock range(short type, std::uint64_t byte) noexcept {
     return lock;
 }
 
-std::string reason(int error) { return std::generic_category().message(error); }
-
 [[noreturn]] void fail(std::string_view text, int error = 0) {
     Error::Details details;
-    if (error != 0) details.server_text = reason(error);
+    if (error != 0) details.server_text = std::generic_category().message(error);
     throw Error(ErrorCode::database, text, std::move(details));
 }
 
@@ -93,10 +91,10 @@ std::optional<FileLock> OfdFileLocks::try_lock(std::uint64_t number) {
     return std::nullopt;
 }
 
-void OfdFileLocks::release(std::uint64_t number) noexcept {
+void ReleaseFileLock::operator()(OfdFileLocks* locks) const noexcept {
     const std::uint64_t byte = byte_of(number);
-    const std::lock_guard lock(mutex_);
-    if (held_.erase(byte) > 0) unlock_byte(byte);
+    const std::lock_guard lock(locks->mutex_);
+    if (locks->held_.erase(byte) > 0) locks->unlock_byte(byte);
 }
 
 void OfdFileLocks::open_folder() {

@@ -36,7 +36,7 @@ public:
     [[nodiscard]] std::optional<FileLock> try_lock(std::uint64_t number) override;
 
 private:
-    void release(std::uint64_t number) noexcept override;
+    friend ReleaseFileLock;
     struct File {
         int descriptor = -1; // opened on first use
         std::string path = {};

@@ -1,20 +1,11 @@
 // Selects the driver for a connection URL.
 #include "db/database.hpp"
+#include "db/drivers.hpp"
 #include "db/url.hpp"
 
 #include <rowq/error.hpp>
 
 #include <fmt/format.h>
-
-#if ROWQ_WITH_POSTGRES
-#include "db/postgres/driver.hpp"
-#endif
-#if ROWQ_WITH_MYSQL
-#include "db/mysql/driver.hpp"
-#endif
-#if ROWQ_WITH_SQLITE
-#include "db/sqlite/driver.hpp"
-#endif
 
 namespace rowq::detail::db {
 
@@ -29,33 +20,6 @@ namespace {
             database, library, package));
 }
 
-std::unique_ptr<Database> postgres(
-    [[maybe_unused]] std::string_view url, [[maybe_unused]] const Options& options) {
-#if ROWQ_WITH_POSTGRES
-    return open_postgres(url, options);
-#else
-    not_built("PostgreSQL", "libpq", "libpq-dev");
-#endif
-}
-
-std::unique_ptr<Database> mysql(
-    [[maybe_unused]] std::string_view url, [[maybe_unused]] const Options& options) {
-#if ROWQ_WITH_MYSQL
-    return open_mysql(url, options);
-#else
-    not_built("MySQL and MariaDB", "MariaDB Connector/C", "libmariadb-dev");
-#endif
-}
-
-std::unique_ptr<Database> sqlite(
-    [[maybe_unused]] std::string_view url, [[maybe_unused]] const Options& options) {
-#if ROWQ_WITH_SQLITE
-    return open_sqlite(url, options);
-#else
-    not_built("SQLite", "SQLite 3", "libsqlite3-dev");
-#endif
-}
-
 } // namespace
 
 std::unique_ptr<Database> open_database(std::string_view url, const Options& options) {
@@ -64,9 +28,24 @@ std::unique_ptr<Database> open_database(std::string_view url, const Options& opt
             ErrorCode::invalid_config,
             "a PostgresDialect requires a postgresql:// URL; remove it for this database");
     switch (scheme_of(url)) {
-    case Scheme::postgres: return postgres(url, options);
-    case Scheme::sqlite: return sqlite(url, options);
-    case Scheme::mysql: return mysql(url, options);
+    case Scheme::postgres:
+#if ROWQ_WITH_POSTGRES
+        return open_postgres(url, options);
+#else
+        not_built("PostgreSQL", "libpq", "libpq-dev");
+#endif
+    case Scheme::sqlite:
+#if ROWQ_WITH_SQLITE
+        return open_sqlite(url, options);
+#else
+        not_built("SQLite", "SQLite 3", "libsqlite3-dev");
+#endif
+    case Scheme::mysql:
+#if ROWQ_WITH_MYSQL
+        return open_mysql(url, options);
+#else
+        not_built("MySQL and MariaDB", "MariaDB Connector/C", "libmariadb-dev");
+#endif
     case Scheme::other: break;
     }
     // The message omits the URL, because it may contain a password.

@@ -1,301 +1,228 @@
 // The connection pool.
 #include "db/pool.hpp"
 
+#include "db/deadline.hpp"
+
 #include <rowq/error.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <atomic>
 #include <condition_variable>
-#include <list>
-#include <optional>
-#include <random>
 #include <utility>
 
 namespace rowq::detail::db {
 
 namespace {
 
-using namespace std::chrono_literals;
-using Time = std::chrono::steady_clock::time_point;
-
-constexpr auto first_pause = 200ms; // reconnect backoff; jitter shortens it by up to half
-constexpr auto max_pause = 5'000ms;
-constexpr std::chrono::milliseconds max_wait =
-    std::chrono::hours(24 * 365); // keeps deadlines within the clock's range
-
 // While the URL still leads to a read-only server, a connection is replaced at most this often.
-constexpr auto read_only_reconnect_interval = 500ms;
+constexpr std::chrono::milliseconds read_only_reconnect_interval{500};
 
 Error closed_error() { return {ErrorCode::closed, "the connections to the database were closed"}; }
 
 } // namespace
 
-// A caller first reserves a slot ("place") and then finds or opens a connection for it. This allows
-// connecting outside the lock without exceeding the pool size.
-struct Pool::Shared {
-    // A thread waiting for a slot. Lives on that thread's stack, and stays in `waiters` until it
-    // gets a slot or gives up.
-    struct Waiter {
-        bool spare;
-        std::condition_variable_any ready = {};
-        bool served = false;
-    };
-
-    Connect connect;
-    std::chrono::milliseconds acquire_timeout;
-
-    mutable std::mutex mutex;
-    std::size_t size = 0;
-    std::size_t taken = 0;
-    std::size_t spares = 0; // slots in `taken` that were acquired with `spare`
-    bool closed = false;
-    std::vector<std::unique_ptr<Connection>> idle; // most recently used is reused first
-    std::list<Waiter*> waiters;
-
-    std::chrono::milliseconds pause{0}; // current reconnect backoff; 0 after a success
-    Time next_attempt;
-    std::optional<Error> last_error;
-    std::minstd_rand random{std::random_device{}()};
-
-    std::atomic<Time> last_read_only{Time::min()};
-
-    [[nodiscard]] bool is_stale(const Connection& connection) const noexcept {
-        return connection.opened_at_ <= last_read_only.load() &&
-               Time::clock::now() >= connection.keep_until_;
-    }
-
-    [[nodiscard]] bool try_take(bool spare) noexcept {
-        if (taken >= size || (spare && spares + 1 >= size)) return false;
-        ++taken;
-        if (spare) ++spares;
-        return true;
-    }
-
-    // Hands free slots to waiters. Called whenever a slot becomes available, so no waiter that
-    // could be served stays in the list.
-    void serve_waiters() noexcept {
-        waiters.remove_if([this](Waiter* waiter) {
-            waiter->served = try_take(waiter->spare);
-            if (waiter->served) waiter->ready.notify_one();
-            return waiter->served;
-        });
-    }
-
-    void free_place(bool spare) noexcept {
-        --taken;
-        if (spare) --spares;
-        serve_waiters();
-    }
-
-    void take_place(bool spare, const std::stop_token& stop, std::chrono::milliseconds limit);
-    void failed(const Error& error);
-    std::unique_ptr<Connection> pop_idle();
-    std::unique_ptr<Connection> make();
-    std::unique_ptr<Connection> find_or_make(bool spare);
+// A thread waiting for a slot. Lives on that thread's stack, and stays in waiters_ until it
+// gets a slot or gives up.
+struct Pool::Waiter {
+    bool spare;
+    std::condition_variable_any ready = {};
+    bool served = false;
 };
 
-void Pool::Shared::take_place(
-    bool spare, const std::stop_token& stop, std::chrono::milliseconds limit) {
-    const auto deadline = std::chrono::steady_clock::now() + std::min(limit, max_wait);
-    std::unique_lock lock(mutex);
-    if (closed || stop.stop_requested()) throw closed_error();
-    if (try_take(spare)) return;
+bool Pool::is_stale(const Connection& connection) const noexcept {
+    return connection.opened_at_ <= last_read_only_.load() &&
+           Time::clock::now() >= connection.keep_until_;
+}
+
+bool Pool::try_take_slot(bool spare) noexcept {
+    if (taken_ >= size_ || (spare && spares_ + 1 >= size_)) return false;
+    ++taken_;
+    if (spare) ++spares_;
+    return true;
+}
+
+// Hands free slots to waiters. Called whenever a slot becomes available, so no waiter that
+// could be served stays in the list.
+void Pool::serve_waiters() noexcept {
+    waiters_.remove_if([this](Waiter* waiter) {
+        waiter->served = try_take_slot(waiter->spare);
+        if (waiter->served) waiter->ready.notify_one();
+        return waiter->served;
+    });
+}
+
+void Pool::take_slot(bool spare, const std::stop_token& stop, std::chrono::milliseconds limit) {
+    const auto deadline = std::chrono::steady_clock::now() + std::min(limit, max_timeout);
+    std::unique_lock lock(mutex_);
+    if (closed_ || stop.stop_requested()) throw closed_error();
+    if (try_take_slot(spare)) return;
     Waiter self{spare};
-    waiters.push_back(&self);
-    self.ready.wait_until(lock, stop, deadline, [&] { return self.served || closed; });
+    waiters_.push_back(&self);
+    self.ready.wait_until(lock, stop, deadline, [&] { return self.served || closed_; });
     if (self.served) return;
-    std::erase(waiters, &self);
-    if (closed || stop.stop_requested()) throw closed_error();
-    Error::Details details;
-    details.retryable = true;
+    std::erase(waiters_, &self);
+    if (closed_ || stop.stop_requested()) throw closed_error();
     throw Error(
         ErrorCode::database,
         fmt::format(
             "no connection became available within {} ms: all {} pooled connections are in "
             "use; increase pool_size or shorten the handlers",
-            acquire_timeout.count(), size),
-        std::move(details));
+            acquire_timeout_.count(), size_),
+        {.retryable = true});
 }
 
-std::unique_ptr<Connection> Pool::Shared::pop_idle() {
+std::unique_ptr<Connection> Pool::pop_idle() {
     std::vector<std::unique_ptr<Connection>> stale; // closed outside the lock
-    const std::lock_guard lock(mutex);
-    if (last_read_only.load() != Time::min()) {
-        for (auto& candidate : idle) {
+    const std::lock_guard lock(mutex_);
+    if (last_read_only_.load() != Time::min()) {
+        for (auto& candidate : idle_) {
             if (is_stale(*candidate)) stale.push_back(std::move(candidate));
         }
-        std::erase(idle, nullptr);
+        std::erase(idle_, nullptr);
     }
-    if (idle.empty()) return nullptr;
-    auto connection = std::move(idle.back());
-    idle.pop_back();
+    if (idle_.empty()) return nullptr;
+    auto connection = std::move(idle_.back());
+    idle_.pop_back();
     return connection;
 }
 
-void Pool::Shared::failed(const Error& error) {
-    const std::lock_guard lock(mutex);
-    last_error = error;
+void Pool::back_off(const Error& error) {
+    const std::lock_guard lock(mutex_);
+    last_error_ = error;
     const auto now = std::chrono::steady_clock::now();
     // Concurrent failures during one outage increase the backoff only once.
-    if (pause > 0ms && now < next_attempt) return;
-    pause = pause == 0ms ? first_pause : std::min<std::chrono::milliseconds>(pause * 2, max_pause);
+    if (failures_ > 0 && now < next_attempt_) return;
+    Backoff backoff = reconnect_;
+    const int attempt = ++failures_;
     if (error.cause() == ErrorCause::read_only) {
-        last_read_only = now;
-        pause = std::min(pause, read_only_reconnect_interval);
+        last_read_only_ = now;
+        backoff.max = read_only_reconnect_interval;
+        failures_ =
+            std::min(failures_, 2); // the server responds, so an outage starts with a short delay
     }
-    std::uniform_int_distribution<std::chrono::milliseconds::rep> jittered(
-        pause.count() / 2, pause.count());
-    next_attempt = now + std::chrono::milliseconds(jittered(random));
+    next_attempt_ = now + backoff.delay(attempt, random_jitter());
 }
 
-std::unique_ptr<Connection> Pool::Shared::make() {
+std::unique_ptr<Connection> Pool::open_connection() {
     {
-        const std::lock_guard lock(mutex);
-        if (pause > 0ms && std::chrono::steady_clock::now() < next_attempt)
-            throw Error(*last_error);
+        const std::lock_guard lock(mutex_);
+        if (failures_ > 0 && Time::clock::now() < next_attempt_) throw Error(*last_error_);
     }
     try {
         const auto now = Time::clock::now();
-        const bool failing_over = last_read_only.load() > now - read_only_reconnect_interval;
-        auto connection = connect();
-        connection->on_read_only_ = [this] { last_read_only = Time::clock::now(); };
+        const bool failing_over = last_read_only_.load() > now - read_only_reconnect_interval;
+        auto connection = connect_();
+        connection->on_read_only_ = [this] { report_read_only(); };
         connection->opened_at_ = now;
         connection->keep_until_ = failing_over ? now + read_only_reconnect_interval : now;
-        const std::lock_guard lock(mutex);
-        pause = 0ms;
+        const std::lock_guard lock(mutex_);
+        failures_ = 0;
         return connection;
     } catch (const Error& error) {
-        failed(error);
+        back_off(error);
         throw;
     }
 }
 
 // The caller must have reserved a slot. The slot is freed if this throws.
-std::unique_ptr<Connection> Pool::Shared::find_or_make(bool spare) {
+PooledConnection Pool::fill_slot(bool spare) {
     try {
         while (auto connection = pop_idle())
-            if (connection->usable()) return connection;
-        return make();
+            if (connection->usable()) return {*this, std::move(connection), spare};
+        return {*this, open_connection(), spare};
     } catch (...) {
-        const std::lock_guard lock(mutex);
-        free_place(spare);
+        free_slot(nullptr, spare);
         throw;
     }
 }
 
-Pool::Pool(Connect connect, std::size_t size, std::chrono::milliseconds acquire_timeout)
-    : shared_(std::make_unique<Shared>()) {
-    shared_->connect = std::move(connect);
-    shared_->acquire_timeout = acquire_timeout;
+Pool::Pool(
+    Connect connect, std::size_t size, std::chrono::milliseconds acquire_timeout, Backoff reconnect)
+    : connect_(std::move(connect)), acquire_timeout_(acquire_timeout), reconnect_(reconnect) {
     reserve(std::max<std::size_t>(size, 1));
 }
 
-Pool::~Pool() { close(); }
-
 PooledConnection Pool::acquire(std::stop_token stop, bool spare) {
-    shared_->take_place(spare, stop, shared_->acquire_timeout);
-    return {*this, shared_->find_or_make(spare), spare};
+    take_slot(spare, stop, acquire_timeout_);
+    return fill_slot(spare);
 }
 
-PooledConnection Pool::acquire_spare(std::mutex& line, std::stop_token stop) {
+PooledConnection Pool::acquire_spare(std::mutex& turn, std::stop_token stop) {
     {
-        const std::lock_guard in_line(line);
-        shared_->take_place(true, stop, max_wait);
+        const std::lock_guard lock(turn);
+        take_slot(true, stop, max_timeout);
     }
-    return {*this, shared_->find_or_make(true), true};
+    return fill_slot(true);
 }
 
 PooledConnection Pool::try_acquire_spare() {
     {
-        const std::lock_guard lock(shared_->mutex);
-        if (shared_->closed || !shared_->waiters.empty() || !shared_->try_take(true)) return {};
+        const std::lock_guard lock(mutex_);
+        if (closed_ || !waiters_.empty() || !try_take_slot(true)) return {};
     }
-    return {*this, shared_->find_or_make(true), true};
+    return fill_slot(true);
 }
 
 PooledConnection Pool::try_acquire_idle() {
-    const std::lock_guard lock(shared_->mutex);
-    if (shared_->idle.empty() || !shared_->try_take(false)) return {};
-    auto connection = std::move(shared_->idle.back());
-    shared_->idle.pop_back();
+    const std::lock_guard lock(mutex_);
+    if (idle_.empty() || !try_take_slot(false)) return {};
+    auto connection = std::move(idle_.back());
+    idle_.pop_back();
     return {*this, std::move(connection), false};
 }
 
-void Pool::report_read_only() noexcept { shared_->last_read_only = Time::clock::now(); }
-
-Time Pool::last_read_only() const noexcept { return shared_->last_read_only; }
-
 void Pool::reserve(std::size_t size) {
-    const std::lock_guard lock(shared_->mutex);
-    if (size <= shared_->size) return;
-    shared_->idle.reserve(size); // so that take_back() never allocates
-    shared_->size = size;
-    shared_->serve_waiters();
+    const std::lock_guard lock(mutex_);
+    if (size <= size_) return;
+    idle_.reserve(size); // so that free_slot() never allocates
+    size_ = size;
+    serve_waiters();
 }
 
 void Pool::close() noexcept {
     std::vector<std::unique_ptr<Connection>> unused;
-    const std::lock_guard lock(shared_->mutex);
-    shared_->closed = true;
-    unused.swap(shared_->idle);
-    for (auto* waiter : shared_->waiters) waiter->ready.notify_one();
+    const std::lock_guard lock(mutex_);
+    closed_ = true;
+    unused.swap(idle_);
+    for (auto* waiter : waiters_) waiter->ready.notify_one();
 }
 
 std::size_t Pool::waiting() const {
-    const std::lock_guard lock(shared_->mutex);
-    return shared_->waiters.size();
+    const std::lock_guard lock(mutex_);
+    return waiters_.size();
 }
 
 std::size_t Pool::size() const {
-    const std::lock_guard lock(shared_->mutex);
-    return shared_->size;
+    const std::lock_guard lock(mutex_);
+    return size_;
 }
 
-void Pool::take_back(std::unique_ptr<Connection> connection, bool spare) noexcept {
+void Pool::free_slot(std::unique_ptr<Connection> connection, bool spare) noexcept {
     std::unique_ptr<Connection> surplus; // closed outside the lock
-    const std::lock_guard lock(shared_->mutex);
-    if (shared_->closed || (connection && shared_->is_stale(*connection)))
+    const std::lock_guard lock(mutex_);
+    if (closed_ || (connection && is_stale(*connection)))
         surplus = std::move(connection);
     else if (connection)
-        shared_->idle.push_back(std::move(connection));
-    shared_->free_place(spare);
+        idle_.push_back(std::move(connection));
+    --taken_;
+    if (spare) --spares_;
+    serve_waiters();
 }
 
-PooledConnection::PooledConnection(
-    Pool& pool, std::unique_ptr<Connection> connection, bool spare) noexcept
-    : pool_(&pool), connection_(std::move(connection)), spare_(spare) {}
-
-PooledConnection::PooledConnection(PooledConnection&& other) noexcept
-    : pool_(std::exchange(other.pool_, nullptr)),
-      connection_(std::move(other.connection_)),
-      spare_(other.spare_) {}
-
-PooledConnection& PooledConnection::operator=(PooledConnection&& other) noexcept {
-    if (this != &other) {
-        release();
-        pool_ = std::exchange(other.pool_, nullptr);
-        connection_ = std::move(other.connection_);
-        spare_ = other.spare_;
-    }
-    return *this;
-}
-
-PooledConnection::~PooledConnection() { release(); }
-
-void PooledConnection::release() noexcept {
-    if (!connection_) return;
-    if (connection_->in_transaction() && connection_->usable()) connection_->rollback();
-    connection_->reset_session();
-    if (!connection_->usable()) return discard();
-    std::exchange(pool_, nullptr)->take_back(std::move(connection_), spare_);
+void ReturnToPool::operator()(Connection* released) const noexcept {
+    std::unique_ptr<Connection> connection(released);
+    if (connection->in_transaction() && connection->usable()) connection->rollback();
+    connection->reset_session();
+    if (!connection->usable()) connection.reset();
+    pool->free_slot(std::move(connection), spare);
 }
 
 void PooledConnection::discard() noexcept {
     if (!connection_) return;
-    connection_.reset();
-    std::exchange(pool_, nullptr)->take_back(nullptr, spare_);
+    const auto [pool, spare] = connection_.get_deleter();
+    std::default_delete<Connection>()(connection_.release());
+    pool->free_slot(nullptr, spare);
 }
 
 } // namespace rowq::detail::db

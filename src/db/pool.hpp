@@ -1,18 +1,29 @@
 // The connection pool.
 #pragma once
 
+#include "base/backoff.hpp"
 #include "db/connection.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <functional>
+#include <list>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <stop_token>
+#include <vector>
 
 namespace rowq::detail::db {
 
 class Pool;
+
+struct ReturnToPool {
+    Pool* pool = nullptr;
+    bool spare = false;
+    void operator()(Connection* released) const noexcept;
+};
 
 // A connection checked out from the pool. The destructor rolls back any open transaction and
 // returns the connection, or closes it if it is broken. Call discard() to close it regardless, for
@@ -20,33 +31,31 @@ class Pool;
 class PooledConnection {
 public:
     PooledConnection() = default;
-    PooledConnection(Pool& pool, std::unique_ptr<Connection> connection, bool spare) noexcept;
-    PooledConnection(PooledConnection&& other) noexcept;
-    PooledConnection& operator=(PooledConnection&& other) noexcept;
-    ~PooledConnection();
+    PooledConnection(Pool& pool, std::unique_ptr<Connection> connection, bool spare) noexcept
+        : connection_(connection.release(), {&pool, spare}) {}
 
     [[nodiscard]] Connection& operator*() const noexcept { return *connection_; }
     [[nodiscard]] Connection* operator->() const noexcept { return connection_.get(); }
     [[nodiscard]] explicit operator bool() const noexcept { return connection_ != nullptr; }
 
-    void release() noexcept;
+    void release() noexcept { connection_.reset(); }
     void discard() noexcept;
 
 private:
-    Pool* pool_ = nullptr;
-    std::unique_ptr<Connection> connection_;
-    bool spare_ = false;
+    std::unique_ptr<Connection, ReturnToPool> connection_;
 };
 
 // Serves waiters in FIFO order. Connections are opened on demand and reused; a broken one is
 // replaced by the next acquire(). A failed connection attempt starts an exponential backoff with
-// jitter (100 ms to 5 s), during which further attempts fail immediately with the last error.
+// jitter, during which further attempts fail immediately with the last error.
 class Pool {
 public:
+    using Time = std::chrono::steady_clock::time_point;
     using Connect = std::function<std::unique_ptr<Connection>()>;
 
-    Pool(Connect connect, std::size_t size, std::chrono::milliseconds acquire_timeout);
-    ~Pool();
+    Pool(
+        Connect connect, std::size_t size, std::chrono::milliseconds acquire_timeout,
+        Backoff reconnect = {std::chrono::milliseconds(200), std::chrono::seconds(5)});
 
     // Waits for a free connection. Callers that pass `spare` can together hold all but one of the
     // connections. Throws `database` (retryable) after acquire_timeout, `connect` if connecting
@@ -54,9 +63,9 @@ public:
     [[nodiscard]] PooledConnection acquire(std::stop_token stop = {}, bool spare = false);
 
     // Like acquire() with `spare`, for claims, which may keep their connection for hours. It
-    // therefore ignores acquire_timeout. Callers that share the mutex `line` enter the wait queue
+    // therefore ignores acquire_timeout. Callers that share the mutex `turn` enter the wait queue
     // one at a time, so subscriptions take turns regardless of their number of workers.
-    [[nodiscard]] PooledConnection acquire_spare(std::mutex& line, std::stop_token stop);
+    [[nodiscard]] PooledConnection acquire_spare(std::mutex& turn, std::stop_token stop);
 
     // Like acquire_spare(), but returns empty if no connection is free or another thread is
     // waiting.
@@ -71,10 +80,10 @@ public:
 
     // Records that the server is read-only. The URL may lead to a new primary by now, so every
     // connection opened so far is replaced once it is no longer in use.
-    void report_read_only() noexcept;
+    void report_read_only() noexcept { last_read_only_ = Time::clock::now(); }
 
     // When the server was last found to be read-only; time_point::min() if never.
-    [[nodiscard]] std::chrono::steady_clock::time_point last_read_only() const noexcept;
+    [[nodiscard]] Time last_read_only() const noexcept { return last_read_only_; }
 
     void reserve(std::size_t size);
     void close() noexcept;
@@ -82,9 +91,36 @@ public:
 
 private:
     friend class PooledConnection;
-    struct Shared;
-    void take_back(std::unique_ptr<Connection> connection, bool spare) noexcept;
-    std::unique_ptr<Shared> shared_;
+    friend ReturnToPool;
+    struct Waiter;
+
+    // A caller first reserves a slot and then finds or opens a connection for it. This allows
+    // connecting outside the lock without exceeding the pool size.
+    void take_slot(bool spare, const std::stop_token& stop, std::chrono::milliseconds limit);
+    [[nodiscard]] PooledConnection fill_slot(bool spare);
+    void free_slot(std::unique_ptr<Connection> connection, bool spare) noexcept;
+    [[nodiscard]] bool try_take_slot(bool spare) noexcept; // requires mutex_
+    void serve_waiters() noexcept;                         // requires mutex_
+    [[nodiscard]] bool is_stale(const Connection& connection) const noexcept;
+    [[nodiscard]] std::unique_ptr<Connection> pop_idle();
+    [[nodiscard]] std::unique_ptr<Connection> open_connection();
+    void back_off(const Error& error);
+
+    const Connect connect_;
+    const std::chrono::milliseconds acquire_timeout_;
+    const Backoff reconnect_;
+    std::atomic<Time> last_read_only_{Time::min()};
+
+    mutable std::mutex mutex_;
+    std::size_t size_ = 0;
+    std::size_t taken_ = 0;
+    std::size_t spares_ = 0; // slots in taken_ that were acquired with `spare`
+    bool closed_ = false;
+    std::vector<std::unique_ptr<Connection>> idle_; // most recently used is reused first
+    std::list<Waiter*> waiters_;
+    int failures_ = 0; // consecutive failed connection attempts
+    Time next_attempt_;
+    std::optional<Error> last_error_;
 };
 
 } // namespace rowq::detail::db

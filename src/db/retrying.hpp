@@ -1,37 +1,36 @@
 // Transparent retries after deadlocks and serialization failures.
 #pragma once
 
+#include "base/backoff.hpp"
 #include "db/database.hpp"
 
 #include <rowq/error.hpp>
 
+#include <thread>
 #include <utility>
 
 namespace rowq::detail::db {
 
-// Sleeps for a random time. The upper bound is 10 ms after attempt 1 and doubles with each attempt.
-void rest_before_try(int attempt);
-
-// Retries `work` on ErrorCause::conflict, up to five attempts in total. Calls `met` before each
-// retry.
-template <class Work, class Met>
-auto retrying_and_reporting(Work work, Met met) {
-    constexpr int tries = 5;
+// Retries `work` on ErrorCause::conflict, up to five attempts in total. Counts the retries in
+// Database::conflicts(), unless `database` is null.
+template <class Work>
+auto retrying(Database* database, Work work) {
+    constexpr int max_attempts = 5;
+    constexpr Backoff backoff{std::chrono::milliseconds(10), std::chrono::milliseconds(80)};
     for (int attempt = 1;; ++attempt) {
         try {
             return work();
         } catch (const Error& error) {
-            if (error.cause() != ErrorCause::conflict || attempt == tries) throw;
+            if (error.cause() != ErrorCause::conflict || attempt == max_attempts) throw;
         }
-        met();
-        rest_before_try(attempt);
+        if (database != nullptr) database->met_conflict();
+        std::this_thread::sleep_for(backoff.delay(attempt, random_jitter()));
     }
 }
 
-// Like retrying_and_reporting(), and counts the retries in Database::conflicts().
 template <class Work>
 auto retrying(Database& database, Work work) {
-    return retrying_and_reporting(std::move(work), [&] { database.met_conflict(); });
+    return retrying(&database, std::move(work));
 }
 
 } // namespace rowq::detail::db

@@ -27,12 +27,11 @@ private:
 
 } // namespace
 
-SessionDatabase::SessionDatabase(std::unique_ptr<SessionDriver> driver, const Options& options)
-    : driver_(std::move(driver)),
-      pool_([this] { return connect(); }, options.pool_size, options.acquire_timeout) {}
+SessionDatabase::SessionDatabase(const Options& options)
+    : pool_([this] { return connect_for_pool(); }, options.pool_size, options.acquire_timeout) {}
 
-std::unique_ptr<Connection> SessionDatabase::connect() {
-    auto [connection, server] = driver_->connect();
+std::unique_ptr<Connection> SessionDatabase::connect_for_pool() {
+    auto [connection, server] = connect();
     const std::lock_guard lock(mutex_);
     server_ = std::move(server);
     return std::move(connection);
@@ -46,10 +45,6 @@ Server SessionDatabase::server() {
     static_cast<void>(pool_.acquire());
     const std::lock_guard lock(mutex_);
     return server_.value();
-}
-
-Results SessionDatabase::read(std::span<const Call> calls, Limits limits) {
-    return write(calls, limits);
 }
 
 Results SessionDatabase::transact(const Work& work, Limits limits) {

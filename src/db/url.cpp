@@ -1,8 +1,13 @@
 // Parsing of connection URLs and redaction of their passwords.
 #include "db/url.hpp"
 
+#include <rowq/error.hpp>
+
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <cstddef>
 
 namespace rowq::detail::db {
@@ -72,24 +77,6 @@ Parts split(std::string_view url) {
     return parts;
 }
 
-int hex_digit(char c) {
-    if (c >= '0' && c <= '9') return c - '0';
-    if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-    return -1;
-}
-
-std::string percent_decoded(std::string_view text) {
-    std::string result;
-    for (std::size_t i = 0; i < text.size(); ++i) {
-        const int high = text[i] == '%' && i + 2 < text.size() ? hex_digit(text[i + 1]) : -1;
-        const int low = high >= 0 ? hex_digit(text[i + 2]) : -1;
-        if (low >= 0) i += 2;
-        result += low >= 0 ? static_cast<char>(high * 16 + low) : text[i];
-    }
-    return result;
-}
-
 bool is_secret(std::string_view key) {
     const std::string name = percent_decoded(key);
     return name == "password" || name == "sslpassword" || name == "oauth_client_secret";
@@ -98,50 +85,50 @@ bool is_secret(std::string_view key) {
 // True for options whose values may be shown. This is an allowlist, because a misspelled option may
 // hold a password.
 bool is_harmless(std::string_view key) {
-    constexpr std::array<std::string_view, 12> names{
-        "application_name",
-        "connect_timeout",
-        "dbname",
-        "host",
-        "hostaddr",
-        "port",
-        "socket",
-        "ssl_ca",
-        "sslmode",
-        "ssl_mode",
-        "target_session_attrs",
-        "user"};
+    constexpr auto names = std::to_array<std::string_view>(
+        {"application_name", "connect_timeout", "dbname", "host", "hostaddr", "port", "socket",
+         "ssl_ca", "sslmode", "ssl_mode", "target_session_attrs", "user"});
     return std::ranges::find(names, key) != names.end();
-}
-
-template <class F>
-void each_option(std::string_view query, F f) {
-    while (!query.empty()) {
-        const auto end = std::min(query.find('&'), query.size());
-        const auto option = query.substr(0, end);
-        const auto equals = option.find('=');
-        f(option.substr(0, equals), equals == none ? "" : option.substr(equals + 1),
-          equals != none);
-        query.remove_prefix(std::min(end + 1, query.size()));
-    }
 }
 
 std::string redacted_query(std::string_view query) {
     std::string result;
-    each_option(query, [&](std::string_view key, std::string_view value, bool complete) {
+    for (const auto& [key, value, has_value] : split_options(query)) {
         result += result.empty() ? '?' : '&';
         // Hide a key without a value: it may be the rest of a password that contains a question
         // mark.
-        if (!complete) {
-            result += hidden;
-            return;
-        }
-        result.append(key).append("=").append(is_harmless(key) ? value : hidden);
-    });
+        if (has_value) result.append(key).append("=");
+        result += has_value && is_harmless(key) ? value : hidden;
+    }
     return result;
 }
 
 } // namespace
+
+std::string percent_decoded(std::string_view text) {
+    std::string result;
+    for (std::size_t i = 0; i < text.size(); ++i) {
+        const char* const digits = text.data() + i + 1;
+        unsigned char byte = 0;
+        const bool encoded = text[i] == '%' && i + 2 < text.size() &&
+                             std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2;
+        result += encoded ? static_cast<char>(byte) : text[i];
+        if (encoded) i += 2;
+    }
+    return result;
+}
+
+std::vector<UrlOption> split_options(std::string_view query) {
+    std::vector<UrlOption> options;
+    while (!query.empty()) {
+        const auto option = query.substr(0, query.find('&'));
+        const auto equals = option.find('=');
+        const auto value = equals == none ? "" : option.substr(equals + 1);
+        options.push_back({option.substr(0, equals), value, equals != none});
+        query.remove_prefix(std::min(option.size() + 1, query.size()));
+    }
+    return options;
+}
 
 Scheme scheme_of(std::string_view url) noexcept {
     if (url.starts_with("postgresql://") || url.starts_with("postgres://")) return Scheme::postgres;
@@ -168,9 +155,9 @@ UrlParts parts_of(std::string_view url) {
         .port = behind(parts.hosts, host_end),
         .path = behind(parts.path, 0),
         .options = {}};
-    each_option(parts.query, [&](std::string_view key, std::string_view value, bool) {
+    for (const auto& [key, value, has_value] : split_options(parts.query)) {
         decoded.options.emplace_back(percent_decoded(key), percent_decoded(value));
-    });
+    }
     return decoded;
 }
 
@@ -183,10 +170,11 @@ std::string with_path(std::string_view url, std::string_view path) {
 std::string with_option(std::string_view url, std::string_view key, std::string_view more) {
     std::string options;
     bool found = false;
-    each_option(split(url).query, [&](std::string_view name, std::string_view value, bool) {
+    for (const auto& [name, value, has_value] : split_options(split(url).query)) {
         options.append("&").append(name).append("=").append(value);
-        if (name == key) options.append("%20").append(more), found = true;
-    });
+        if (name == key) options.append("%20").append(more);
+        found |= name == key;
+    }
     if (!found) options.append("&").append(key).append("=").append(more);
     options.front() = '?';
     return std::string(url.substr(0, url.find('?'))) + options;
@@ -229,9 +217,9 @@ std::vector<std::string> passwords_in(std::string_view url) {
     };
     if (const auto colon = parts.user_part.find(':'); colon != none)
         add(parts.user_part.substr(colon + 1));
-    each_option(parts.query, [&](std::string_view key, std::string_view value, bool) {
+    for (const auto& [key, value, has_value] : split_options(parts.query)) {
         if (is_secret(key)) add(value);
-    });
+    }
     // Sort longest first, so that a password that contains another is redacted completely.
     std::ranges::sort(found, std::ranges::greater{}, &std::string::size);
     return found;
@@ -243,6 +231,16 @@ std::string scrub(std::string text, const std::vector<std::string>& passwords) {
             text.replace(at, password.size(), hidden);
     }
     return text;
+}
+
+ServerUrl::ServerUrl(std::string_view url) : name_(redact(url)), passwords_(passwords_in(url)) {
+    if (const std::string why = ambiguity_in(url); !why.empty()) refuse(why);
+    if (url.find('\0') != none) refuse("it contains a zero byte");
+}
+
+void ServerUrl::refuse(std::string_view why) const {
+    throw Error(
+        ErrorCode::connect, fmt::format("{} is not a valid connection URL: {}", name_, why));
 }
 
 } // namespace rowq::detail::db

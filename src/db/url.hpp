@@ -25,6 +25,17 @@ struct UrlParts {
 };
 [[nodiscard]] UrlParts parts_of(std::string_view url);
 
+// Decodes %XX sequences. A % without two hexadecimal digits stays as it is.
+[[nodiscard]] std::string percent_decoded(std::string_view text);
+
+// Splits key=value&key=value, without decoding.
+struct UrlOption {
+    std::string_view key;
+    std::string_view value;
+    bool has_value; // false if there is no equals sign
+};
+[[nodiscard]] std::vector<UrlOption> split_options(std::string_view query);
+
 // with_path() replaces the URL's path. with_option() appends a space and `more` to an option's
 // value, or adds the option if it is missing. The arguments must already be percent-encoded.
 [[nodiscard]] std::string with_path(std::string_view url, std::string_view path);
@@ -44,5 +55,24 @@ struct UrlParts {
 
 // Replaces the passwords in a client library's message with ***.
 [[nodiscard]] std::string scrub(std::string text, const std::vector<std::string>& passwords);
+
+// The base of the PostgreSQL and MySQL URLs. Keeps their passwords out of messages.
+class ServerUrl {
+public:
+    // Throws `connect` if the URL is ambiguous or contains a zero byte.
+    explicit ServerUrl(std::string_view url);
+
+    // The URL without its password.
+    [[nodiscard]] const std::string& name() const noexcept { return name_; }
+    [[nodiscard]] std::string scrubbed(const std::string& text) const {
+        return scrub(text, passwords_);
+    }
+    // Throws the `connect` error for an invalid URL.
+    [[noreturn]] void refuse(std::string_view why) const;
+
+private:
+    std::string name_;
+    std::vector<std::string> passwords_;
+};
 
 } // namespace rowq::detail::db

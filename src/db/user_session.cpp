@@ -11,17 +11,16 @@
 
 namespace rowq::detail::db {
 
-namespace {
+void reject_user_connection(std::string_view why) {
+    throw Error(
+        ErrorCode::invalid_config,
+        fmt::format("cannot write through the supplied connection: {}", why));
+}
 
-// These statements are the same on all supported databases.
-constexpr std::string_view begin_own = "BEGIN";
-constexpr std::string_view commit_own = "COMMIT";
-constexpr std::string_view undo_own = "ROLLBACK";
-constexpr std::string_view set_place = "SAVEPOINT rowq_push";
-constexpr std::string_view go_back = "ROLLBACK TO SAVEPOINT rowq_push";
-constexpr std::string_view forget_place = "RELEASE SAVEPOINT rowq_push";
-
-} // namespace
+Error user_connection_lost(Error::Details details) {
+    details.connection_lost = details.retryable = true;
+    return {ErrorCode::database, "the supplied connection was lost", std::move(details)};
+}
 
 void check_library(std::string_view given, std::string_view needed) {
     if (given != needed)
@@ -37,10 +36,10 @@ Results UserSession::run(std::span<const Call> calls, Frame frame) {
     std::string_view before, after;
     if (frame.begin) {
         within_ = in_transaction();
-        before = within_ ? set_place : begin_own;
+        before = within_ ? "SAVEPOINT rowq_push" : "BEGIN";
         begun_ = true;
     }
-    if (frame.commit) after = within_ ? forget_place : commit_own;
+    if (frame.commit) after = within_ ? "RELEASE SAVEPOINT rowq_push" : "COMMIT";
     auto results = execute(before, calls, after);
     if (frame.commit) begun_ = false;
     return results;
@@ -49,8 +48,8 @@ Results UserSession::run(std::span<const Call> calls, Frame frame) {
 void UserSession::undo() noexcept {
     if (!std::exchange(begun_, false) || !in_transaction()) return;
     try {
-        command(within_ ? go_back : undo_own);
-        if (within_) command(forget_place);
+        command(within_ ? "ROLLBACK TO SAVEPOINT rowq_push" : "ROLLBACK");
+        if (within_) command("RELEASE SAVEPOINT rowq_push");
     } catch (...) {
         return;
     }
@@ -66,8 +65,11 @@ bool write_through(UserSession& session, const UserWork& work) {
             throw;
         }
     };
-    if (session.in_transaction()) return once(), false;
-    retrying_and_reporting(once, [] {});
+    if (session.in_transaction()) {
+        once();
+        return false;
+    }
+    retrying(nullptr, once);
     return true;
 }
 

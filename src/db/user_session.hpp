@@ -9,6 +9,10 @@
 
 namespace rowq::detail::db {
 
+// Errors for an application's connection that is unusable from the start, or breaks during a push.
+[[noreturn]] void reject_user_connection(std::string_view why);
+[[nodiscard]] Error user_connection_lost(Error::Details details);
+
 // Throws `invalid_config` unless the client libraries `given` and `needed` are the same.
 void check_library(std::string_view given, std::string_view needed);
 

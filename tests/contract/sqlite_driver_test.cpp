@@ -305,7 +305,7 @@ TEST_F(SqliteReads, time_out_when_no_connection_is_free) {
     refused = true;
     EXPECT_EQ(error->code(), ErrorCode::database);
     EXPECT_TRUE(error->retryable());
-    EXPECT_NE(error->text().find("all 1 read connections"), std::string::npos);
+    EXPECT_NE(error->text().find("all 1 pooled connections"), std::string::npos);
     database->reserve(2);
     EXPECT_EQ(read_number(*database, "SELECT 1"), 1);
 }

@@ -19,7 +19,7 @@ using namespace detail::db;
 std::string visible_text(const std::string& url) try {
     switch (scheme_of(url)) {
     case Scheme::postgres: return PostgresUrl(url, std::chrono::seconds(1)).name();
-    case Scheme::mysql: return MysqlUrl(url).name;
+    case Scheme::mysql: return MysqlUrl(url).name();
     case Scheme::sqlite: return parse_sqlite_url(url).shown();
     default: return redact(url);
     }

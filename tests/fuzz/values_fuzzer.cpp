@@ -1,6 +1,7 @@
 // Value encoding: values round-trip, and decoders reject malformed content with a typed error.
 #include "base/value_conversions.hpp"
 #include "db/mysql/text.hpp"
+#include "db/postgres/parameters.hpp"
 #include "db/postgres/types.hpp"
 #include "db/postgres/values.hpp"
 #include "fuzz.hpp"

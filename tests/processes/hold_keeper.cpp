@@ -4,7 +4,7 @@
 //
 // Prints "held" or "refused" for each lock number in the arguments, then for each one on stdin.
 #include "db/database.hpp"
-#include "db/sqlite/driver.hpp"
+#include "db/drivers.hpp"
 
 #include <rowq/error.hpp>
 

@@ -5,7 +5,7 @@
 // ROWS is per thread; 0 means until killed. Prints "NAME-thread-row" for each committed row and
 // "error: .." for each failure.
 #include "db/database.hpp"
-#include "db/sqlite/driver.hpp"
+#include "db/drivers.hpp"
 
 #include <rowq/error.hpp>
 

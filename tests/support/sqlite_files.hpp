@@ -2,7 +2,7 @@
 #pragma once
 
 #include "db/database.hpp"
-#include "db/sqlite/driver.hpp"
+#include "db/drivers.hpp"
 
 #include <rowq/error.hpp>
 

@@ -9,8 +9,8 @@
 #include <string_view>
 
 #if ROWQ_WITH_POSTGRES
+#include "db/postgres/parameters.hpp"
 #include "db/postgres/types.hpp"
-#include "db/postgres/values.hpp"
 #endif
 
 namespace rowq::detail { namespace {

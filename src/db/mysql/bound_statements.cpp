@@ -2,6 +2,7 @@
 #include "db/mysql/bound_statements.hpp"
 
 #include "base/value_conversions.hpp"
+#include "db/errors.hpp"
 #include "db/mysql/text.hpp"
 
 #include <array>
@@ -126,11 +127,6 @@ std::optional<Result> execute_bound(
     return first;
 }
 
-MysqlFailure statement_failure(MYSQL_STMT* statement) {
-    return {
-        mysql_stmt_errno(statement), mysql_stmt_sqlstate(statement), mysql_stmt_error(statement)};
-}
-
 // Whether the statement has an asterisk other than that of count(*).
 bool has_wildcard(std::string_view text) {
     while (!text.empty()) {
@@ -164,7 +160,7 @@ MysqlBoundStatements::Outcome MysqlBoundStatements::run(MYSQL* connection, const
         MysqlStatement statement(mysql_stmt_init(connection));
         if (!statement) throw std::bad_alloc();
         if (mysql_stmt_prepare(statement.get(), text.data(), text.size()) != 0)
-            return statement_failure(statement.get());
+            return failure_of(statement.get());
         check_parameter_count(mysql_stmt_param_count(statement.get()), order.size());
         const bool fixed = mysql_stmt_field_count(statement.get()) == 0 || !has_wildcard(text);
         entry = &cache_.add(*call.query, {std::move(statement), std::move(order), {}, fixed});
@@ -172,7 +168,7 @@ MysqlBoundStatements::Outcome MysqlBoundStatements::run(MYSQL* connection, const
     }
     if (auto result = execute_bound(entry->statement.get(), entry->order, call.parameters))
         return std::move(*result);
-    auto failure = statement_failure(entry->statement.get());
+    auto failure = failure_of(entry->statement.get());
     // An error ends the response, but the client library would wait for the announced results.
     connection->server_status &= ~unsigned{SERVER_MORE_RESULTS_EXIST};
     clear();

@@ -32,10 +32,6 @@ constexpr std::string_view settings_of_mariadb =
     // With snapshot isolation, newer servers fail every claim that loses a race.
     " /*M!110602 , innodb_snapshot_isolation = OFF */";
 
-MysqlFailure failure_of(MYSQL* connection) {
-    return {mysql_errno(connection), mysql_sqlstate(connection), mysql_error(connection)};
-}
-
 // Keeps child programs from inheriting the socket, and enables TCP keepalives. They detect a dead
 // peer within 30 seconds and stop firewalls from dropping an idle connection that holds a lock. The
 // TCP options fail harmlessly on a Unix socket.
@@ -90,16 +86,15 @@ MysqlHandle connect_mysql(
     if (connected && address.tls >= MysqlTls::required &&
         mysql_get_ssl_cipher(handle.get()) == nullptr)
         throw cannot_connect(
-            address.name, {CR_SSL_CONNECTION_ERROR, "HY000", ""}, "the server offers no TLS");
+            address.name(), {CR_SSL_CONNECTION_ERROR, "HY000", ""}, "the server offers no TLS");
     if (connected) {
         const auto socket = static_cast<int>(mysql_get_socket(handle.get()));
         set_socket(socket);
-        const SocketAlarms::Alarm alarm(
-            alarms, socket, SocketAlarms::Time::clock::now() + std::chrono::seconds(seconds));
+        const SocketAlarms::Alarm alarm(alarms, socket, SocketAlarms::Time::clock::now() + seconds);
         if (set_up(handle.get())) return handle;
     }
     const auto failure = failure_of(handle.get());
-    throw cannot_connect(address.name, failure, address.scrubbed(failure.text));
+    throw cannot_connect(address.name(), failure, address.scrubbed(failure.text));
 }
 
 } // namespace rowq::detail::db

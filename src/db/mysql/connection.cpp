@@ -1,6 +1,7 @@
 // Runs statements on one MySQL or MariaDB connection, several per round trip where possible.
 #include "db/mysql/connection.hpp"
 
+#include "db/deadline.hpp"
 #include "db/mysql/error.hpp"
 #include "db/mysql/text.hpp"
 
@@ -35,9 +36,6 @@ bool moves(const Run& run) {
     return std::ranges::any_of(run.calls, [](const Call& call) { return call.completes_move; });
 }
 
-// A timeout of one second can take two to fire.
-constexpr std::chrono::seconds lock_timeout_slack{3};
-
 // Whether a short statement timeout has to leave time for the server's lock timeout to fire.
 bool expects_lock_timeout(const Frame& frame) {
     return frame.lock_wait != nullptr ||
@@ -54,12 +52,10 @@ bool waits_out(const Frame& frame, const Error& error) {
 template <class Work>
 auto MysqlConnection::within(
     std::chrono::milliseconds limit, const Work& work, bool waits_for_locks) {
-    limit_ =
-        waits_for_locks ? lock_wait_answer_limit() : std::min(limit, shared_.statement_timeout);
-    const auto longest = std::chrono::hours(24 * 365);
+    limit_ = waits_for_locks ? lock_timeouts_.response_timeout()
+                             : std::min(limit, shared_.statement_timeout);
     alarm_.emplace(
-        shared_.alarms, socket(),
-        std::chrono::steady_clock::now() + std::min<std::chrono::milliseconds>(limit_, longest));
+        shared_.alarms, socket(), std::chrono::steady_clock::now() + std::min(limit_, max_timeout));
     struct Reset {
         std::optional<SocketAlarms::Alarm>& alarm;
         ~Reset() { alarm.reset(); }
@@ -87,7 +83,7 @@ Results MysqlConnection::retry_while_locked(const Run& blocked, bool resumes, Er
         if (resumes) {
             for (auto& result : completed_) results.push_back(std::move(result));
             // An error packet has no transaction status, and innodb_rollback_on_timeout ends it.
-            within(shared_.statement_timeout, [&] { command("DO 0"); });
+            within([&] { command("DO 0"); });
             if (!is_open()) throw Error(error);
         } else {
             rollback();
@@ -108,13 +104,8 @@ Results MysqlConnection::retry_while_locked(const Run& blocked, bool resumes, Er
     throw;
 }
 
-std::chrono::milliseconds MysqlConnection::lock_wait_answer_limit() const noexcept {
-    return std::max<std::chrono::milliseconds>(
-        shared_.statement_timeout, lock_timeout_slack + std::chrono::seconds(1));
-}
-
 Results MysqlConnection::run_once(std::span<const Call> calls, Frame frame) {
-    if (!handle_) throw ended("is already closed");
+    check_connected();
     if (calls.empty() && !frame.begin && !frame.commit) return {};
     if (session_state_.active()) suspend_session_state({calls, frame});
     if (std::ranges::any_of(calls, needs_binding)) return run_one_by_one(calls, frame);
@@ -132,14 +123,22 @@ Results MysqlConnection::run_once(std::span<const Call> calls, Frame frame) {
                 const Part part = write({calls, sent}, open);
                 send();
                 auto results = receive(part);
-                if (busy_) refuse_several();
+                if (busy_) {
+                    close(); // the extra results would be mistaken for those of later statements
+                    throw Error(
+                        ErrorCode::schema, "the SQL text must contain exactly one statement",
+                        {.connection_lost = true});
+                }
                 check_moves(calls, results);
-                if (late_commit) command("COMMIT"), unlock_names();
+                if (late_commit) {
+                    command("COMMIT");
+                    unlock_names();
+                }
                 return results;
             },
             expects_lock_timeout(frame));
     } catch (const Error& error) {
-        lock_limit_ = unknown;
+        lock_timeouts_.invalidate();
         if (waits_out(frame, error)) throw;
         if (frame.commit || !(frame.begin || was_in_transaction)) rollback();
         throw;
@@ -168,7 +167,7 @@ std::pair<Ran, Ran> MysqlConnection::run_both(const Run& first, const Run& secon
         both.first.error = error;
     }
     if (both.first.error && waits_out(first.frame, *both.first.error)) {
-        lock_limit_ = unknown;
+        lock_timeouts_.invalidate();
         both.first = ran([&] { return retry_while_locked(first, resumes, *both.first.error); });
         if (!both.first.error) both.second = try_run(second);
     }
@@ -177,7 +176,7 @@ std::pair<Ran, Ran> MysqlConnection::run_both(const Run& first, const Run& secon
             both.first.error->code(), "statement skipped because an earlier statement failed",
             both.first.error->details());
     if (both.second.error) {
-        lock_limit_ = unknown;
+        lock_timeouts_.invalidate();
         rollback();
     }
     return both;
@@ -192,10 +191,14 @@ MysqlConnection::Part MysqlConnection::write(const Run& run, bool& in_transactio
     // With autocommit, a single statement is already a transaction.
     if (run.calls.size() == 1 && begin && commit) begin = commit = false;
     if (run.calls.size() > 1 && !begin && !commit && !in_transaction) begin = commit = true;
-    if (set_lock_timeouts(run.frame, follows)) ++part.before;
+    const auto add_setup = [&](std::string_view statement) {
+        add(statement);
+        ++part.before;
+    };
+    if (const auto statement = lock_timeouts_.update(run.frame, follows)) add_setup(*statement);
     if (run.frame.begin && run.frame.limits.isolation)
-        add(next_level(*run.frame.limits.isolation)), ++part.before;
-    if (begin) add("START TRANSACTION"), ++part.before;
+        add_setup(next_level(*run.frame.limits.isolation));
+    if (begin) add_setup("START TRANSACTION");
     for (const Call& call : run.calls) add(call.query->text(), call.parameters);
     part.locks = std::ranges::any_of(run.calls, [](const Call& call) { return call.locks_names; });
     if (commit) add("COMMIT");
@@ -212,36 +215,6 @@ void MysqlConnection::add(std::string_view statement, const Parameters& paramete
     append_statement(text_, statement, parameters);
 }
 
-// Returns true if it added a statement. A run that `follows` a settlement in the same message
-// inherits its timeouts, so a worker that alternates between settling and claiming never sets them.
-// The metadata lock timeout stays long: it also applies to COMMIT, which cannot be retried.
-bool MysqlConnection::set_lock_timeouts(const Frame& frame, bool follows) {
-    if (frame.lock_wait == nullptr)
-        return (lock_limit_ == retried ? !follows : frame.begin) && limit_locks(frame.limits.lock);
-    if (std::exchange(lock_limit_, retried) == retried) return false;
-    const auto metadata = std::min<std::chrono::seconds>(
-        std::chrono::seconds(30),
-        std::chrono::floor<std::chrono::seconds>(lock_wait_answer_limit()) - lock_timeout_slack);
-    add(fmt::format(
-        "SET SESSION innodb_lock_wait_timeout = 1, lock_wait_timeout = {} /*M! , max_statement_time = 0 */",
-        metadata.count()));
-    return true;
-}
-
-// Sets the lock timeouts, rounded up to whole seconds as both servers require. Returns true if it
-// added a statement.
-bool MysqlConnection::limit_locks(std::chrono::milliseconds limit) {
-    const auto seconds = std::chrono::ceil<std::chrono::seconds>(limit).count();
-    if (seconds == lock_limit_) return false;
-    lock_limit_ = seconds;
-    const std::string value = seconds == 0 ? "DEFAULT" : std::to_string(seconds);
-    add(fmt::format(
-        "SET SESSION innodb_lock_wait_timeout = {0}, lock_wait_timeout = {0}"
-        " /*M! , max_statement_time = DEFAULT */",
-        value));
-    return true;
-}
-
 // Sends text_ and blocks until the first result arrives.
 void MysqlConnection::send() {
     busy_ = first_ = true;
@@ -252,11 +225,14 @@ Results MysqlConnection::receive(const Part& part) {
     completed_ = {};
     writes_ = part.writes;
     names_locked_ |= part.locks;
-    for (std::size_t i = 0; i < part.before; ++i) static_cast<void>(next_result(false));
+    for (std::size_t i = 0; i < part.before; ++i) next_result(false);
     const bool each_commits = part.writes && !part.commits;
     for (const Call& call : part.calls) completed_.push_back(call_result(call, each_commits));
-    if (part.commits) static_cast<void>(next_result(true));
-    if (part.unlocks) static_cast<void>(next_result(true)), names_locked_ = false;
+    if (part.commits) next_result(true);
+    if (part.unlocks) {
+        next_result(true);
+        names_locked_ = false;
+    }
     busy_ = mysql_more_results(handle_.get()) != 0;
     return std::exchange(completed_, {});
 }
@@ -274,8 +250,7 @@ Result MysqlConnection::call_result(const Call& call, bool may_be_committed) {
     auto result = next_result(may_be_committed, call.from_user);
     std::string_view text = call.query->text();
     if (is_keyword(take_token(text), "call")) {
-        while (mysql_field_count(handle_.get()) != 0)
-            static_cast<void>(next_result(may_be_committed));
+        while (mysql_field_count(handle_.get()) != 0) next_result(may_be_committed);
     }
     return result;
 }
@@ -286,7 +261,7 @@ Result MysqlConnection::command(std::string_view text, bool may_commit, bool wit
     writes_ = may_commit;
     send();
     auto result = next_result(may_commit, with_names);
-    while (mysql_more_results(handle_.get()) != 0) static_cast<void>(next_result(may_commit));
+    while (mysql_more_results(handle_.get()) != 0) next_result(may_commit);
     busy_ = false;
     return result;
 }
@@ -310,7 +285,7 @@ Result MysqlConnection::run_bound(const Call& call) {
 Results MysqlConnection::run_one_by_one(std::span<const Call> calls, Frame frame) {
     if (!frame.begin && !is_open()) frame.begin = frame.commit = true;
     try {
-        static_cast<void>(run({}, {.begin = frame.begin, .limits = frame.limits}));
+        run({}, {.begin = frame.begin, .limits = frame.limits});
         Results results;
         for (const Call& call : calls) {
             names_locked_ |= call.locks_names;
@@ -320,7 +295,7 @@ Results MysqlConnection::run_one_by_one(std::span<const Call> calls, Frame frame
                 results.push_back(std::move(run({&call, 1}, {.limits = frame.limits}).front()));
         }
         check_moves(calls, results);
-        static_cast<void>(run({}, {.commit = frame.commit, .limits = frame.limits}));
+        run({}, {.commit = frame.commit, .limits = frame.limits});
         return results;
     } catch (const Error&) {
         if (frame.commit) rollback();
@@ -329,22 +304,20 @@ Results MysqlConnection::run_one_by_one(std::span<const Call> calls, Frame frame
 }
 
 Result MysqlConnection::run_user(std::span<const Call> calls) {
-    if (!handle_) throw ended("is already closed");
-    return within(shared_.statement_timeout, [&] { return session_state_.run_user(calls.back()); });
+    check_connected();
+    return within([&] { return session_state_.run_user(calls.back()); });
 }
 
 NativeSession MysqlConnection::native() {
-    if (!handle_) throw ended("is already closed");
-    within(shared_.statement_timeout, [&] { session_state_.lend_native(); });
+    check_connected();
+    within([&] { session_state_.lend_native(); });
     return {library(), handle_.get()};
 }
 
 void MysqlConnection::suspend_session_state(const Run& run) {
-    if (!handle_) throw ended("is already closed");
+    check_connected();
     try {
-        within(shared_.statement_timeout, [&] {
-            session_state_.suspend(run.calls, run.frame.commit);
-        });
+        within([&] { session_state_.suspend(run.calls, run.frame.commit); });
     } catch (const Error&) {
         close(); // the settings are unknown, and the transaction must not be committed
         throw;
@@ -354,32 +327,17 @@ void MysqlConnection::suspend_session_state(const Run& run) {
 void MysqlConnection::reset_session() noexcept {
     if (!session_state_.active() || !usable()) return;
     try {
-        within(shared_.statement_timeout, [&] { session_state_.reset(); });
+        within([&] { session_state_.reset(); });
     } catch (...) {
         close();
     }
-}
-
-// Rejects a query that contained several statements. Closes the connection, because the extra
-// results would be mistaken for those of later statements.
-void MysqlConnection::refuse_several() {
-    close();
-    Error::Details details;
-    details.connection_lost = true;
-    throw Error(
-        ErrorCode::schema, "the SQL text must contain exactly one statement", std::move(details));
 }
 
 void MysqlConnection::unlock_names() {
     if (std::exchange(names_locked_, false)) command(unlock_all);
 }
 
-// Throws the connection's last error. The server skips the rest of a message after an error.
-void MysqlConnection::fail(bool may_be_committed) {
-    MYSQL* const handle = handle_.get();
-    fail({mysql_errno(handle), mysql_sqlstate(handle), mysql_error(handle)}, may_be_committed);
-}
-
+// The server skips the rest of a message after an error.
 void MysqlConnection::fail(const MysqlFailure& failure, bool may_be_committed) {
     if (is_too_long(failure)) {
         close();
@@ -392,28 +350,21 @@ void MysqlConnection::fail(const MysqlFailure& failure, bool may_be_committed) {
     const bool late = alarm_ && alarm_->rang();
     if (is_silence(failure)) may_be_committed = writes_;
     close();
-    if (late)
-        throw ended(
-            fmt::format("timed out: no answer within {} ms", limit_.count()), may_be_committed,
-            ErrorCause::timeout);
-    throw ended("was lost", may_be_committed);
+    throw connection_error(
+        shared_.name,
+        late ? fmt::format("timed out: no answer within {} ms", limit_.count()) : "was lost",
+        {.outcome_unknown = may_be_committed,
+         .cause = late ? ErrorCause::timeout : ErrorCause::other});
 }
 
-Error MysqlConnection::ended(std::string_view how, bool outcome_unknown, ErrorCause refusal) const {
-    Error::Details details;
-    details.cause = refusal;
-    details.connection_lost = true;
-    details.retryable = true;
-    details.outcome_unknown = outcome_unknown;
-    return {
-        ErrorCode::database, fmt::format("the connection to {} {}", shared_.name, how),
-        std::move(details)};
+void MysqlConnection::check_connected() const {
+    if (!handle_) throw connection_error(shared_.name, "is already closed");
 }
 
 void MysqlConnection::rollback() noexcept {
     if (!handle_ || !in_transaction()) return;
     try {
-        within(shared_.statement_timeout, [&] {
+        within([&] {
             if (is_open()) {
                 command("ROLLBACK AND NO CHAIN NO RELEASE"); // whatever completion_type is
                 session_state_.rolled_back();
@@ -428,28 +379,26 @@ void MysqlConnection::rollback() noexcept {
 void MysqlConnection::savepoint() {
     // Sent as a run, which restores the server's lock timeouts for the handler's statements.
     static const Query query("SAVEPOINT rowq_work");
-    static_cast<void>(run(std::array{Call{&query, {}}}, {}));
+    run(std::array{Call{&query, {}}}, {});
 }
 
 void MysqlConnection::rollback_to_savepoint() {
-    if (!handle_) throw ended("is already closed");
-    within(shared_.statement_timeout, [&] { command("ROLLBACK TO SAVEPOINT rowq_work"); });
+    check_connected();
+    within([&] { command("ROLLBACK TO SAVEPOINT rowq_work"); });
     session_state_.rolled_back();
 }
 
 void MysqlConnection::prepare(const Query& query) {
-    if (!handle_) throw ended("is already closed");
+    check_connected();
     const std::string text = to_prepare(query.text());
-    within(shared_.statement_timeout, [&] {
+    within([&] {
         const MysqlStatement statement(mysql_stmt_init(handle_.get()));
         if (!statement) throw std::bad_alloc();
         if (mysql_stmt_prepare(statement.get(), text.data(), text.size()) == 0) return;
-        const MysqlFailure failure{
-            mysql_stmt_errno(statement.get()), mysql_stmt_sqlstate(statement.get()),
-            mysql_stmt_error(statement.get())};
+        const auto failure = failure_of(statement.get());
         if (!ends_session(failure)) throw observed(refused(failure, true));
         busy_ = true; // it must not be used again
-        throw ended("was lost");
+        throw connection_error(shared_.name, "was lost");
     });
 }
 

@@ -7,12 +7,12 @@
 #include "db/mysql/alarms.hpp"
 #include "db/mysql/bound_statements.hpp"
 #include "db/mysql/handle.hpp"
+#include "db/mysql/lock_timeouts.hpp"
 #include "db/mysql/session_state.hpp"
 
 #include <rowq/error.hpp>
 
 #include <chrono>
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -74,29 +74,29 @@ private:
 
     template <class Work>
     auto within(std::chrono::milliseconds limit, const Work& work, bool waits_for_locks = false);
+    template <class Work>
+    auto within(const Work& work) {
+        return within(shared_.statement_timeout, work);
+    }
     [[nodiscard]] Part write(const Run& run, bool& in_transaction, bool follows = false);
     [[nodiscard]] Results run_once(std::span<const Call> calls, Frame frame);
     [[nodiscard]] Results retry_while_locked(const Run& blocked, bool resumes, Error error);
-    [[nodiscard]] std::chrono::milliseconds lock_wait_answer_limit() const noexcept;
-    [[nodiscard]] bool set_lock_timeouts(const Frame& frame, bool follows);
     void add(std::string_view statement, const Parameters& parameters = {});
-    [[nodiscard]] bool limit_locks(std::chrono::milliseconds limit);
     [[nodiscard]] bool is_open() const noexcept; // whether a transaction is open
     void send();
     [[nodiscard]] Results receive(const Part& part);
-    [[nodiscard]] Result next_result(bool may_be_committed, bool with_names = false);
+    Result next_result(bool may_be_committed, bool with_names = false);
     [[nodiscard]] Result call_result(const Call& call, bool may_be_committed);
     [[nodiscard]] Results run_one_by_one(std::span<const Call> calls, Frame frame);
     [[nodiscard]] Result run_bound(const Call& call);
     Result command(std::string_view text, bool may_commit = true, bool with_names = false);
     void suspend_session_state(const Run& run);
     void unlock_names();
-    [[noreturn]] void refuse_several();
-    [[noreturn]] void fail(bool may_be_committed);
+    [[noreturn]] void fail(bool may_be_committed) {
+        fail(failure_of(handle_.get()), may_be_committed);
+    }
     [[noreturn]] void fail(const MysqlFailure& failure, bool may_be_committed);
-    [[nodiscard]] Error ended(
-        std::string_view how, bool outcome_unknown = false,
-        ErrorCause refusal = ErrorCause::other) const;
+    void check_connected() const;
 
     MysqlBoundStatements bound_; // destroyed after handle_, so that closing them sends nothing
     MysqlShared& shared_;
@@ -112,10 +112,7 @@ private:
     bool writes_ = false;  // Part::writes of the part that is being read
     bool names_locked_ = false;
     Results completed_; // results of the calls before the one that failed
-    static constexpr std::int64_t unknown = -1;
-    static constexpr std::int64_t retried = -2; // the timeouts for Frame::lock_wait
-    // The session's lock timeout in seconds, 0 for the server's default, or a constant above.
-    std::int64_t lock_limit_ = 0;
+    MysqlLockTimeouts lock_timeouts_{shared_.statement_timeout};
 };
 
 } // namespace rowq::detail::db

@@ -1,6 +1,5 @@
 // Creates MySQL and MariaDB connections and reads the server's kind and version.
-#include "db/mysql/driver.hpp"
-
+#include "db/drivers.hpp"
 #include "db/mysql/connect.hpp"
 #include "db/mysql/connection.hpp"
 #include "db/mysql/url.hpp"
@@ -13,18 +12,19 @@ namespace rowq::detail::db {
 
 namespace {
 
-class MysqlDriver final : public SessionDriver {
+class MysqlServerDatabase final : public SessionDatabase {
 public:
-    MysqlDriver(std::string_view url, const Options& options)
-        : address_(url), connect_timeout_(options.connect_timeout) {
-        shared_.name = address_.name;
+    MysqlServerDatabase(std::string_view url, const Options& options)
+        : SessionDatabase(options), address_(url), connect_timeout_(options.connect_timeout) {
+        shared_.name = address_.name();
         shared_.statement_timeout = options.statement_timeout;
     }
+    ~MysqlServerDatabase() override { close(); }
 
     Kind kind() const noexcept override { return address_.kind; }
-    const std::string& name() const noexcept override { return shared_.name; }
+    std::string name() const override { return shared_.name; }
     ConnectedSession connect() override;
-    std::unique_ptr<UserSession> borrow(void* handle) const override {
+    std::unique_ptr<UserSession> borrow(void* handle) override {
         return borrow_mysql(static_cast<MYSQL*>(handle));
     }
     void end_waits_at(std::chrono::steady_clock::time_point at) noexcept override {
@@ -37,7 +37,7 @@ private:
     MysqlShared shared_;
 };
 
-ConnectedSession MysqlDriver::connect() {
+ConnectedSession MysqlServerDatabase::connect() {
     auto handle = connect_mysql(address_, connect_timeout_, shared_.alarms);
     Server server;
     server.kind = mariadb_connection(handle.get()) != 0 ? Kind::mariadb : Kind::mysql;
@@ -51,7 +51,7 @@ ConnectedSession MysqlDriver::connect() {
 } // namespace
 
 std::unique_ptr<Database> open_mysql(std::string_view url, const Options& options) {
-    return std::make_unique<SessionDatabase>(std::make_unique<MysqlDriver>(url, options), options);
+    return std::make_unique<MysqlServerDatabase>(url, options);
 }
 
 } // namespace rowq::detail::db

@@ -22,57 +22,53 @@ constexpr unsigned idle_too_long = 4031;
 constexpr unsigned too_long_on_mysql = 3024;
 constexpr unsigned too_long_on_mariadb = 1969;
 
-template <std::size_t N>
-bool is_one_of(unsigned number, const std::array<unsigned, N>& numbers) {
+// The meaning of an error number. `reason` is appended to the error message.
+struct KnownMysqlError {
+    unsigned number;
+    ErrorCause cause = ErrorCause::other;
+    std::string_view reason = {};
+};
+
+KnownMysqlError classify(unsigned number) {
+    using enum ErrorCause;
+    static constexpr auto known = std::to_array<KnownMysqlError>({
+        {ER_LOCK_DEADLOCK, conflict, "the statement was part of a deadlock"},
+        {changed_since_read, conflict, "it conflicts with a concurrent transaction"},
+        {ER_XA_RBDEADLOCK, conflict},
+        {ER_TABLE_DEF_CHANGED, conflict},
+        {ER_LOCK_WAIT_TIMEOUT, lock_not_available, "a lock was not available in time"},
+        {locked_nowait, lock_not_available, "a lock was not available in time"},
+        {ER_DUP_ENTRY, duplicate},
+        {ER_TABLE_EXISTS_ERROR, duplicate},
+        {ER_DUP_KEYNAME, duplicate},
+        {ER_DB_CREATE_EXISTS, duplicate},
+        {ER_ACCESS_DENIED_ERROR, permission_denied},
+        {ER_SPECIFIC_ACCESS_DENIED_ERROR, permission_denied},
+        {ER_DBACCESS_DENIED_ERROR, permission_denied, "the user lacks a required privilege"},
+        {ER_TABLEACCESS_DENIED_ERROR, permission_denied, "the user lacks a required privilege"},
+        {ER_COLUMNACCESS_DENIED_ERROR, permission_denied, "the user lacks a required privilege"},
+        {ER_NO_SUCH_TABLE, other, "a table does not exist"},
+        {ER_BAD_FIELD_ERROR, other, "a column does not exist"},
+        {ER_OPTION_PREVENTS_STATEMENT, other,
+         "the server is read only, or one of its options forbids this"},
+        {ER_QUERY_INTERRUPTED, other, "it was cancelled or took too long"},
+        {too_long_on_mysql, other, "it was cancelled or took too long"},
+        {too_long_on_mariadb, other, "it was cancelled or took too long"},
+        {CR_NET_PACKET_TOO_LARGE, other, "it is longer than the server's max_allowed_packet"},
+        {ER_NET_PACKET_TOO_LARGE, other, "it is longer than the server's max_allowed_packet"},
+    });
+    const auto* const found = std::ranges::find(known, number, &KnownMysqlError::number);
+    return found == known.end() ? KnownMysqlError{number} : *found;
+}
+
+bool is_one_of(unsigned number, std::initializer_list<unsigned> numbers) {
     return std::ranges::find(numbers, number) != numbers.end();
 }
 
-ErrorCause meaning_of(unsigned number) {
-    constexpr std::array conflicts{
-        unsigned{ER_LOCK_DEADLOCK}, changed_since_read, unsigned{ER_XA_RBDEADLOCK},
-        unsigned{ER_TABLE_DEF_CHANGED}};
-    constexpr std::array locked{unsigned{ER_LOCK_WAIT_TIMEOUT}, locked_nowait};
-    constexpr std::array duplicates{
-        unsigned{ER_DUP_ENTRY}, unsigned{ER_TABLE_EXISTS_ERROR}, unsigned{ER_DUP_KEYNAME},
-        unsigned{ER_DB_CREATE_EXISTS}};
-    constexpr std::array rights{
-        unsigned{ER_DBACCESS_DENIED_ERROR}, unsigned{ER_ACCESS_DENIED_ERROR},
-        unsigned{ER_TABLEACCESS_DENIED_ERROR}, unsigned{ER_COLUMNACCESS_DENIED_ERROR},
-        unsigned{ER_SPECIFIC_ACCESS_DENIED_ERROR}};
-    if (is_one_of(number, conflicts)) return ErrorCause::conflict;
-    if (is_one_of(number, locked)) return ErrorCause::lock_not_available;
-    if (is_one_of(number, duplicates)) return ErrorCause::duplicate;
-    if (is_one_of(number, rights)) return ErrorCause::permission_denied;
-    return ErrorCause::other;
-}
-
-bool is_not_as_described(unsigned number) {
-    constexpr std::array numbers{unsigned{ER_NO_SUCH_TABLE},     unsigned{ER_BAD_FIELD_ERROR},
-                                 unsigned{ER_BAD_DB_ERROR},      unsigned{ER_SP_DOES_NOT_EXIST},
-                                 unsigned{ER_TABLE_DEF_CHANGED}, no_such_index};
-    return is_one_of(number, numbers);
-}
-
-std::string_view reason(unsigned number) {
-    switch (number) {
-    case ER_LOCK_DEADLOCK: return "the statement was part of a deadlock";
-    case changed_since_read: return "it conflicts with a concurrent transaction";
-    case ER_LOCK_WAIT_TIMEOUT:
-    case locked_nowait: return "a lock was not available in time";
-    case ER_NO_SUCH_TABLE: return "a table does not exist";
-    case ER_BAD_FIELD_ERROR: return "a column does not exist";
-    case ER_DBACCESS_DENIED_ERROR:
-    case ER_TABLEACCESS_DENIED_ERROR:
-    case ER_COLUMNACCESS_DENIED_ERROR: return "the user lacks a required privilege";
-    case ER_OPTION_PREVENTS_STATEMENT:
-        return "the server is read only, or one of its options forbids this";
-    case ER_QUERY_INTERRUPTED:
-    case too_long_on_mysql:
-    case too_long_on_mariadb: return "it was cancelled or took too long";
-    case CR_NET_PACKET_TOO_LARGE:
-    case ER_NET_PACKET_TOO_LARGE: return "it is longer than the server's max_allowed_packet";
-    default: return {};
-    }
+bool is_schema_mismatch(unsigned number) {
+    return is_one_of(
+        number, {ER_NO_SUCH_TABLE, ER_BAD_FIELD_ERROR, ER_BAD_DB_ERROR, ER_SP_DOES_NOT_EXIST,
+                 ER_TABLE_DEF_CHANGED, no_such_index});
 }
 
 // Returns the message on one line. Removes quoted values from data and constraint errors, because
@@ -90,10 +86,8 @@ std::string told(const MysqlFailure& failure) {
 
 // Whether the error is a temporary server condition: read-only, or out of connections or space.
 bool will_pass(unsigned number) {
-    constexpr std::array numbers{
-        unsigned{ER_CON_COUNT_ERROR}, unsigned{ER_READ_ONLY_MODE}, unsigned{ER_RECORD_FILE_FULL},
-        unsigned{ER_DISK_FULL}};
-    return is_one_of(number, numbers);
+    return is_one_of(
+        number, {ER_CON_COUNT_ERROR, ER_READ_ONLY_MODE, ER_RECORD_FILE_FULL, ER_DISK_FULL});
 }
 
 // ER_OPTION_PREVENTS_STATEMENT also covers SELECT INTO OUTFILE. Option names are not translated.
@@ -107,7 +101,7 @@ Error::Details details_of(const MysqlFailure& failure) {
     Error::Details details;
     details.sqlstate = failure.state;
     details.server_text = fmt::format("{} ({})", told(failure), failure.number);
-    details.cause = is_read_only(failure) ? ErrorCause::read_only : meaning_of(failure.number);
+    details.cause = is_read_only(failure) ? ErrorCause::read_only : classify(failure.number).cause;
     details.retryable =
         details.cause == ErrorCause::conflict || details.cause == ErrorCause::read_only ||
         details.cause == ErrorCause::lock_not_available || will_pass(failure.number);
@@ -115,6 +109,15 @@ Error::Details details_of(const MysqlFailure& failure) {
 }
 
 } // namespace
+
+MysqlFailure failure_of(MYSQL* connection) {
+    return {mysql_errno(connection), mysql_sqlstate(connection), mysql_error(connection)};
+}
+
+MysqlFailure failure_of(MYSQL_STMT* statement) {
+    return {
+        mysql_stmt_errno(statement), mysql_stmt_sqlstate(statement), mysql_stmt_error(statement)};
+}
 
 bool is_too_long(const MysqlFailure& failure) noexcept {
     return failure.number == ER_NET_PACKET_TOO_LARGE || failure.number == CR_NET_PACKET_TOO_LARGE;
@@ -127,25 +130,21 @@ bool is_silence(const MysqlFailure& failure) noexcept {
            failure.number != CR_SERVER_GONE_ERROR;
 }
 
+// Under TLS, a lost connection appears as CR_SSL_CONNECTION_ERROR.
 bool ends_session(const MysqlFailure& failure) noexcept {
-    constexpr std::array numbers{
-        unsigned{CR_SERVER_GONE_ERROR},
-        unsigned{CR_SERVER_LOST},
-        unsigned{CR_COMMANDS_OUT_OF_SYNC},
-        unsigned{CR_MALFORMED_PACKET},
-        unsigned{CR_SSL_CONNECTION_ERROR}, // how a lost connection appears under TLS
-        unsigned{ER_SERVER_SHUTDOWN},
-        killed_by_mariadb,
-        idle_too_long};
-    return is_one_of(failure.number, numbers) || failure.state.starts_with("08");
+    return is_one_of(
+               failure.number,
+               {CR_SERVER_GONE_ERROR, CR_SERVER_LOST, CR_COMMANDS_OUT_OF_SYNC, CR_MALFORMED_PACKET,
+                CR_SSL_CONNECTION_ERROR, ER_SERVER_SHUTDOWN, killed_by_mariadb, idle_too_long}) ||
+           failure.state.starts_with("08");
 }
 
 Error refused(const MysqlFailure& failure, bool preparing) {
-    const auto why = reason(failure.number);
+    const auto why = classify(failure.number).reason;
     const bool by_text = preparing && failure.state.starts_with("42") &&
-                         meaning_of(failure.number) == ErrorCause::other;
+                         classify(failure.number).cause == ErrorCause::other;
     const auto code =
-        by_text || is_not_as_described(failure.number) ? ErrorCode::schema : ErrorCode::database;
+        by_text || is_schema_mismatch(failure.number) ? ErrorCode::schema : ErrorCode::database;
     return {
         code, fmt::format("the server refused the statement{}{}", why.empty() ? "" : ": ", why),
         details_of(failure)};

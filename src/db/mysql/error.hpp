@@ -3,6 +3,8 @@
 
 #include <rowq/error.hpp>
 
+#include <mysql.h>
+
 #include <string>
 #include <string_view>
 
@@ -14,6 +16,8 @@ struct MysqlFailure {
     std::string state; // SQLSTATE
     std::string text;
 };
+[[nodiscard]] MysqlFailure failure_of(MYSQL* connection);
+[[nodiscard]] MysqlFailure failure_of(MYSQL_STMT* statement);
 
 // Whether the error leaves the connection unusable.
 [[nodiscard]] bool ends_session(const MysqlFailure& failure) noexcept;

@@ -1,25 +1,14 @@
 // Smart pointers for MySQL connections, results and statements.
 #pragma once
 
-#include <mysql.h>
+#include "base/unique_handle.hpp"
 
-#include <memory>
+#include <mysql.h>
 
 namespace rowq::detail::db {
 
-struct CloseMysql {
-    void operator()(MYSQL* connection) const noexcept { mysql_close(connection); }
-};
-using MysqlHandle = std::unique_ptr<MYSQL, CloseMysql>;
-
-struct FreeMysqlRows {
-    void operator()(MYSQL_RES* rows) const noexcept { mysql_free_result(rows); }
-};
-using MysqlRows = std::unique_ptr<MYSQL_RES, FreeMysqlRows>;
-
-struct CloseMysqlStatement {
-    void operator()(MYSQL_STMT* statement) const noexcept { mysql_stmt_close(statement); }
-};
-using MysqlStatement = std::unique_ptr<MYSQL_STMT, CloseMysqlStatement>;
+using MysqlHandle = UniqueHandle<MYSQL, mysql_close>;
+using MysqlRows = UniqueHandle<MYSQL_RES, mysql_free_result>;
+using MysqlStatement = UniqueHandle<MYSQL_STMT, mysql_stmt_close>;
 
 } // namespace rowq::detail::db

@@ -89,7 +89,7 @@ MysqlSessionState::Snapshot MysqlSessionState::snapshot() {
 }
 
 void MysqlSessionState::restore_baseline(const Snapshot& current) {
-    connection_.lock_limit_ = MysqlConnection::unknown;
+    connection_.lock_timeouts_.invalidate();
     for (std::size_t i = 0; i < current.size(); ++i) {
         if (current[i] != baseline_.at(i)) command(baseline_[i]);
     }

@@ -2,6 +2,7 @@
 #include "db/mysql/text.hpp"
 
 #include "base/value_conversions.hpp"
+#include "db/errors.hpp"
 #include "db/mysql_literal.hpp"
 
 #include <rowq/error.hpp>
@@ -126,9 +127,7 @@ struct Append {
         fmt::format_to(std::back_inserter(text), "{:.17e}", value);
     }
     void operator()(const std::string& value) const { append_mysql_text(text, value); }
-    void operator()(const Bytes& value) const {
-        append_mysql_bytes(text, {reinterpret_cast<const char*>(value.data()), value.size()});
-    }
+    void operator()(const Bytes& value) const { append_mysql_bytes(text, as_chars(value)); }
     void operator()(Timestamp value) const {
         const auto written = timestamp_text(value);
         append_mysql_text(text, {written.data(), written.size()});
@@ -139,22 +138,14 @@ constexpr unsigned binary_characters = 63; // the character set id of binary col
 
 template <class Number>
 Value read_number(std::string_view content) {
-    Number number{};
-    const char* const end = content.data() + content.size();
-    const auto [stopped, error] = std::from_chars(content.data(), end, number);
-    if (error != std::errc{} || stopped != end) return std::string(content); // out of range
-    return number;
+    if (const auto number = parse_number<Number>(content)) return *number;
+    return std::string(content); // out of range
 }
 
 Value read_bits(std::string_view content) {
     std::uint64_t bits = 0;
     for (const char c : content) bits = (bits << 8U) | static_cast<unsigned char>(c);
     return static_cast<std::int64_t>(bits);
-}
-
-Bytes bytes_of(std::string_view content) {
-    const auto* const data = reinterpret_cast<const std::byte*>(content.data());
-    return {data, data + content.size()};
 }
 
 } // namespace
@@ -185,7 +176,7 @@ Value read_field(const MYSQL_FIELD& field, std::string_view content) {
     case MYSQL_TYPE_BLOB:
     case MYSQL_TYPE_VAR_STRING:
     case MYSQL_TYPE_STRING:
-        if (field.charsetnr == binary_characters) return bytes_of(content);
+        if (field.charsetnr == binary_characters) return copy_bytes(content);
         return std::string(content);
     default: return std::string(content); // DECIMAL (kept exact), JSON, DATE, TIME
     }

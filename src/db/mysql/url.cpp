@@ -1,23 +1,18 @@
 // Parses and validates a MySQL or MariaDB connection URL.
 #include "db/mysql/url.hpp"
 
-#include "db/url.hpp"
-
-#include <rowq/error.hpp>
+#include "base/value_conversions.hpp"
 
 #include <fmt/format.h>
 
-#include <charconv>
+#include <algorithm>
+#include <array>
 #include <utility>
 
 namespace rowq::detail::db {
 
 MysqlUrl::MysqlUrl(std::string_view url)
-    : kind(url.starts_with("mariadb:") ? Kind::mariadb : Kind::mysql),
-      name(redact(url)),
-      passwords_(passwords_in(url)) {
-    if (const std::string why = ambiguity_in(url); !why.empty()) refuse(why);
-    if (url.find('\0') != std::string_view::npos) refuse("it contains a zero byte");
+    : ServerUrl(url), kind(url.starts_with("mariadb:") ? Kind::mariadb : Kind::mysql) {
     UrlParts parts = parts_of(url);
     host = std::move(parts.host);
     user = std::move(parts.user);
@@ -38,35 +33,21 @@ void MysqlUrl::set(std::string_view key, const std::string& value) {
     } else if (key == "connect_timeout") {
         connect_timeout = std::chrono::seconds(number("connect_timeout", value, 86'400));
     } else if (key == "ssl_mode") {
-        if (value == "disabled")
-            tls = MysqlTls::off;
-        else if (value == "preferred")
-            tls = MysqlTls::preferred;
-        else if (value == "required")
-            tls = MysqlTls::required;
-        else if (value == "verified")
-            tls = MysqlTls::verified;
-        else
+        constexpr std::array modes{"disabled", "preferred", "required", "verified"}; // as MysqlTls
+        const auto* const mode = std::find(modes.begin(), modes.end(), value);
+        if (mode == modes.end())
             refuse("ssl_mode must be disabled, preferred, required or verified");
+        tls = static_cast<MysqlTls>(mode - modes.begin());
     } else {
         refuse("it has an option other than socket, ssl_mode, ssl_ca and connect_timeout");
     }
 }
 
-void MysqlUrl::refuse(std::string_view why) const {
-    throw Error(ErrorCode::connect, fmt::format("{} is not a valid connection URL: {}", name, why));
-}
-
 unsigned MysqlUrl::number(std::string_view what, std::string_view text, unsigned most) const {
-    unsigned value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (error != std::errc{} || end != text.data() + text.size() || value == 0 || value > most)
+    const unsigned value = parse_number<unsigned>(text).value_or(0);
+    if (value == 0 || value > most)
         refuse(fmt::format("{} must be a number from 1 to {}", what, most));
     return value;
-}
-
-std::string MysqlUrl::scrubbed(std::string text) const {
-    return scrub(std::move(text), passwords_);
 }
 
 } // namespace rowq::detail::db

@@ -2,13 +2,13 @@
 #pragma once
 
 #include "db/kind.hpp"
+#include "db/url.hpp"
 
 #include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 namespace rowq::detail::db {
 
@@ -26,13 +26,12 @@ enum class MysqlTls : std::uint8_t {
 //   ssl_mode=MODE          disabled, preferred (the default), required or verified
 //   ssl_ca=PATH            CA certificates to trust instead of the system's
 //   connect_timeout=N      in seconds
-class MysqlUrl {
+class MysqlUrl : public ServerUrl {
 public:
     // Throws `connect` if the URL is invalid.
     explicit MysqlUrl(std::string_view url);
 
     Kind kind = Kind::mysql;
-    std::string name; // the URL without its password
     std::string host;
     unsigned port = 0; // 0 selects the default port
     std::string user;
@@ -43,16 +42,10 @@ public:
     std::string authorities;
     std::optional<std::chrono::seconds> connect_timeout;
 
-    // Returns `text` with the URL's passwords masked.
-    [[nodiscard]] std::string scrubbed(std::string text) const;
-
 private:
     void set(std::string_view key, const std::string& value);
-    [[noreturn]] void refuse(std::string_view why) const;
     [[nodiscard]] unsigned number(
         std::string_view what, std::string_view text, unsigned most) const;
-
-    std::vector<std::string> passwords_;
 };
 
 } // namespace rowq::detail::db

@@ -78,8 +78,7 @@ Results MysqlUserSession::execute(
 Result MysqlUserSession::send(std::string_view text, bool commits) {
     if (mysql_real_query(connection_, text.data(), text.size()) == 0)
         if (auto result = read_result(connection_)) return std::move(*result);
-    fail(
-        {mysql_errno(connection_), mysql_sqlstate(connection_), mysql_error(connection_)}, commits);
+    fail(failure_of(connection_), commits);
 }
 
 void MysqlUserSession::fail(const MysqlFailure& failure, bool commits) const {
@@ -91,22 +90,17 @@ void MysqlUserSession::fail(const MysqlFailure& failure, bool commits) const {
             error.code(), error.text() + "; the server has rolled back the whole transaction",
             std::move(details));
     }
-    details.connection_lost = details.retryable = true;
     details.outcome_unknown = commits;
-    throw Error(ErrorCode::database, "the supplied connection was lost", std::move(details));
+    throw user_connection_lost(std::move(details));
 }
 
 } // namespace
 
 std::unique_ptr<UserSession> borrow_mysql(MYSQL* connection) {
-    const auto refuse = [](std::string_view why) {
-        throw Error(
-            ErrorCode::invalid_config,
-            std::string("cannot write through the supplied connection: ").append(why));
-    };
-    if (mysql_get_socket(connection) == MARIADB_INVALID_SOCKET) refuse("it is not connected");
+    if (mysql_get_socket(connection) == MARIADB_INVALID_SOCKET)
+        reject_user_connection("it is not connected");
     if (connection->status != MYSQL_STATUS_READY || mysql_more_results(connection) != 0)
-        refuse("it has unread results; read them first");
+        reject_user_connection("it has unread results; read them first");
     return std::make_unique<MysqlUserSession>(connection);
 }
 

@@ -8,7 +8,6 @@
 #include <fmt/format.h>
 #include <sys/socket.h>
 
-#include <array>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,12 +15,6 @@
 namespace rowq::detail::db {
 
 namespace {
-
-// The result of connecting to one host: a connection, or an error message.
-struct Attempt {
-    PgHandle handle;
-    std::string failure;
-};
 
 PgHandle start(const PgOptions& options) {
     std::vector<const char*> keys;
@@ -35,13 +28,13 @@ PgHandle start(const PgOptions& options) {
     return PgHandle(PQconnectStartParams(keys.data(), values.data(), 0));
 }
 
-std::string silent(const PgOptions& options, const char* during) {
+std::string silent(const PgOptions& options) {
     const auto of = [&](const char* key) {
         const auto found = options.find(key);
         return found == options.end() ? std::string() : found->second;
     };
     return fmt::format(
-        "no answer {} from host {} port {}", during,
+        "no answer in time from host {} port {}",
         of(options.contains("host") ? "host" : "hostaddr"), of("port"));
 }
 
@@ -53,6 +46,9 @@ void abandon(PgHandle& handle) {
 
 // Completes the connection handshake. Returns an error message, or an empty string on success.
 std::string drive(PGconn* connection, const PgOptions& options, Deadline deadline) {
+    if (connection == nullptr) return "out of memory";
+    const auto ignore = [](void*, const PGresult*) {};
+    PQsetNoticeReceiver(connection, ignore, nullptr); // libpq would print notices to stderr
     // Only verbose messages reveal the SQLSTATE of a connection failure.
     PQsetErrorVerbosity(connection, PQERRORS_VERBOSE);
     auto next = PGRES_POLLING_WRITING;
@@ -60,64 +56,35 @@ std::string drive(PGconn* connection, const PgOptions& options, Deadline deadlin
         if (next == PGRES_POLLING_FAILED || PQstatus(connection) == CONNECTION_BAD)
             return PQerrorMessage(connection);
         const short events = next == PGRES_POLLING_READING ? POLLIN : POLLOUT;
-        if (wait_for(PQsocket(connection), events, deadline) == 0)
-            return silent(options, "in time");
+        if (wait_for(PQsocket(connection), events, deadline) == 0) return silent(options);
         next = PQconnectPoll(connection);
     }
     PQsetErrorVerbosity(connection, PQERRORS_DEFAULT);
-    return {};
-}
-
-void ignore_notices(PGconn* connection) {
-    PQsetNoticeReceiver(
-        connection, [](void*, const PGresult*) {}, nullptr);
+    return PQsetnonblocking(connection, 1) == 0 ? "" : PQerrorMessage(connection);
 }
 
 // Opens the second connection for pooler detection. Returns null on failure or timeout.
 PgHandle connect_another(const PgOptions& options, Deadline deadline) {
     PgHandle handle = start(options);
-    if (!handle) return handle;
-    ignore_notices(handle.get());
-    if (!drive(handle.get(), options, deadline).empty() || PQsetnonblocking(handle.get(), 1) != 0)
-        abandon(handle);
+    if (!drive(handle.get(), options, deadline).empty()) abandon(handle);
     return handle;
 }
 
 std::string set_up(
-    PGconn* connection, const PgOptions& options, Deadline deadline, std::atomic<Pooling>& pooling,
-    const PostgresDialect* dialect) {
+    PGconn* connection, const PgOptions& options, Deadline deadline, PgShared& shared) {
     using Answer = PgSimpleAnswer::Kind;
-    if (PQsetnonblocking(connection, 1) != 0) return PQerrorMessage(connection);
-    if (pooling == Pooling::unknown)
-        pooling = pooling_of(
+    if (shared.pooling == Pooling::unknown)
+        shared.pooling = pooling_of(
             connection, [&] { return connect_another(options, deadline); }, deadline);
-    const bool shared = pooling == Pooling::transactions;
-    const bool checks = !shared && PQserverVersion(connection) >= 140000;
+    const bool pooled = shared.pools_transactions();
+    const bool checks = !pooled && PQserverVersion(connection) >= 140000;
     const auto apply = [&](const std::string& settings) {
-        return ask_simply(
-            connection, dialect != nullptr ? dialect->statement(settings) : settings, deadline);
+        return ask_simply(connection, shared.rewrite(settings), deadline);
     };
-    auto applied = apply(shared ? carried_settings() : session_settings(checks));
+    auto applied = apply(pooled ? carried_settings() : session_settings(checks));
     if (applied.kind == Answer::refused && checks) applied = apply(session_settings(false));
     if (applied.kind != Answer::complete) return applied.failure;
     return PQenterPipelineMode(connection) == 1 ? "" : PQerrorMessage(connection);
-}
-
-Attempt attempt(
-    const PgOptions& options, Deadline deadline, std::atomic<Pooling>& pooling,
-    const PostgresDialect* dialect) {
-    Attempt result;
-    result.handle = start(options);
-    if (!result.handle) {
-        result.failure = "out of memory";
-        return result;
-    }
-    ignore_notices(result.handle.get()); // libpq would print them to stderr
-    result.failure = drive(result.handle.get(), options, deadline);
-    if (result.failure.empty())
-        result.failure = set_up(result.handle.get(), options, deadline, pooling, dialect);
-    if (!result.failure.empty()) abandon(result.handle);
-    return result;
 }
 
 // Removes the LOCATION lines (positions in the server's source) from a verbose libpq message.
@@ -129,28 +96,28 @@ std::string without_location(std::string text) {
 
 } // namespace
 
-PgHandle connect_postgres(
-    const PostgresUrl& address, std::chrono::milliseconds timeout, const Cutoff& cutoff,
-    std::atomic<Pooling>& pooling, const PostgresDialect* dialect) {
+PgHandle connect_postgres(PgShared& shared, std::chrono::milliseconds timeout) {
     using std::chrono::milliseconds;
-    const Deadline end = deadline_after(timeout, cutoff);
-    const auto& attempts = address.attempts();
+    const Deadline end = deadline_after(timeout, shared.cutoff);
+    const auto& attempts = shared.url.attempts();
     std::string failures;
     for (std::size_t i = 0; i < attempts.size(); ++i) {
         const auto left =
             std::chrono::ceil<milliseconds>(end.at - std::chrono::steady_clock::now());
         const auto share = left / static_cast<milliseconds::rep>(attempts.size() - i);
-        const auto limit = address.connect_timeout();
-        auto result = attempt(
-            attempts[i], deadline_after(limit ? milliseconds(*limit) : share, cutoff), pooling,
-            dialect);
-        if (result.handle) return std::move(result.handle);
+        const auto limit = shared.url.connect_timeout();
+        const auto deadline = deadline_after(limit ? milliseconds(*limit) : share, shared.cutoff);
+        PgHandle handle = start(attempts[i]);
+        std::string failure = drive(handle.get(), attempts[i], deadline);
+        if (failure.empty()) failure = set_up(handle.get(), attempts[i], deadline, shared);
+        if (failure.empty()) return handle;
+        abandon(handle);
         if (!failures.empty()) failures += "; ";
-        failures += without_location(std::move(result.failure));
+        failures += without_location(std::move(failure));
         // Stop after an authentication failure: the other hosts would reject the user too.
         if (sqlstate_in(failures).starts_with("28")) break;
     }
-    throw cannot_connect(address.name(), address.scrubbed(std::move(failures)));
+    throw cannot_connect(shared.url.name(), shared.url.scrubbed(failures));
 }
 
 } // namespace rowq::detail::db

@@ -10,8 +10,31 @@
 
 #include <atomic>
 #include <chrono>
+#include <memory>
 
 namespace rowq::detail::db {
+
+class PgLockMonitor;
+
+// State shared by all connections to one database. Must outlive them.
+struct PgShared {
+    PostgresUrl url;
+    std::chrono::milliseconds statement_timeout{};
+    PgLockMonitor* lock_monitor = nullptr;
+    std::shared_ptr<const PostgresDialect> dialect; // null: standard PostgreSQL
+    Cutoff cutoff = {};
+    // Behind a transaction pooler, each transaction may get a different server session. Statements
+    // are then sent unnamed, and each run is a transaction that applies its own settings.
+    std::atomic<Pooling> pooling{Pooling::unknown};
+
+    // Returns the SQL to send, which a custom dialect may rewrite.
+    [[nodiscard]] std::string rewrite(const std::string& sql) const {
+        return dialect ? dialect->statement(sql) : sql;
+    }
+    [[nodiscard]] bool pools_transactions() const noexcept {
+        return pooling == Pooling::transactions;
+    }
+};
 
 // Tries the URL's hosts in order. Each gets the URL's connect_timeout if it has one, otherwise an
 // equal part of the remaining `timeout`. Only the resolver limits DNS lookups. Throws `connect`.
@@ -19,9 +42,7 @@ namespace rowq::detail::db {
 // The connection is non-blocking, in pipeline mode, and uses UTC and READ COMMITTED. Behind a
 // transaction pooler, the isolation level is set per transaction instead.
 //
-// `pooling` is detected and stored if it is still unknown. `dialect` is a custom dialect, or null.
-[[nodiscard]] PgHandle connect_postgres(
-    const PostgresUrl& address, std::chrono::milliseconds timeout, const Cutoff& cutoff,
-    std::atomic<Pooling>& pooling, const PostgresDialect* dialect);
+// Detects and stores `shared.pooling` if it is still unknown.
+[[nodiscard]] PgHandle connect_postgres(PgShared& shared, std::chrono::milliseconds timeout);
 
 } // namespace rowq::detail::db

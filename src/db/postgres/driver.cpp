@@ -1,10 +1,8 @@
 // Creates PostgreSQL connections and reads the server's version and capabilities.
-#include "db/postgres/driver.hpp"
-
+#include "db/drivers.hpp"
 #include "db/postgres/connect.hpp"
 #include "db/postgres/connection.hpp"
 #include "db/postgres/lock_monitor.hpp"
-#include "db/postgres/url.hpp"
 #include "db/postgres/user_session.hpp"
 #include "db/session_database.hpp"
 
@@ -14,20 +12,22 @@ namespace rowq::detail::db {
 
 namespace {
 
-class PostgresDriver final : public SessionDriver {
+class PostgresServerDatabase final : public SessionDatabase {
 public:
-    PostgresDriver(std::string_view url, const Options& options)
-        : address_(url, options.statement_timeout), connect_timeout_(options.connect_timeout) {
-        shared_.name = address_.name();
-        shared_.statement_timeout = options.statement_timeout;
-        shared_.dialect = options.dialect;
-        shared_.lock_monitor = &lock_monitor_;
-    }
+    PostgresServerDatabase(std::string_view url, const Options& options)
+        : SessionDatabase(options),
+          connect_timeout_(options.connect_timeout),
+          shared_{
+              .url = {url, options.statement_timeout},
+              .statement_timeout = options.statement_timeout,
+              .lock_monitor = &lock_monitor_,
+              .dialect = options.dialect} {}
+    ~PostgresServerDatabase() override { close(); }
 
     Kind kind() const noexcept override { return Kind::postgres; }
-    const std::string& name() const noexcept override { return shared_.name; }
+    std::string name() const override { return shared_.url.name(); }
     ConnectedSession connect() override;
-    std::unique_ptr<UserSession> borrow(void* handle) const override {
+    std::unique_ptr<UserSession> borrow(void* handle) override {
         return borrow_postgres(static_cast<PGconn*>(handle), shared_.dialect.get());
     }
     void end_waits_at(std::chrono::steady_clock::time_point at) noexcept override {
@@ -35,15 +35,13 @@ public:
     }
 
 private:
-    PostgresUrl address_;
     std::chrono::milliseconds connect_timeout_;
     PgShared shared_;
-    PgLockMonitor lock_monitor_{address_, shared_};
+    PgLockMonitor lock_monitor_{shared_};
 };
 
-ConnectedSession PostgresDriver::connect() {
-    auto handle = connect_postgres(
-        address_, connect_timeout_, shared_.cutoff, shared_.pooling, shared_.dialect.get());
+ConnectedSession PostgresServerDatabase::connect() {
+    auto handle = connect_postgres(shared_, connect_timeout_);
     Server server;
     server.kind = Kind::postgres;
     const int number = PQserverVersion(handle.get());
@@ -62,8 +60,7 @@ ConnectedSession PostgresDriver::connect() {
 } // namespace
 
 std::unique_ptr<Database> open_postgres(std::string_view url, const Options& options) {
-    return std::make_unique<SessionDatabase>(
-        std::make_unique<PostgresDriver>(url, options), options);
+    return std::make_unique<PostgresServerDatabase>(url, options);
 }
 
 } // namespace rowq::detail::db

@@ -79,24 +79,6 @@ std::string without_quotes(std::string text) {
     return text.replace(first, last - first + 1, "...");
 }
 
-Error::Details details_of(const PGresult& answer) {
-    Error::Details details;
-    details.sqlstate = sqlstate_of(answer);
-    details.server_text = server_text_of(answer);
-    // A distributed server reports 40003 when it cannot tell whether a commit succeeded.
-    details.outcome_unknown = details.sqlstate == "40003";
-    details.retryable = details.outcome_unknown || is_one_of(details.sqlstate, worth_retrying);
-    details.cause = meaning_of(details.sqlstate);
-    return details;
-}
-
-Error refusal(ErrorCode code, Error::Details details) {
-    const auto why = reason(details.sqlstate);
-    return {
-        code, fmt::format("PostgreSQL refused the statement{}{}", why.empty() ? "" : ": ", why),
-        std::move(details)};
-}
-
 } // namespace
 
 std::string sqlstate_of(const PGresult& answer) { return field(answer, PG_DIAG_SQLSTATE); }
@@ -128,25 +110,23 @@ bool is_stale_statement(const PGresult& answer) {
     return state == "0A000" && field(answer, PG_DIAG_SOURCE_FUNCTION) == "RevalidateCachedQuery";
 }
 
-Error refused(const PGresult& answer) {
-    auto details = details_of(answer);
-    details.retryable = details.retryable || is_stale_statement(answer);
+Error refused(const PGresult& answer, bool preparing) {
+    const std::string state = sqlstate_of(answer);
     // A migration changed the type of a result column: running the transaction again succeeds.
-    if (details.sqlstate == "0A000" && is_stale_statement(answer)) {
-        details.cause = ErrorCause::conflict;
-        return refusal(ErrorCode::schema, std::move(details));
-    }
-    const auto code =
-        is_one_of(details.sqlstate, not_as_described) ? ErrorCode::schema : ErrorCode::database;
-    return refusal(code, std::move(details));
-}
-
-Error refused_text(const PGresult& answer) {
-    auto details = details_of(answer);
-    const bool at_fault = !details.retryable && details.sqlstate.starts_with("42");
-    auto error = refused(answer);
-    if (!at_fault || error.code() == ErrorCode::schema) return error;
-    return refusal(ErrorCode::schema, std::move(details));
+    const bool migrated = state == "0A000" && is_stale_statement(answer);
+    const bool invalid_sql = preparing && state.starts_with("42");
+    Error::Details details{.sqlstate = state, .server_text = server_text_of(answer)};
+    // A distributed server reports 40003 when it cannot tell whether a commit succeeded.
+    details.outcome_unknown = state == "40003";
+    details.retryable = details.outcome_unknown || is_one_of(state, worth_retrying) ||
+                        (is_stale_statement(answer) && !invalid_sql);
+    details.cause = migrated ? ErrorCause::conflict : meaning_of(state);
+    const bool schema = migrated || invalid_sql || is_one_of(state, not_as_described);
+    const auto why = reason(state);
+    return {
+        schema ? ErrorCode::schema : ErrorCode::database,
+        fmt::format("PostgreSQL refused the statement{}{}", why.empty() ? "" : ": ", why),
+        std::move(details)};
 }
 
 std::string sqlstate_in(std::string_view text) {

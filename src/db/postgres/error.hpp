@@ -22,10 +22,8 @@ namespace rowq::detail::db {
 [[nodiscard]] bool is_stale_statement(const PGresult& answer);
 
 // Builds the error for a statement that the server rejected. The connection remains usable.
-[[nodiscard]] Error refused(const PGresult& answer);
-
-// Like refused(), for a failed prepare. Errors of SQLSTATE class 42 get the code `schema`.
-[[nodiscard]] Error refused_text(const PGresult& answer);
+// With `preparing`, errors of SQLSTATE class 42 get the code `schema`.
+[[nodiscard]] Error refused(const PGresult& answer, bool preparing = false);
 
 // Builds the error for a failed connection attempt. `text` is libpq's verbose message, which
 // includes the SQLSTATE. The caller must have removed passwords from it.

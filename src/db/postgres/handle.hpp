@@ -1,20 +1,13 @@
 // Smart pointers for libpq connections and results.
 #pragma once
 
-#include <libpq-fe.h>
+#include "base/unique_handle.hpp"
 
-#include <memory>
+#include <libpq-fe.h>
 
 namespace rowq::detail::db {
 
-struct FinishConnection {
-    void operator()(PGconn* connection) const noexcept { PQfinish(connection); }
-};
-using PgHandle = std::unique_ptr<PGconn, FinishConnection>;
-
-struct ClearAnswer {
-    void operator()(PGresult* answer) const noexcept { PQclear(answer); }
-};
-using PgAnswer = std::unique_ptr<PGresult, ClearAnswer>;
+using PgHandle = UniqueHandle<PGconn, PQfinish>;
+using PgAnswer = UniqueHandle<PGresult, PQclear>;
 
 } // namespace rowq::detail::db

@@ -31,8 +31,7 @@ void PgLockMonitor::refresh() {
         "SELECT pid, pg_backend_pid() FROM pg_locks JOIN pg_stat_activity USING (pid) "
         "WHERE NOT granted AND datname = current_database() AND usename = session_user");
     const auto timeout = std::min(std::chrono::milliseconds(5'000), shared_.statement_timeout);
-    auto handle =
-        connect_postgres(address_, timeout, shared_.cutoff, shared_.pooling, shared_.dialect.get());
+    auto handle = connect_postgres(shared_, timeout);
     const std::int64_t announced_pid = PQbackendPID(handle.get());
     PostgresConnection connection(std::move(handle), shared_);
     const auto results =

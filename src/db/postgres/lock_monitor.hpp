@@ -1,8 +1,6 @@
 // Distinguishes a statement that waits for a lock from a server that does not answer.
 #pragma once
 
-#include "db/postgres/url.hpp"
-
 #include <chrono>
 #include <cstdint>
 #include <mutex>
@@ -16,8 +14,7 @@ struct PgShared;
 // the whole pool. Concurrent callers share one query. Thread safe.
 class PgLockMonitor {
 public:
-    PgLockMonitor(const PostgresUrl& address, PgShared& shared)
-        : address_(address), shared_(shared) {}
+    explicit PgLockMonitor(PgShared& shared) : shared_(shared) {}
 
     // Returns false if the server cannot be asked. A proxy hides process ids, so behind one this
     // is true if any session of the same user and database waits.
@@ -26,7 +23,6 @@ public:
 private:
     void refresh();
 
-    const PostgresUrl& address_;
     PgShared& shared_;
     std::mutex mutex_;
     std::chrono::steady_clock::time_point valid_until_;

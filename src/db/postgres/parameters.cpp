@@ -1,7 +1,9 @@
 // Encodes statement parameters for libpq.
+#include "db/postgres/parameters.hpp"
+
 #include "base/value_conversions.hpp"
+#include "db/errors.hpp"
 #include "db/postgres/types.hpp"
-#include "db/postgres/values.hpp"
 
 #include <rowq/error.hpp>
 
@@ -17,16 +19,8 @@ namespace {
 // Whether the type's binary format is simply its raw bytes. The binary format carries a length,
 // whereas the text format would truncate the value at a NUL byte.
 bool takes_raw(Oid type) noexcept {
-    switch (type) {
-    case pg::bytea:
-    case pg::text:
-    case pg::varchar:
-    case pg::bpchar:
-    case pg::name:
-    case pg::json:
-    case pg::unknown: return true;
-    default: return false;
-    }
+    return type == pg::bytea || type == pg::text || type == pg::varchar || type == pg::bpchar ||
+           type == pg::name || type == pg::json || type == pg::unknown;
 }
 
 // Encodes in network byte order.
@@ -46,16 +40,12 @@ std::string binary_time(Timestamp time) {
         count = count < first + pg::epoch_us ? first : count - pg::epoch_us;
     return binary_integer(count);
 }
-std::string_view view_of(const Bytes& bytes) {
-    return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
-}
 
-[[noreturn]] void zero_byte() {
-    Error::Details details;
-    details.sqlstate = "22021";
+void refuse_zero(std::string_view content) {
+    if (content.find('\0') == std::string_view::npos) return;
     throw Error(
         ErrorCode::database, "a parameter contains a zero byte, which its type does not allow",
-        std::move(details));
+        {.sqlstate = "22021"});
 }
 
 } // namespace
@@ -66,17 +56,13 @@ void PgParameters::add(const Parameters& values, const std::vector<Oid>& types) 
 }
 
 void PgParameters::add_one(const Value& value, Oid type) {
-    const auto refuse_zero = [](std::string_view content) {
-        if (content.find('\0') != std::string_view::npos) zero_byte();
-    };
     if (std::holds_alternative<Null>(value)) {
-        add_null();
+        add_text(nullptr);
     } else if (const auto* truth = std::get_if<bool>(&value)) {
         add_text(*truth ? "true" : "false");
     } else if (const auto* number = std::get_if<std::int64_t>(&value)) {
         if (type != pg::int8) return add_own_text(std::to_string(*number));
-        texts_.push_back(binary_integer(*number));
-        add_raw(texts_.back());
+        add_raw(texts_.emplace_back(binary_integer(*number)));
     } else if (const auto* real = std::get_if<double>(&value)) {
         add_own_text(fmt::format("{}", *real)); // the shortest text that loses no precision
     } else if (const auto* text = std::get_if<std::string>(&value)) {
@@ -84,14 +70,13 @@ void PgParameters::add_one(const Value& value, Oid type) {
         refuse_zero(*text);
         add_text(text->c_str());
     } else if (const auto* bytes = std::get_if<Bytes>(&value)) {
-        if (takes_raw(type)) return add_raw(view_of(*bytes));
-        refuse_zero(view_of(*bytes));
-        add_own_text(std::string(view_of(*bytes)));
+        if (takes_raw(type)) return add_raw(as_chars(*bytes));
+        refuse_zero(as_chars(*bytes));
+        add_own_text(std::string(as_chars(*bytes)));
     } else if (const auto* time = std::get_if<Timestamp>(&value)) {
         if (type != pg::timestamptz && type != pg::timestamp)
             return add_own_text(format_timestamp(*time) + "+00");
-        texts_.push_back(binary_time(*time));
-        add_raw(texts_.back());
+        add_raw(texts_.emplace_back(binary_time(*time)));
     } else {
         throw Error(ErrorCode::database, "a parameter has an unsupported type");
     }
@@ -104,12 +89,6 @@ void PgParameters::clear() noexcept {
     pointers_.clear();
     lengths_.clear();
     formats_.clear();
-}
-
-void PgParameters::add_null() {
-    pointers_.push_back(nullptr);
-    lengths_.push_back(0);
-    formats_.push_back(0);
 }
 
 void PgParameters::add_text(const char* text) {

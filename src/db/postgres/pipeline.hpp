@@ -3,6 +3,9 @@
 
 #include "db/deadline.hpp"
 #include "db/postgres/handle.hpp"
+#include "db/postgres/parameters.hpp"
+
+#include <rowq/error.hpp>
 
 #include <functional>
 
@@ -20,20 +23,54 @@ struct Collected {
     bool skipped = false;
     std::size_t step = 0; // index of the message that failed
     PgAnswer failure;     // the first error, or null
+
+    // The SQLSTATE and message of `failure`.
+    [[nodiscard]] Error::Details details() const;
 };
 
 // Takes ownership of each successful result as it arrives, so that results do not accumulate. An
 // exception propagates and leaves results unread; the connection must then not be used again.
 using OnAnswer = std::function<void(std::size_t step, PgAnswer answer)>;
 
-// What collect_answers() waits for: the results of `steps` messages, and optionally a Sync.
-struct Awaited {
-    std::size_t steps = 0;
-    bool sync = true;
-    // If set, called periodically while no answer arrives. Returning true restarts the timeout.
-    std::function<bool()> is_blocked = {};
+// A statement as the server described it.
+struct PgStatement {
+    std::string name = {}; // empty for an unnamed statement, which the server does not keep
+    std::vector<Oid> parameters = {};
+    bool reads_binary = false;
 };
-[[nodiscard]] Collected collect_answers(
-    PGconn* connection, const Awaited& awaited, Deadline deadline, const OnAnswer& on_answer);
+[[nodiscard]] std::vector<Oid> parameter_types(const PGresult& description);
+
+// Sends messages on a non-blocking connection in pipeline mode, and reads their results. Messages
+// are numbered from 0 ("steps"). Once one cannot be sent, the later ones are dropped.
+class PgPipeline {
+public:
+    explicit PgPipeline(PGconn* connection) noexcept : connection_(connection) {}
+
+    void prepare(const std::string& name, const std::string& sql);
+    void describe(const std::string& name);
+    void execute_prepared(const PgStatement& statement, const PgLaidOut& values);
+    void execute(const char* sql, const PgStatement& statement = {}, const PgLaidOut& values = {});
+    bool sync(); // returns false if the Sync could not be sent
+
+    [[nodiscard]] std::size_t steps() const noexcept { return steps_; }
+    [[nodiscard]] bool send_failed() const noexcept { return send_failed_; }
+
+    // Reads the result of each message, and of the Sync if there was one. `is_blocked`, if set, is
+    // called periodically while nothing arrives. Returning true restarts the timeout.
+    using IsBlocked = std::function<bool()>;
+    [[nodiscard]] Collected receive(
+        Deadline deadline, const OnAnswer& on_answer, const IsBlocked& is_blocked = {});
+
+private:
+    void send(auto libpq_function, auto... arguments);
+    [[nodiscard]] bool await_result(Deadline& deadline, const IsBlocked& is_blocked);
+    [[nodiscard]] short wait(short events, Deadline& deadline, const IsBlocked& is_blocked) const;
+
+    PGconn* connection_;
+    std::size_t steps_ = 0;
+    bool send_failed_ = false;
+    bool synced_ = false;
+    bool flushed_ = false;
+};
 
 } // namespace rowq::detail::db

@@ -186,7 +186,7 @@ Results PgSessionState::run_internal(std::span<const Call> calls, Frame frame) {
         std::vector<Call> ending{{&resume_query(), saved_}, {&fire_deferred, {}}};
         add_reset(ending);
         ending.push_back({&durability, {synchronous_commit_}});
-        static_cast<void>(connection_.run_directly(ending, frame));
+        connection_.run_directly(ending, frame);
         mode_ = Mode::clean;
         return results;
     } catch (const Error&) {
@@ -209,12 +209,12 @@ void PgSessionState::rolled_back() {
     if (std::exchange(mode_, Mode::clean) == Mode::clean || !may_have_committed) return;
     std::vector<Call> calls;
     add_reset(calls);
-    static_cast<void>(connection_.run_directly(calls, {}));
+    connection_.run_directly(calls, {});
 }
 
 void PgSessionState::release() {
     if (active()) connection_.rollback();
-    if (std::exchange(changed_prepared_, false)) connection_.forget_statements();
+    if (std::exchange(changed_prepared_, false)) connection_.statements_.clear();
     native_ = false;
 }
 

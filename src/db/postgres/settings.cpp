@@ -45,29 +45,22 @@ constexpr std::array by_session{
     Setting{"tcp_keepalives_idle", "15"}, Setting{"tcp_keepalives_interval", "5"},
     Setting{"tcp_keepalives_count", "3"}};
 
-template <std::size_t N>
-void add_to(std::string& text, const std::array<Setting, N>& settings) {
+std::string set_statements(std::span<const Setting> settings) {
+    std::string text;
     for (const auto& [name, value] : settings) text += fmt::format("SET {} = '{}'; ", name, value);
+    return text;
 }
 
 } // namespace
 
 std::string session_settings(bool checked) {
-    std::string text = carried_settings();
-    add_to(text, by_transaction);
-    add_to(text, by_session);
+    std::string text =
+        carried_settings() + set_statements(by_transaction) + set_statements(by_session);
     if (checked) text += "SET client_connection_check_interval = '5s'";
     return text;
 }
 
-const std::string& carried_settings() {
-    static const std::string text = [] {
-        std::string all;
-        add_to(all, carried);
-        return all;
-    }();
-    return text;
-}
+std::string carried_settings() { return set_statements(carried); }
 
 const std::string& transaction_settings() {
     static const std::string text = [] {

@@ -17,7 +17,7 @@ namespace rowq::detail::db {
 // Configure a session behind a transaction pooler. carried_settings() has the few settings that the
 // pooler tracks for each client. transaction_settings() runs at the start of each transaction and
 // is local to it, so other clients are not affected.
-[[nodiscard]] const std::string& carried_settings();
+[[nodiscard]] std::string carried_settings();
 [[nodiscard]] const std::string& transaction_settings();
 
 // Statements that restore the planner defaults for the rest of the transaction. They take no

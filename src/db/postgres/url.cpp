@@ -1,24 +1,16 @@
 // Parses a PostgreSQL connection URL into libpq options for each host.
 #include "db/postgres/url.hpp"
 
-#include "db/url.hpp"
+#include "base/unique_handle.hpp"
+#include "base/value_conversions.hpp"
 
-#include <rowq/error.hpp>
-
-#include <fmt/format.h>
 #include <libpq-fe.h>
 
-#include <charconv>
-#include <memory>
 #include <utility>
 
 namespace rowq::detail::db {
 
 namespace {
-
-[[noreturn]] void refuse(std::string_view name, std::string_view why) {
-    throw Error(ErrorCode::connect, fmt::format("{} is not a valid connection URL: {}", name, why));
-}
 
 // libpq quotes the URL in parse errors. If it has a password, cuts the message at the first quote.
 std::string complaint(std::string text, bool has_password) {
@@ -28,14 +20,14 @@ std::string complaint(std::string text, bool has_password) {
     return first == std::string::npos ? text : text.substr(0, first) + "...";
 }
 
-PgOptions parse(const std::string& url, const std::string& name) {
+PgOptions parse(const std::string& url, const ServerUrl& checked) {
     char* message = nullptr;
-    const std::unique_ptr<PQconninfoOption, decltype(&PQconninfoFree)> parsed(
-        PQconninfoParse(url.c_str(), &message), &PQconninfoFree);
-    const std::unique_ptr<char, decltype(&PQfreemem)> owned(message, &PQfreemem);
+    const UniqueHandle<PQconninfoOption, PQconninfoFree> parsed(
+        PQconninfoParse(url.c_str(), &message));
+    const UniqueHandle<char, PQfreemem> owned(message);
     if (!parsed) {
-        const bool has_password = name != url || url.find('@') != std::string::npos;
-        refuse(name, message == nullptr ? "out of memory" : complaint(message, has_password));
+        const bool has_password = checked.name() != url || url.find('@') != std::string::npos;
+        checked.refuse(message == nullptr ? "out of memory" : complaint(message, has_password));
     }
     PgOptions options;
     for (const auto* option = parsed.get(); option->keyword != nullptr; ++option)
@@ -109,10 +101,8 @@ std::vector<PgOptions> with_preference(std::vector<PgOptions> attempts) {
 } // namespace
 
 PostgresUrl::PostgresUrl(std::string_view url, std::chrono::milliseconds statement_timeout)
-    : name_(redact(url)), passwords_(passwords_in(url)) {
-    if (const std::string why = ambiguity_in(url); !why.empty()) refuse(name_, why);
-    if (url.find('\0') != std::string_view::npos) refuse(name_, "it contains a zero byte");
-    auto options = parse(std::string(url), name_);
+    : ServerUrl(url) {
+    auto options = parse(std::string(url), *this);
     add_defaults(options, statement_timeout);
     attempts_ = with_preference(split_hosts(options));
 }
@@ -120,16 +110,9 @@ PostgresUrl::PostgresUrl(std::string_view url, std::chrono::milliseconds stateme
 std::optional<std::chrono::seconds> PostgresUrl::connect_timeout() const {
     const auto found = attempts_.front().find("connect_timeout");
     if (found == attempts_.front().end()) return std::nullopt;
-    const std::string& text = found->second;
-    int seconds = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), seconds);
-    if (error != std::errc{} || end != text.data() + text.size() || seconds <= 0)
-        return std::nullopt;
+    const int seconds = parse_number<int>(found->second).value_or(0);
+    if (seconds <= 0) return std::nullopt;
     return std::chrono::seconds(seconds);
-}
-
-std::string PostgresUrl::scrubbed(std::string text) const {
-    return scrub(std::move(text), passwords_);
 }
 
 } // namespace rowq::detail::db

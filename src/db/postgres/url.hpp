@@ -1,6 +1,8 @@
 // A parsed PostgreSQL connection URL.
 #pragma once
 
+#include "db/url.hpp"
+
 #include <chrono>
 #include <map>
 #include <optional>
@@ -12,14 +14,11 @@ namespace rowq::detail::db {
 
 using PgOptions = std::map<std::string, std::string>;
 
-class PostgresUrl {
+class PostgresUrl : public ServerUrl {
 public:
     // Throws `connect` if the URL is invalid. `statement_timeout` is the default for
     // tcp_user_timeout, which limits how long sent data may stay unacknowledged.
     PostgresUrl(std::string_view url, std::chrono::milliseconds statement_timeout);
-
-    // The URL without its password.
-    [[nodiscard]] const std::string& name() const noexcept { return name_; }
 
     // The libpq options to try in order, each for one host. If libpq got all hosts at once, an
     // unresponsive first host would use up the whole timeout.
@@ -28,12 +27,7 @@ public:
     // The timeout for each attempt, if the URL sets one.
     [[nodiscard]] std::optional<std::chrono::seconds> connect_timeout() const;
 
-    // Returns `text` with the URL's passwords masked.
-    [[nodiscard]] std::string scrubbed(std::string text) const;
-
 private:
-    std::string name_;
-    std::vector<std::string> passwords_;
     std::vector<PgOptions> attempts_;
 };
 

@@ -26,55 +26,28 @@ constexpr std::array<std::pair<const char*, std::string_view>, 2> needed_setting
     {{"TimeZone", "UTC"}, {"client_encoding", "UTF8"}}};
 
 // Keeps the connection in non-blocking pipeline mode for the lifetime of the object.
-class Pipeline {
+class ScopedPipelineMode {
 public:
-    explicit Pipeline(PGconn* connection)
+    explicit ScopedPipelineMode(PGconn* connection)
         : connection_(connection), was_nonblocking_(PQisnonblocking(connection)) {
         PQsetnonblocking(connection_, 1);
         PQenterPipelineMode(connection_);
     }
-    ~Pipeline() {
+    ~ScopedPipelineMode() {
         PQexitPipelineMode(connection_);
         PQsetnonblocking(connection_, was_nonblocking_);
     }
-    Pipeline(const Pipeline&) = delete;
-    Pipeline& operator=(const Pipeline&) = delete;
-
-    // Send errors are ignored here. They mean that the connection is lost, which receive() reports.
-    void send(const std::string& text) {
-        ++steps_;
-        PQsendQueryParams(
-            connection_, text.c_str(), 0, nullptr, nullptr, nullptr, nullptr, as_text);
-    }
-    void prepare(const std::string& text) {
-        ++steps_;
-        PQsendPrepare(connection_, "", text.c_str(), 0, nullptr);
-    }
-    void describe() {
-        ++steps_;
-        PQsendDescribePrepared(connection_, "");
-    }
-    void execute(int count, const PgLaidOut& parameters) {
-        ++steps_;
-        PQsendQueryPrepared(
-            connection_, "", count, parameters.values, parameters.lengths, parameters.formats,
-            as_text);
-    }
-    [[nodiscard]] std::size_t steps() const noexcept { return steps_; }
-
-    // Sends a Sync and reads all results. `commits` means that the last statement is a COMMIT.
-    void receive(const OnAnswer& on_answer, bool commits);
+    ScopedPipelineMode(const ScopedPipelineMode&) = delete;
+    ScopedPipelineMode& operator=(const ScopedPipelineMode&) = delete;
 
 private:
-    static constexpr int as_text = 0;
-
     PGconn* connection_;
     int was_nonblocking_;
-    std::size_t steps_ = 0;
 };
 
-void Pipeline::receive(const OnAnswer& on_answer, bool commits) {
-    PQpipelineSync(connection_);
+// Sends a Sync and reads all results. `commits` means that the last statement is a COMMIT.
+void round_trip(PgPipeline& pipeline, bool commits, const OnAnswer& on_answer) {
+    pipeline.sync();
     std::exception_ptr unreadable; // rethrown after all results have been read
     const auto read = [&](std::size_t step, PgAnswer answer) {
         try {
@@ -83,18 +56,11 @@ void Pipeline::receive(const OnAnswer& on_answer, bool commits) {
             unreadable = std::current_exception();
         }
     };
-    const Deadline never{std::chrono::steady_clock::now() + std::chrono::hours(24 * 365 * 100), -1};
-    const auto collected =
-        collect_answers(connection_, {std::exchange(steps_, 0), true}, never, read);
-    if (collected.arrival != Arrival::complete) {
-        Error::Details details;
-        if (collected.failure) {
-            details.server_text = server_text_of(*collected.failure);
-            details.sqlstate = sqlstate_of(*collected.failure);
-        }
-        details.connection_lost = details.retryable = true;
+    const auto collected = pipeline.receive({std::chrono::steady_clock::now() + max_timeout}, read);
+    if (collected.arrival != Arrival::complete || pipeline.send_failed()) {
+        auto details = collected.details();
         details.outcome_unknown = commits && details.sqlstate.empty();
-        throw Error(ErrorCode::database, "the supplied connection was lost", std::move(details));
+        throw user_connection_lost(std::move(details));
     }
     if (collected.failure) throw refused(*collected.failure);
     if (unreadable) std::rethrow_exception(unreadable);
@@ -114,13 +80,13 @@ private:
     struct Described {
         const Query* query;
         std::string text; // after any rewriting by the dialect
-        std::vector<Oid> parameters;
+        PgStatement statement;
     };
 
     Results execute(
         std::string_view before, std::span<const Call> calls, std::string_view after) override;
     void command(std::string_view text) override;
-    void set_up(Pipeline& pipeline);
+    void set_up(PgPipeline& pipeline);
 
     PGconn* connection_;
     const PostgresDialect* dialect_;
@@ -128,11 +94,11 @@ private:
 };
 
 // Applies needed_settings with SET LOCAL, and records how to restore the previous values.
-void PostgresUserSession::set_up(Pipeline& pipeline) {
+void PostgresUserSession::set_up(PgPipeline& pipeline) {
     for (const auto& [name, needed] : needed_settings) {
         const char* const now = PQparameterStatus(connection_, name);
         if (now == nullptr || now == needed) continue;
-        pipeline.send(fmt::format("SET LOCAL {} = '{}'", name, needed));
+        pipeline.execute(fmt::format("SET LOCAL {} = '{}'", name, needed).c_str());
         std::string quoted;
         for (const char* c = now; *c != '\0'; ++c) quoted.append(*c == '\'' ? 2 : 1, *c);
         set_back_.push_back(fmt::format("SET LOCAL {} = '{}'", name, quoted));
@@ -141,9 +107,10 @@ void PostgresUserSession::set_up(Pipeline& pipeline) {
 
 Results PostgresUserSession::execute(
     std::string_view before, std::span<const Call> calls, std::string_view after) {
-    Pipeline pipeline(connection_);
+    const ScopedPipelineMode mode(connection_);
+    PgPipeline pipeline(connection_);
     if (!before.empty()) {
-        pipeline.send(std::string(before));
+        pipeline.execute(std::string(before).c_str());
         set_up(pipeline);
     }
     const std::size_t first = pipeline.steps();
@@ -152,50 +119,44 @@ Results PostgresUserSession::execute(
         if (!known.empty() && known.back().query == call.query) continue;
         const auto& text = call.query->text();
         known.push_back({call.query, dialect_ != nullptr ? dialect_->statement(text) : text, {}});
-        pipeline.prepare(known.back().text);
-        pipeline.describe();
+        pipeline.prepare("", known.back().text);
+        pipeline.describe("");
     }
-    pipeline.receive(
-        [&](std::size_t step, const PgAnswer& answer) {
-            if (step < first || (step - first) % 2 == 0) return;
-            auto& types = known[(step - first) / 2].parameters;
-            for (int i = 0; i < PQnparams(answer.get()); ++i)
-                types.push_back(PQparamtype(answer.get(), i));
-        },
-        false);
+    round_trip(pipeline, false, [&](std::size_t step, const PgAnswer& answer) {
+        if (step < first || (step - first) % 2 == 0) return;
+        known[(step - first) / 2].statement.parameters = parameter_types(*answer);
+    });
 
     // Encode all parameters first, so that an invalid one cannot leave the pipeline half sent.
     PgParameters parameters;
     auto query = known.begin();
     for (const Call& call : calls) {
         if (call.query != query->query) ++query;
-        parameters.add(call.parameters, query->parameters);
+        parameters.add(call.parameters, query->statement.parameters);
     }
 
+    pipeline = PgPipeline(connection_);
     Results results;
     std::vector<std::size_t> steps; // the position of each call in the pipeline
     query = known.begin();
     for (std::size_t i = 0, sent = 0; i < calls.size(); ++i) {
         if (i == 0 || calls[i].query != query->query) {
             if (i > 0) ++query;
-            pipeline.prepare(query->text);
+            pipeline.prepare("", query->text);
         }
         results.push_back({});
         steps.push_back(pipeline.steps());
-        pipeline.execute(static_cast<int>(calls[i].parameters.size()), parameters.from(sent));
+        pipeline.execute_prepared(query->statement, parameters.from(sent));
         sent += calls[i].parameters.size();
     }
     if (!after.empty()) {
-        for (const auto& text : std::exchange(set_back_, {})) pipeline.send(text);
-        pipeline.send(std::string(after));
+        for (const auto& text : std::exchange(set_back_, {})) pipeline.execute(text.c_str());
+        pipeline.execute(std::string(after).c_str());
     }
     std::size_t next = 0;
-    pipeline.receive(
-        [&](std::size_t step, const PgAnswer& answer) {
-            if (next < steps.size() && step == steps[next])
-                read_result(answer.get(), results[next++]);
-        },
-        after == "COMMIT");
+    round_trip(pipeline, after == "COMMIT", [&](std::size_t step, const PgAnswer& answer) {
+        if (next < steps.size() && step == steps[next]) read_result(answer.get(), results[next++]);
+    });
     return results;
 }
 
@@ -206,22 +167,17 @@ void PostgresUserSession::command(std::string_view text) {
         throw Error(ErrorCode::database, "rollback failed on the supplied connection");
 }
 
-[[noreturn]] void refuse(std::string_view why) {
-    throw Error(
-        ErrorCode::invalid_config,
-        fmt::format("cannot write through the supplied connection: {}", why));
-}
-
 } // namespace
 
 std::unique_ptr<UserSession> borrow_postgres(PGconn* connection, const PostgresDialect* dialect) {
-    if (PQstatus(connection) != CONNECTION_OK) refuse("it is not connected");
-    if (PQpipelineStatus(connection) != PQ_PIPELINE_OFF) refuse("it is in pipeline mode");
+    if (PQstatus(connection) != CONNECTION_OK) reject_user_connection("it is not connected");
+    if (PQpipelineStatus(connection) != PQ_PIPELINE_OFF)
+        reject_user_connection("it is in pipeline mode");
     switch (PQtransactionStatus(connection)) {
     case PQTRANS_IDLE:
     case PQTRANS_INTRANS: break;
-    case PQTRANS_INERROR: refuse("its transaction is aborted; roll it back first");
-    default: refuse("it has unread results; read them first");
+    case PQTRANS_INERROR: reject_user_connection("its transaction is aborted; roll it back first");
+    default: reject_user_connection("it has unread results; read them first");
     }
     return std::make_unique<PostgresUserSession>(connection, dialect);
 }

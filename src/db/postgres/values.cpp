@@ -1,6 +1,7 @@
 // Decodes column values from PostgreSQL's binary and text formats.
 #include "db/postgres/values.hpp"
 
+#include "base/unique_handle.hpp"
 #include "base/value_conversions.hpp"
 #include "db/postgres/types.hpp"
 
@@ -8,12 +9,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <bit>
-#include <charconv>
 #include <cstdint>
-#include <cstdlib>
 #include <limits>
-#include <memory>
 
 namespace rowq::detail::db {
 
@@ -107,18 +106,10 @@ std::string numeric_text(std::string_view content) {
     return text + '.' + fraction.substr(0, scale);
 }
 
-Bytes bytes_of(std::string_view content) {
-    const auto* first = reinterpret_cast<const std::byte*>(content.data());
-    return {first, first + content.size()};
-}
-
 template <class Number>
 Number number_of(Oid type, std::string_view content) {
-    Number number{};
-    const auto* end = content.data() + content.size();
-    const auto [stop, error] = std::from_chars(content.data(), end, number);
-    if (error != std::errc{} || stop != end) unreadable(type);
-    return number;
+    if (const auto number = parse_number<Number>(content)) return *number;
+    unreadable(type);
 }
 
 // Parses an ISO date or timestamp in UTC. Years after 9999, BC dates and infinities, which
@@ -134,46 +125,21 @@ Timestamp time_of(std::string_view content) {
 Bytes bytes_of_text(std::string_view content) {
     std::size_t size = 0;
     const std::string text(content); // libpq needs a NUL terminator
-    const std::unique_ptr<unsigned char, decltype(&PQfreemem)> bytes(
-        PQunescapeBytea(reinterpret_cast<const unsigned char*>(text.c_str()), &size), &PQfreemem);
+    const UniqueHandle<unsigned char, PQfreemem> bytes(
+        PQunescapeBytea(reinterpret_cast<const unsigned char*>(text.c_str()), &size));
     if (!bytes) unreadable(pg::bytea);
-    return bytes_of({reinterpret_cast<const char*>(bytes.get()), size});
-}
-
-std::int64_t changed_rows(PGresult* answer) {
-    const std::string_view text = PQcmdTuples(answer);
-    std::int64_t count = 0; // stays 0 if the command reports no row count
-    std::from_chars(text.data(), text.data() + text.size(), count);
-    return count;
+    return copy_bytes({reinterpret_cast<const char*>(bytes.get()), size});
 }
 
 } // namespace
 
 bool reads_binary(Oid type) noexcept {
-    switch (type) {
-    case pg::boolean:
-    case pg::bytea:
-    case pg::one_char:
-    case pg::name:
-    case pg::int8:
-    case pg::int2:
-    case pg::int4:
-    case pg::text:
-    case pg::oid:
-    case pg::json:
-    case pg::float4:
-    case pg::float8:
-    case pg::unknown:
-    case pg::bpchar:
-    case pg::varchar:
-    case pg::date:
-    case pg::timestamp:
-    case pg::timestamptz:
-    case pg::numeric:
-    case pg::uuid:
-    case pg::jsonb: return true;
-    default: return false;
-    }
+    constexpr auto types = std::to_array(
+        {pg::boolean, pg::bytea,  pg::one_char, pg::name, pg::int8,      pg::int2,
+         pg::int4,    pg::text,   pg::oid,      pg::json, pg::float4,    pg::float8,
+         pg::unknown, pg::bpchar, pg::varchar,  pg::date, pg::timestamp, pg::timestamptz,
+         pg::numeric, pg::uuid,   pg::jsonb});
+    return std::ranges::find(types, type) != types.end();
 }
 
 Value read_binary(Oid type, std::string_view content) {
@@ -186,7 +152,7 @@ Value read_binary(Oid type, std::string_view content) {
     case pg::oid: return std::int64_t{reader.only<std::uint32_t>()};
     case pg::float4: return double{std::bit_cast<float>(reader.only<std::uint32_t>())};
     case pg::float8: return std::bit_cast<double>(reader.only<std::uint64_t>());
-    case pg::bytea: return bytes_of(content);
+    case pg::bytea: return copy_bytes(content);
     case pg::timestamp:
     case pg::timestamptz:
         return from_server_epoch(static_cast<std::int64_t>(reader.only<std::uint64_t>()));
@@ -218,7 +184,7 @@ Value read_text(Oid type, std::string_view content) {
 }
 
 void read_result(PGresult* answer, Result& result) {
-    result.affected = changed_rows(answer);
+    result.affected = parse_number<std::int64_t>(PQcmdTuples(answer)).value_or(0);
     const int columns = PQnfields(answer);
     const int rows = PQntuples(answer);
     result.columns = static_cast<std::size_t>(columns);

@@ -1,4 +1,4 @@
-// Converts between rowq values and PostgreSQL's wire formats.
+// Decodes column values from PostgreSQL's binary and text formats.
 #pragma once
 
 #include "db/call.hpp"
@@ -7,11 +7,7 @@
 
 #include <libpq-fe.h>
 
-#include <cstddef>
-#include <deque>
-#include <string>
 #include <string_view>
-#include <vector>
 
 namespace rowq::detail::db {
 
@@ -27,42 +23,5 @@ namespace rowq::detail::db {
 
 // Decodes all rows and the affected row count into `result`.
 void read_result(PGresult* answer, Result& result);
-
-// The parameter arrays that libpq needs to execute one statement.
-struct PgLaidOut {
-    const char* const* values;
-    const int* lengths;
-    const int* formats;
-};
-
-// Encodes the parameters of all calls of a run for libpq. Values are not copied, so they must stay
-// alive until they are sent.
-class PgParameters {
-public:
-    // Appends the parameters of one call. `types` are the types that the server inferred. Throws
-    // `database` if the counts differ, or if a value to be sent as text contains a NUL byte.
-    void add(const Parameters& values, const std::vector<Oid>& types);
-
-    // Removes all parameters. Keeps the capacity for reuse unless it is large.
-    void clear() noexcept;
-
-    // Returns the arrays from index `first` on. They are valid until the next add().
-    [[nodiscard]] PgLaidOut from(std::size_t first) const noexcept {
-        return {pointers_.data() + first, lengths_.data() + first, formats_.data() + first};
-    }
-
-private:
-    void add_one(const Value& value, Oid type);
-    void add_null();
-    void add_text(const char* text);
-    void add_own_text(std::string text);
-    void add_raw(std::string_view content);
-
-    // Stores values that had to be converted. A deque keeps pointers to its elements valid.
-    std::deque<std::string> texts_;
-    std::vector<const char*> pointers_;
-    std::vector<int> lengths_;
-    std::vector<int> formats_;
-};
 
 } // namespace rowq::detail::db

@@ -23,31 +23,24 @@ constexpr const char* writer_cache = "PRAGMA cache_size = -32768";
 
 // The /* rowq */ tag keeps a handler's BEGIN or COMMIT from matching these in the statement cache.
 // A cache hit would bypass the authorizer, which runs only when a statement is compiled.
-const Query& begin_read() {
-    static const Query query{"BEGIN /* rowq */"};
-    return query;
+struct TransactionQueries {
+    Query begin_read{"BEGIN /* rowq */"};
+    // Takes the write lock up front, because upgrading a read transaction fails instead of waiting.
+    Query begin_write{"BEGIN IMMEDIATE /* rowq */"};
+    Query commit{"COMMIT /* rowq */"};
+    Query savepoint{"SAVEPOINT rowq_run"};
+    Query release{"RELEASE rowq_run"};
+    Query rollback_to{"ROLLBACK TO rowq_run"};
+};
+const TransactionQueries& control() {
+    static const TransactionQueries queries;
+    return queries;
 }
-// Takes the write lock up front, because upgrading a read transaction fails instead of waiting for
-// the lock.
-const Query& begin_write() {
-    static const Query query{"BEGIN IMMEDIATE /* rowq */"};
-    return query;
-}
-const Query& commit() {
-    static const Query query{"COMMIT /* rowq */"};
-    return query;
-}
-const Query& set_savepoint() {
-    static const Query query{"SAVEPOINT rowq_run"};
-    return query;
-}
-const Query& release_run() {
-    static const Query query{"RELEASE rowq_run"};
-    return query;
-}
-const Query& roll_back_run() {
-    static const Query query{"ROLLBACK TO rowq_run"};
-    return query;
+
+// Releases a statement's read snapshot and bound parameters.
+void reset_statement(sqlite3_stmt* statement) {
+    sqlite3_reset(statement);
+    sqlite3_clear_bindings(statement);
 }
 
 int open_flags(SqliteMode mode, bool writer) noexcept {
@@ -58,58 +51,27 @@ int open_flags(SqliteMode mode, bool writer) noexcept {
 
 } // namespace
 
-void SqliteConnection::CloseDatabase::operator()(sqlite3* db) const noexcept {
-    sqlite3_close_v2(db);
-}
-
 SqliteConnection::SqliteConnection(const SqliteUrl& address, Use use, SqliteLimits limits)
     : shown_(address.shown()), limits_(limits), in_memory_(address.in_memory()), use_(use) {
     if (sqlite3_threadsafe() == 0)
         throw cannot_open(shown_, "the SQLite library was built without thread safety");
-    open(address, use);
-    if (use_ == Use::writer) {
-        sqlite3_commit_hook(
-            db_.get(),
-            [](void* self) {
-                ++static_cast<SqliteConnection*>(self)->commits_;
-                return 0;
-            },
-            this);
-    }
-}
-
-SqliteConnection::~SqliteConnection() = default;
-
-void SqliteConnection::open(const SqliteUrl& address, Use use) {
     const char* const path = in_memory_ ? ":memory:" : address.path.c_str();
     const int flags = open_flags(address.mode, use == Use::writer) | SQLITE_OPEN_NOMUTEX;
     sqlite3* raw = nullptr;
     const int code = sqlite3_open_v2(path, &raw, flags, nullptr);
     db_.reset(raw);
-    if (code != SQLITE_OK) throw sqlite_open_error(raw, code, shown_, limits_.lock);
+    check_opened(code);
     prepare_sqlite_for_fork(file());
     sqlite3_extended_result_codes(raw, 1);
     // Make an unknown double-quoted column an error instead of a string literal.
     sqlite3_db_config(raw, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);
-    sqlite3_set_authorizer(
-        raw,
-        [](void* self, int action, const char*, const char*, const char* database, const char*) {
-            auto& connection = *static_cast<SqliteConnection*>(self);
-            if (!connection.lent_) return SQLITE_OK;
-            connection.session_state_.observe(action, database);
-            return action == SQLITE_TRANSACTION ? SQLITE_DENY : SQLITE_OK;
-        },
-        this);
-    const int added = add_sqlite_functions(raw);
-    if (added != SQLITE_OK) throw sqlite_open_error(raw, added, shown_, limits_.lock);
+    check_opened(add_sqlite_functions(raw));
     wait_.attach(raw);
     if (use == Use::reader || in_memory_) {
         // SQLite opens files lazily, so check now that this is a readable database.
         start_clock();
-        const int read =
-            pragma(use == Use::reader ? "PRAGMA query_only = 1" : "PRAGMA user_version");
-        const int look = read == SQLITE_OK ? pragma("PRAGMA schema_version") : read;
-        if (look != SQLITE_OK) throw sqlite_open_error(raw, look, shown_, limits_.lock);
+        check_opened(pragma(use == Use::reader ? "PRAGMA query_only = 1" : "PRAGMA user_version"));
+        check_opened(pragma("PRAGMA schema_version"));
     } else {
         if (sqlite3_db_readonly(raw, "main") != 0)
             throw cannot_open(
@@ -120,26 +82,48 @@ void SqliteConnection::open(const SqliteUrl& address, Use use) {
         pragma(writer_cache);
     }
     std::string level;
-    const int asked = pragma("PRAGMA synchronous", &level);
-    if (asked != SQLITE_OK) throw sqlite_open_error(raw, asked, shown_, limits_.lock);
+    check_opened(pragma("PRAGMA synchronous", &level));
     synchronous_ = default_synchronous_ = std::stoi(level);
     if (address.synchronous) set_synchronous(*address.synchronous);
     enforce_foreign_keys(address.foreign_keys);
+    install_hooks();
+}
+
+void SqliteConnection::install_hooks() {
+    sqlite3_set_authorizer(
+        db_.get(),
+        [](void* self, int action, const char*, const char*, const char* database, const char*) {
+            auto& connection = *static_cast<SqliteConnection*>(self);
+            if (!connection.lent_) return SQLITE_OK;
+            connection.session_state_.observe(action, database);
+            return action == SQLITE_TRANSACTION ? SQLITE_DENY : SQLITE_OK;
+        },
+        this);
+    const auto count_commit = [](void* self) {
+        ++static_cast<SqliteConnection*>(self)->commits_;
+        return 0;
+    };
+    if (use_ == Use::writer) sqlite3_commit_hook(db_.get(), count_commit, this);
+}
+
+void SqliteConnection::check_opened(int code) const {
+    if (code != SQLITE_OK) throw sqlite_open_error(db_.get(), code, shown_, limits_.lock);
+}
+
+void SqliteConnection::check_usable() const {
+    if (!usable()) throw Error(ErrorCode::closed, fmt::format("{} is closed", shown_));
 }
 
 // Enables WAL mode. Needs its own retry loop, because SQLite does not always call the busy handler
 // while another connection is enabling or recovering the log.
 void SqliteConnection::set_write_ahead_log() {
-    const clock::time_point until = clock::now() + limits_.lock;
-    wait_.set(until, clock::time_point::max());
+    wait_.set(clock::now() + limits_.lock);
     for (int tries = 0;; ++tries) {
         std::string mode;
         const int code = pragma("PRAGMA journal_mode = WAL", &mode);
         if (code == SQLITE_OK && mode == "wal") return;
-        const int kind = code & 0xff;
-        const bool busy = kind == SQLITE_BUSY || kind == SQLITE_LOCKED || kind == SQLITE_PROTOCOL;
-        if (busy && wait_.pause(tries)) continue;
-        if (code != SQLITE_OK) throw sqlite_open_error(db_.get(), code, shown_, limits_.lock);
+        if (is_sqlite_busy(code) && wait_.pause(tries)) continue;
+        check_opened(code);
         throw cannot_open(
             shown_, fmt::format("SQLite cannot switch it from journal_mode={} to WAL", mode));
     }
@@ -173,13 +157,11 @@ void SqliteConnection::check_deferred_foreign_keys() const {
     int unused = 0;
     sqlite3_db_status(db_.get(), SQLITE_DBSTATUS_DEFERRED_FKS, &violated, &unused, 0);
     if (violated == 0) return;
-    Error::Details details;
-    details.sqlstate = std::to_string(SQLITE_CONSTRAINT_FOREIGNKEY);
-    details.server_text = "FOREIGN KEY constraint failed";
     throw Error(
         ErrorCode::database,
         fmt::format("a transaction on {} violates a deferred foreign key", shown_),
-        std::move(details));
+        {.sqlstate = std::to_string(SQLITE_CONSTRAINT_FOREIGNKEY),
+         .server_text = "FOREIGN KEY constraint failed"});
 }
 
 void SqliteConnection::start_clock() noexcept {
@@ -188,19 +170,21 @@ void SqliteConnection::start_clock() noexcept {
 }
 
 Results SqliteConnection::run(std::span<const Call> calls, Frame frame) {
-    if (!usable()) throw Error(ErrorCode::closed, fmt::format("{} is closed", shown_));
+    check_usable();
     if (lent_) session_state_.suspend(calls);
     const bool own = calls.size() > 1 && !frame.begin && !frame.commit && !in_transaction();
     start_clock();
     try {
         if (frame.begin || own)
-            execute_verb(use_ == Use::writer && !only_reading_ ? begin_write() : begin_read());
+            execute_verb(
+                use_ == Use::writer && !only_reading_ ? control().begin_write
+                                                      : control().begin_read);
         Results results;
         for (const Call& call : calls) results.push_back(execute(call));
         check_moves(calls, results);
         if (frame.commit || own) {
-            wait_.set(clock::now() + limits_.lock, clock::time_point::max());
-            execute_verb(commit());
+            wait_.set(clock::now() + limits_.lock);
+            execute_verb(control().commit);
         }
         return results;
     } catch (...) {
@@ -264,47 +248,45 @@ void SqliteConnection::check_in_place() const {
 }
 
 bool SqliteConnection::try_begin(clock::time_point until) {
-    if (!usable()) throw Error(ErrorCode::closed, fmt::format("{} is closed", shown_));
+    check_usable();
     check_in_place();
     session_state_.reset();
-    wait_.set(until, clock::time_point::max());
-    const int code = step_verb(begin_write());
-    const int kind = code & 0xff;
-    if (kind == SQLITE_BUSY || kind == SQLITE_LOCKED || kind == SQLITE_PROTOCOL) return false;
+    wait_.set(until);
+    const int code = step_verb(control().begin_write);
+    if (is_sqlite_busy(code)) return false;
     if (code != SQLITE_DONE) fail(code);
     return true;
 }
 
 bool SqliteConnection::try_commit(clock::time_point until) {
-    wait_.set(until, clock::time_point::max());
-    const int code = step_verb(commit());
+    wait_.set(until);
+    const int code = step_verb(control().commit);
     if (code == SQLITE_DONE) return true;
     if ((code & 0xff) == SQLITE_BUSY && in_transaction()) return false;
-    Error error =
-        sqlite_error(db_.get(), code, shown_, limits_.lock); // before rollback() clears it
+    Error error = last_error(code); // before rollback() clears it
     rollback();
     throw Error(std::move(error));
 }
 
-void SqliteConnection::savepoint() { execute_unhurried(set_savepoint()); }
+void SqliteConnection::savepoint() { execute_unhurried(control().savepoint); }
 
-void SqliteConnection::release_savepoint() { execute_unhurried(release_run()); }
+void SqliteConnection::release_savepoint() { execute_unhurried(control().release); }
 
 void SqliteConnection::rollback_to_savepoint() {
-    execute_unhurried(roll_back_run());
-    execute_unhurried(release_run());
+    execute_unhurried(control().rollback_to);
+    execute_unhurried(control().release);
 }
 
 NativeSession SqliteConnection::native() {
     session_state_.resume();
-    wait_.set(clock::time_point::max(), clock::time_point::max());
+    wait_.set();
     return {library(), db_.get()};
 }
 
 // Runs a savepoint command without a deadline. It never blocks, and must not be interrupted because
 // earlier statements used up the timeout.
 void SqliteConnection::execute_unhurried(const Query& verb) {
-    wait_.set(clock::time_point::max(), clock::time_point::max());
+    wait_.set();
     execute_verb(verb);
 }
 
@@ -315,29 +297,6 @@ Error SqliteConnection::locked(std::chrono::milliseconds waited) const {
 std::string SqliteConnection::file() const {
     const char* const name = sqlite3_db_filename(db_.get(), "main");
     return name != nullptr ? name : "";
-}
-
-namespace {
-
-// Resets a statement on scope exit, to release its read snapshot and bound parameters.
-class ResetAtEnd {
-public:
-    explicit ResetAtEnd(sqlite3_stmt* statement) noexcept : statement_(statement) {}
-    ~ResetAtEnd() {
-        sqlite3_reset(statement_);
-        sqlite3_clear_bindings(statement_);
-    }
-    ResetAtEnd(const ResetAtEnd&) = delete;
-    ResetAtEnd& operator=(const ResetAtEnd&) = delete;
-
-private:
-    sqlite3_stmt* statement_;
-};
-
-} // namespace
-
-void SqliteConnection::FinalizeStatement::operator()(sqlite3_stmt* statement) const noexcept {
-    sqlite3_finalize(statement);
 }
 
 SqliteConnection::StatementPtr SqliteConnection::compile(const Query& query) {
@@ -367,7 +326,7 @@ sqlite3_stmt* SqliteConnection::statement(const Query& query) {
 }
 
 void SqliteConnection::prepare(const Query& query) {
-    if (!usable()) throw Error(ErrorCode::closed, fmt::format("{} is closed", shown_));
+    check_usable();
     start_clock();
     static_cast<void>(statement(query));
 }
@@ -381,7 +340,7 @@ Result SqliteConnection::execute(const Call& call) {
     const std::int64_t before = sqlite3_total_changes64(db_.get());
     int code = SQLITE_OK;
     {
-        const ResetAtEnd reset{prepared};
+        const UniqueHandle<sqlite3_stmt, reset_statement> reset{prepared};
         bind(prepared, call);
         result.columns = static_cast<std::size_t>(sqlite3_column_count(prepared));
         while ((code = sqlite3_step(prepared)) == SQLITE_ROW) collect(prepared, result);
@@ -435,16 +394,15 @@ void SqliteConnection::execute_verb(const Query& verb) {
     if (code != SQLITE_DONE) fail(code);
 }
 
-void SqliteConnection::fail(int code) const {
+Error SqliteConnection::last_error(int code) const {
     const bool ran_out = (code & 0xff) == SQLITE_INTERRUPT;
-    throw sqlite_error(db_.get(), code, shown_, ran_out ? limits_.statement : limits_.lock);
+    return sqlite_error(db_.get(), code, shown_, ran_out ? limits_.statement : limits_.lock);
 }
 
 // Throws the error of a failed step. The cause may be a failed recompilation after a schema change,
 // so compile the statement again to report that case as a `schema` error.
 void SqliteConnection::fail_step(int code, const Query& query) {
-    const bool ran_out = (code & 0xff) == SQLITE_INTERRUPT;
-    Error error = sqlite_error(db_.get(), code, shown_, ran_out ? limits_.statement : limits_.lock);
+    Error error = last_error(code);
     if ((code & 0xff) == SQLITE_ERROR) static_cast<void>(compile(query));
     throw Error(std::move(error));
 }

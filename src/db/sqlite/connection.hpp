@@ -1,6 +1,7 @@
 // The Connection implementation for SQLite.
 #pragma once
 
+#include "base/unique_handle.hpp"
 #include "db/connection.hpp"
 #include "db/kind.hpp"
 #include "db/prepared_statements.hpp"
@@ -10,18 +11,15 @@
 
 #include <rowq/error.hpp>
 
+#include <sqlite3.h>
+
 #include <atomic>
 #include <chrono>
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
-#include <vector>
-
-struct sqlite3;
-struct sqlite3_stmt;
 
 namespace rowq::detail::db {
 
@@ -40,7 +38,6 @@ public:
     // A writer creates the file if the URL's mode allows it and enables WAL mode, waiting for other
     // connections that are doing the same. A reader cannot write. Throws `connect`.
     SqliteConnection(const SqliteUrl& address, Use use, SqliteLimits limits);
-    ~SqliteConnection() override;
 
     // Like Connection::run(), except that a failed call does not abort an open transaction. The
     // caller decides whether to keep the earlier writes, unless SQLite has rolled them back itself
@@ -97,17 +94,12 @@ public:
 
 private:
     friend class SqliteSessionState;
+    using StatementPtr = UniqueHandle<sqlite3_stmt, sqlite3_finalize>;
 
     void check_in_place() const;
-    struct CloseDatabase {
-        void operator()(sqlite3* db) const noexcept;
-    };
-    struct FinalizeStatement {
-        void operator()(sqlite3_stmt* statement) const noexcept;
-    };
-    using StatementPtr = std::unique_ptr<sqlite3_stmt, FinalizeStatement>;
-
-    void open(const SqliteUrl& address, Use use);
+    void check_usable() const;
+    void check_opened(int code) const;
+    void install_hooks();
     void set_write_ahead_log();
     int pragma(const char* text, std::string* answer = nullptr);
     void start_clock() noexcept;
@@ -119,11 +111,12 @@ private:
     int step_verb(const Query& verb);
     void execute_verb(const Query& verb);
     void execute_unhurried(const Query& verb);
-    [[noreturn]] void fail(int code) const;
+    [[nodiscard]] Error last_error(int code) const;
+    [[noreturn]] void fail(int code) const { throw last_error(code); }
     [[noreturn]] void fail_step(int code, const Query& query);
 
     SqliteWait wait_; // must outlive db_, whose callbacks use it
-    std::unique_ptr<sqlite3, CloseDatabase> db_;
+    UniqueHandle<sqlite3, sqlite3_close_v2> db_;
     PreparedStatements<StatementPtr> prepared_;
     SqliteSessionState session_state_{*this};
     std::string shown_;

@@ -1,8 +1,8 @@
 // The Database implementation for SQLite.
 #include "db/sqlite/database.hpp"
 
+#include "db/drivers.hpp"
 #include "db/sqlite/changes.hpp"
-#include "db/sqlite/driver.hpp"
 #include "db/sqlite/user_session.hpp"
 
 #include <rowq/error.hpp>
@@ -23,14 +23,20 @@ SqliteDatabase::SqliteDatabase(SqliteUrl address, const Options& options)
     : address_(std::move(address)),
       options_(options),
       limits_(sqlite_limits(address_, options)),
-      readers_([this] { return open_reader(); }, options.pool_size, options.acquire_timeout) {}
+      readers_(
+          [this] { return open_reader(); }, options.pool_size, options.acquire_timeout, Backoff{}) {
+}
 
-SqliteDatabase::~SqliteDatabase() { close(); }
+template <class Read>
+Results SqliteDatabase::with_reader(const Read& work) {
+    if (address_.in_memory()) return writer().read(this, work, limits_);
+    return work(static_cast<SqliteConnection&>(*readers_.acquire()));
+}
 
 Server SqliteDatabase::server() {
     check_open();
     if (address_.mode == SqliteMode::read_only)
-        readers_.with_session([](SqliteConnection&) {});
+        static_cast<void>(readers_.acquire());
     else
         static_cast<void>(file());
     const int number = sqlite3_libversion_number();
@@ -40,9 +46,7 @@ Server SqliteDatabase::server() {
 Results SqliteDatabase::read(std::span<const Call> calls, Limits) {
     check_open();
     if (calls.empty()) return {};
-    const auto work = [calls](SqliteConnection& session) { return session.read(calls); };
-    if (address_.in_memory()) return file().writer().read(this, work, limits_);
-    return readers_.with_session(work);
+    return with_reader([calls](SqliteConnection& session) { return session.read(calls); });
 }
 
 Results SqliteDatabase::transact(const Work& work, Limits asked) {
@@ -50,7 +54,7 @@ Results SqliteDatabase::transact(const Work& work, Limits asked) {
     check_writable();
     SqliteLimits shortened = limits();
     shortened.lock = std::min(shortened.lock, asked.answer);
-    return file().writer().write(
+    return writer().write(
         this,
         [&work](SqliteConnection& session) {
             Transaction transaction(session, {}); // the writer begins and commits
@@ -72,19 +76,15 @@ std::unique_ptr<UserSession> SqliteDatabase::borrow(void* handle) {
 std::unique_ptr<PooledTransaction> SqliteDatabase::lend(Limits) {
     check_open();
     check_writable();
-    return file().writer().lend(this, limits(), ends_);
+    return writer().lend(this, limits(), ends_);
 }
 
 void SqliteDatabase::prepare(std::span<const Query> queries) {
     check_open();
-    const auto work = [queries](SqliteConnection& session) {
+    with_reader([queries](SqliteConnection& session) {
         for (const Query& query : queries) session.prepare(query);
         return Results{};
-    };
-    if (address_.in_memory())
-        file().writer().read(this, work, limits_);
-    else
-        readers_.with_session(work);
+    });
 }
 
 SqliteLimits SqliteDatabase::limits() const {
@@ -103,10 +103,10 @@ void SqliteDatabase::close() noexcept {
     if (file_ != nullptr) file_->writer().cancel(this);
 }
 
-std::optional<FileLock> SqliteDatabase::FileHolds::try_lock(std::uint64_t number) {
-    database_.check_open();
-    database_.check_writable();
-    return database_.file().file_locks().try_lock(number);
+std::optional<FileLock> SqliteDatabase::try_lock(std::uint64_t number) {
+    check_open();
+    check_writable();
+    return file().file_locks().try_lock(number);
 }
 
 SqliteFile& SqliteDatabase::file() {
@@ -144,7 +144,7 @@ void SqliteDatabase::shrink_cache() {
     const Query two_mebibytes("PRAGMA cache_size = -2048");
     const Call call{&two_mebibytes, {}};
     const auto work = [&](SqliteConnection& session) { return session.run({&call, 1}); };
-    file().writer().read(this, work, limits_);
+    writer().read(this, work, limits_);
 }
 
 void SqliteDatabase::check_writable() const {

@@ -3,7 +3,6 @@
 
 #include "db/database.hpp"
 #include "db/sqlite/file.hpp"
-#include "db/sqlite/readers.hpp"
 #include "db/sqlite/url.hpp"
 
 #include <atomic>
@@ -14,7 +13,6 @@
 #include <optional>
 #include <span>
 #include <string>
-#include <vector>
 
 namespace rowq::detail::db {
 
@@ -24,10 +22,10 @@ namespace rowq::detail::db {
 // An in-memory database has a single connection, so its reads also run on the writer thread. A
 // second connection would open a separate database, and SQLite's shared-cache mode locks whole
 // tables and fails with "table is locked" instead of waiting.
-class SqliteDatabase final : public Database {
+class SqliteDatabase final : public Database, private FileLocks {
 public:
     SqliteDatabase(SqliteUrl address, const Options& options);
-    ~SqliteDatabase() override;
+    ~SqliteDatabase() override { close(); }
 
     [[nodiscard]] Kind kind() const noexcept override { return Kind::sqlite; }
     [[nodiscard]] std::string name() const override { return address_.text; }
@@ -40,11 +38,9 @@ public:
     void shrink_cache() override;
     [[nodiscard]] bool held_write_lock_within(std::chrono::milliseconds period) override;
     void prepare(std::span<const Query> queries) override;
-    [[nodiscard]] Pool* pool() noexcept override { return nullptr; }
     [[nodiscard]] std::unique_ptr<Changes> changes() override;
     [[nodiscard]] std::unique_ptr<UserSession> borrow(void* handle) override;
-    [[nodiscard]] std::unique_ptr<Connection> connect_unpooled() override { return nullptr; }
-    [[nodiscard]] FileLocks* file_locks() noexcept override { return &holds_; }
+    [[nodiscard]] FileLocks* file_locks() noexcept override { return this; }
     void reserve(std::size_t connections) override { readers_.reserve(connections); }
     void end_waits_at(std::chrono::steady_clock::time_point at) noexcept override { ends_ = at; }
     void close() noexcept override;
@@ -54,17 +50,10 @@ public:
 
 private:
     // Forwards to the locks of the SqliteFile, which is opened on first use.
-    class FileHolds final : public FileLocks {
-    public:
-        explicit FileHolds(SqliteDatabase& database) noexcept : database_(database) {}
-        [[nodiscard]] std::optional<FileLock> try_lock(std::uint64_t number) override;
+    [[nodiscard]] std::optional<FileLock> try_lock(std::uint64_t number) override;
 
-    private:
-        // Never called: each FileLock refers directly to the SqliteFile's locks.
-        void release(std::uint64_t) noexcept override {}
-        SqliteDatabase& database_;
-    };
-
+    template <class Read>
+    Results with_reader(const Read& work);
     [[nodiscard]] SqliteFile& file();
     [[nodiscard]] std::unique_ptr<SqliteConnection> open_reader();
     [[nodiscard]] SqliteLimits limits() const;
@@ -73,14 +62,13 @@ private:
     const SqliteUrl address_;
     const Options options_;
     const SqliteLimits limits_;
-    FileHolds holds_{*this};
     std::atomic<bool> closed_{false};
     // The deadline for lock waits, set by end_waits_at().
     std::atomic<std::chrono::steady_clock::time_point> ends_{
         std::chrono::steady_clock::time_point::max()};
     std::mutex mutex_;
     std::shared_ptr<SqliteFile> file_; // set once, under mutex_
-    SqliteReaders readers_;
+    Pool readers_;                     // of SqliteConnection; without reconnect backoff
 };
 
 } // namespace rowq::detail::db

@@ -29,30 +29,17 @@ ErrorCause meaning_of(int code) {
     case SQLITE_AUTH:
     case SQLITE_PERM:
     case SQLITE_READONLY: return ErrorCause::permission_denied;
-    case SQLITE_BUSY:
-    case SQLITE_LOCKED:
-    case SQLITE_PROTOCOL: // a lost race for the write-ahead log's locks
-        return ErrorCause::lock_not_available;
     case SQLITE_INTERRUPT: return ErrorCause::timeout;
-    default: return ErrorCause::other;
+    default: return is_sqlite_busy(code) ? ErrorCause::lock_not_available : ErrorCause::other;
     }
 }
 
 Error::Details details_of(sqlite3* db, int code) {
-    Error::Details details;
-    details.sqlstate = std::to_string(code);
-    details.cause = meaning_of(code);
-    details.server_text = db != nullptr ? sqlite3_errmsg(db) : sqlite3_errstr(code);
-    switch (code & 0xff) {
-    case SQLITE_BUSY:
-    case SQLITE_LOCKED:
-    case SQLITE_PROTOCOL:
-    case SQLITE_FULL: // disk space may be freed
-        details.retryable = true;
-        break;
-    default: break;
-    }
-    return details;
+    return {
+        .sqlstate = std::to_string(code),
+        .server_text = db != nullptr ? sqlite3_errmsg(db) : sqlite3_errstr(code),
+        .retryable = is_sqlite_busy(code) || (code & 0xff) == SQLITE_FULL, // space may be freed
+        .cause = meaning_of(code)};
 }
 
 std::string locked(std::string_view shown, std::chrono::milliseconds waited) {
@@ -65,10 +52,8 @@ std::string locked(std::string_view shown, std::chrono::milliseconds waited) {
 }
 
 std::string text_of(int code, std::string_view shown, std::chrono::milliseconds waited) {
+    if (is_sqlite_busy(code)) return locked(shown, waited);
     switch (code & 0xff) {
-    case SQLITE_BUSY:
-    case SQLITE_LOCKED:
-    case SQLITE_PROTOCOL: return locked(shown, waited);
     case SQLITE_FULL: return fmt::format("disk full: {} cannot grow", shown);
     case SQLITE_READONLY: return fmt::format("{} cannot be written", shown);
     case SQLITE_IOERR: return fmt::format("reading or writing {} failed", shown);
@@ -111,6 +96,12 @@ std::string path_problem(const std::string& path, int system_error, ErrorCause& 
 
 } // namespace
 
+// SQLITE_PROTOCOL is a lost race for the write-ahead log's locks.
+bool is_sqlite_busy(int code) noexcept {
+    const int primary = code & 0xff;
+    return primary == SQLITE_BUSY || primary == SQLITE_LOCKED || primary == SQLITE_PROTOCOL;
+}
+
 Error sqlite_error(
     sqlite3* db, int code, std::string_view shown, std::chrono::milliseconds waited) {
     return {ErrorCode::database, text_of(code, shown, waited), details_of(db, code)};
@@ -139,12 +130,12 @@ Error sqlite_open_error(
     default: why = text_of(code, path, waited); break;
     }
     if (why.empty()) why = "its write-ahead log cannot be set up";
-    return {
-        ErrorCode::connect, fmt::format("{} cannot be opened: {}", path, why), std::move(details)};
+    return cannot_open(path, why, std::move(details));
 }
 
-Error cannot_open(std::string_view path, std::string_view why) {
-    return {ErrorCode::connect, fmt::format("{} cannot be opened: {}", path, why)};
+Error cannot_open(std::string_view path, std::string_view why, Error::Details details) {
+    return {
+        ErrorCode::connect, fmt::format("{} cannot be opened: {}", path, why), std::move(details)};
 }
 
 } // namespace rowq::detail::db

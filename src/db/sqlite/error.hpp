@@ -11,6 +11,9 @@ struct sqlite3;
 
 namespace rowq::detail::db {
 
+// Whether the result code means that another connection holds a lock.
+[[nodiscard]] bool is_sqlite_busy(int code) noexcept;
+
 // Builds the error for the connection's last failure. `shown` is the database path for the message;
 // `waited` is the lock or statement timeout that applied.
 [[nodiscard]] Error sqlite_error(
@@ -25,7 +28,8 @@ namespace rowq::detail::db {
 [[nodiscard]] Error sqlite_open_error(
     sqlite3* db, int code, const std::string& path, std::chrono::milliseconds waited);
 
-// Builds a `connect` error for a failure that has no SQLite result code.
-[[nodiscard]] Error cannot_open(std::string_view path, std::string_view why);
+// Builds a `connect` error with the given explanation.
+[[nodiscard]] Error cannot_open(
+    std::string_view path, std::string_view why, Error::Details details = {});
 
 } // namespace rowq::detail::db

@@ -1,6 +1,7 @@
 // The UserSession for an sqlite3 handle that the application owns.
 #include "db/sqlite/user_session.hpp"
 
+#include "base/unique_handle.hpp"
 #include "db/sqlite/error.hpp"
 #include "db/sqlite/lock_holder.hpp"
 #include "db/sqlite/values.hpp"
@@ -28,10 +29,7 @@ public:
     }
 
 private:
-    struct Finalize {
-        void operator()(sqlite3_stmt* statement) const noexcept { sqlite3_finalize(statement); }
-    };
-    using Statement = std::unique_ptr<sqlite3_stmt, Finalize>;
+    using Statement = UniqueHandle<sqlite3_stmt, sqlite3_finalize>;
 
     Results execute(
         std::string_view before, std::span<const Call> calls, std::string_view after) override;

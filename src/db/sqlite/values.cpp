@@ -12,7 +12,6 @@
 #include <cstdint>
 #include <new>
 #include <string>
-#include <type_traits>
 #include <variant>
 
 namespace rowq::detail::db {
@@ -36,35 +35,27 @@ Value read_value(sqlite3_stmt* statement, int column) {
 }
 
 int bind_value(sqlite3_stmt* prepared, int index, const Value& value) {
-    return std::visit(
-        [&](const auto& content) {
-            using Content = std::decay_t<decltype(content)>;
-            if constexpr (std::is_same_v<Content, Null>) {
-                return sqlite3_bind_null(prepared, index);
-            } else if constexpr (std::is_same_v<Content, bool>) {
-                return sqlite3_bind_int(prepared, index, content ? 1 : 0);
-            } else if constexpr (std::is_same_v<Content, std::int64_t>) {
-                return sqlite3_bind_int64(prepared, index, content);
-            } else if constexpr (std::is_same_v<Content, double>) {
-                if (std::isnan(content))
-                    throw Error(
-                        ErrorCode::database, "SQLite has no NaN and would store NULL for it");
-                return sqlite3_bind_double(prepared, index, content);
-            } else if constexpr (std::is_same_v<Content, std::string>) {
-                return sqlite3_bind_text64(
-                    prepared, index, content.data(), content.size(), SQLITE_STATIC, SQLITE_UTF8);
-            } else if constexpr (std::is_same_v<Content, Bytes>) {
-                // An empty vector's data() may be null, which SQLite would bind as NULL.
-                if (content.empty()) return sqlite3_bind_zeroblob(prepared, index, 0);
-                return sqlite3_bind_blob64(
-                    prepared, index, content.data(), content.size(), SQLITE_STATIC);
-            } else {
-                const auto text = timestamp_text(content);
-                return sqlite3_bind_text64(
-                    prepared, index, text.data(), text.size(), SQLITE_TRANSIENT, SQLITE_UTF8);
-            }
-        },
-        value);
+    if (const auto* number = std::get_if<std::int64_t>(&value))
+        return sqlite3_bind_int64(prepared, index, *number);
+    if (const auto* flag = std::get_if<bool>(&value))
+        return sqlite3_bind_int(prepared, index, *flag ? 1 : 0);
+    if (const auto* real = std::get_if<double>(&value)) {
+        if (!std::isnan(*real)) return sqlite3_bind_double(prepared, index, *real);
+        throw Error(ErrorCode::database, "SQLite has no NaN and would store NULL for it");
+    }
+    if (const auto* bytes = std::get_if<Bytes>(&value)) {
+        // An empty vector's data() may be null, which SQLite would bind as NULL.
+        if (bytes->empty()) return sqlite3_bind_zeroblob(prepared, index, 0);
+        return sqlite3_bind_blob64(prepared, index, bytes->data(), bytes->size(), SQLITE_STATIC);
+    }
+    const auto bind_text = [&](const auto& text, sqlite3_destructor_type lifetime) {
+        return sqlite3_bind_text64(
+            prepared, index, text.data(), text.size(), lifetime, SQLITE_UTF8);
+    };
+    if (const auto* text = std::get_if<std::string>(&value)) return bind_text(*text, SQLITE_STATIC);
+    if (const auto* time = std::get_if<Timestamp>(&value))
+        return bind_text(timestamp_text(*time), SQLITE_TRANSIENT);
+    return sqlite3_bind_null(prepared, index);
 }
 
 } // namespace rowq::detail::db

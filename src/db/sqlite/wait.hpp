@@ -2,7 +2,6 @@
 #pragma once
 
 #include <chrono>
-#include <cstdint>
 
 struct sqlite3;
 
@@ -21,21 +20,21 @@ public:
     // Installs the handlers on `db`. This object must outlive the connection.
     void attach(sqlite3* db) noexcept;
 
-    void set(clock::time_point give_up_lock, clock::time_point stop_statement) noexcept {
+    // Sets the deadlines. An omitted one never passes.
+    void set(
+        clock::time_point give_up_lock = clock::time_point::max(),
+        clock::time_point stop_statement = clock::time_point::max()) noexcept {
         give_up_lock_ = give_up_lock;
         stop_statement_ = stop_statement;
     }
 
     // Sleeps before the next lock attempt, or returns false if the lock deadline has passed. Call
     // it directly when SQLite reports a lock without calling the busy handler.
-    [[nodiscard]] bool pause(int tries) noexcept;
+    [[nodiscard]] bool pause(int tries) const noexcept;
 
 private:
-    [[nodiscard]] std::uint64_t random() noexcept;
-
     clock::time_point give_up_lock_ = clock::time_point::max();
     clock::time_point stop_statement_ = clock::time_point::max();
-    std::uint64_t random_state_ = 0;
 };
 
 } // namespace rowq::detail::db

@@ -3,14 +3,11 @@
 
 #include <rowq/error.hpp>
 
-#include <sqlite3.h>
-
 #include <algorithm>
 #include <chrono>
 #include <iterator>
 #include <memory>
 #include <semaphore>
-#include <string>
 #include <thread>
 #include <utility>
 
@@ -25,15 +22,11 @@ using namespace std::chrono_literals;
 constexpr auto between_gaps = 200ms;
 constexpr auto gap = SqliteWait::max_pause + 500us;
 
-int kind_of(const Error& error) {
-    return error.sqlstate().empty() ? SQLITE_OK : std::stoi(error.sqlstate()) & 0xff;
-}
-
 bool ran_out_of_time(const std::exception_ptr& thrown) {
     try {
         std::rethrow_exception(thrown);
     } catch (const Error& error) {
-        return kind_of(error) == SQLITE_INTERRUPT;
+        return error.cause() == ErrorCause::timeout;
     } catch (...) {
         return false;
     }
@@ -51,23 +44,6 @@ SqliteWriter::~SqliteWriter() {
     const std::lock_guard lock(mutex_);
     stopping_ = true;
     arrived_.notify_one();
-}
-
-Results SqliteWriter::write(const void* owner, Work work, SqliteLimits limits) {
-    auto job = std::make_shared<Job>();
-    job->owner = owner;
-    job->work = std::move(work);
-    job->writes = true;
-    job->limits = limits;
-    return submit(std::move(job));
-}
-
-Results SqliteWriter::read(const void* owner, const Work& work, SqliteLimits limits) {
-    auto job = std::make_shared<Job>();
-    job->owner = owner;
-    job->work = work;
-    job->limits = limits;
-    return submit(std::move(job));
 }
 
 void SqliteWriter::check_may_wait() const {
@@ -88,7 +64,12 @@ void SqliteWriter::post(const JobPtr& job) {
 
 // Queues the request and waits for its result. The caller and the writer thread share ownership of
 // it; data that it refers to stays valid because the caller blocks.
-Results SqliteWriter::submit(JobPtr job) {
+Results SqliteWriter::submit(const void* owner, Work work, SqliteLimits limits, bool writes) {
+    const auto job = std::make_shared<Job>();
+    job->owner = owner;
+    job->work = std::move(work);
+    job->writes = writes;
+    job->limits = limits;
     post(job);
     job->answered.wait(0);
     if (job->error != nullptr) std::rethrow_exception(job->error);
@@ -106,9 +87,7 @@ void SqliteWriter::cancel(const void* owner) noexcept {
 void SqliteWriter::require_synchronous(std::optional<int> level) {
     const std::lock_guard lock(mutex_);
     const int wanted = level.value_or(connection_->default_synchronous());
-    if (wanted <= synchronous_) return;
-    synchronous_ = wanted;
-    new_synchronous_ = true;
+    if (wanted > synchronous_) synchronous_ = wanted;
 }
 
 std::size_t SqliteWriter::waiting() {
@@ -116,7 +95,7 @@ std::size_t SqliteWriter::waiting() {
     return queue_.size() + (beginning_ != nullptr ? beginning_->size() : 0);
 }
 
-void SqliteWriter::Job::succeed() {
+void SqliteWriter::Job::finish() {
     answered = done;
     answered.notify_one();
 }
@@ -124,8 +103,7 @@ void SqliteWriter::Job::succeed() {
 void SqliteWriter::Job::fail(const std::exception_ptr& why) {
     if (answered == done) return;
     error = why;
-    answered = done;
-    answered.notify_one();
+    finish();
 }
 
 void SqliteWriter::loop() {
@@ -172,10 +150,9 @@ void SqliteWriter::run_read(Job& job) {
     try {
         job.results = job.work(*connection_);
     } catch (...) {
-        job.fail(std::current_exception());
-        return;
+        job.error = std::current_exception();
     }
-    job.succeed();
+    job.finish();
 }
 
 void SqliteWriter::commit_together(Batch& batch, bool may_grow) {
@@ -183,15 +160,15 @@ void SqliteWriter::commit_together(Batch& batch, bool may_grow) {
         if (!begin(batch, may_grow)) return;
         const bool alone = batch.size() == 1;
         for (const JobPtr& job : batch) {
-            if (run_job(*job, alone) == Ran::in_place) continue;
+            if (run_job(*job, alone)) continue;
             if (alone)
-                job->fail(job->error);
+                job->finish();
             else
                 run_each_alone(batch);
             return;
         }
         commit(batch);
-    } catch (...) { // out of memory, or a savepoint command failed
+    } catch (...) { // out of memory, or a savepoint command or the commit failed
         connection_->rollback();
         fail_all(batch, std::current_exception());
     }
@@ -200,7 +177,8 @@ void SqliteWriter::commit_together(Batch& batch, bool may_grow) {
 // Takes the write lock. Returns false if every request failed, timed out or was cancelled first.
 // With `may_grow`, requests that arrive during the wait join the batch.
 bool SqliteWriter::begin(Batch& batch, bool may_grow) {
-    apply_synchronous();
+    if (const int level = synchronous_; level != connection_->synchronous())
+        connection_->set_synchronous(level);
     const bool foreign_keys = batch.front()->limits.foreign_keys;
     connection_->enforce_foreign_keys(foreign_keys);
     watch(&batch);
@@ -217,7 +195,11 @@ bool SqliteWriter::begin(Batch& batch, bool may_grow) {
             fail_all(batch, std::current_exception());
             break;
         }
-        if (!locked) drop_expired(batch);
+        // Checked after the attempt, so that even a request that expired in the queue gets one.
+        const auto expired = [now = clock::now()](const JobPtr& job) {
+            return job->give_up <= now;
+        };
+        if (!locked) fail_locked(extract_if(batch, expired));
         if (may_grow) take_more(batch, loans, foreign_keys);
         if (locked) break;
     }
@@ -228,16 +210,6 @@ bool SqliteWriter::begin(Batch& batch, bool may_grow) {
 void SqliteWriter::watch(Batch* batch) {
     const std::lock_guard lock(mutex_);
     beginning_ = batch;
-}
-
-void SqliteWriter::apply_synchronous() {
-    int level = 0;
-    {
-        const std::lock_guard lock(mutex_);
-        if (!std::exchange(new_synchronous_, false)) return;
-        level = synchronous_;
-    }
-    connection_->set_synchronous(level);
 }
 
 void SqliteWriter::take_more(Batch& batch, bool loans, bool foreign_keys) {
@@ -251,35 +223,23 @@ void SqliteWriter::take_more(Batch& batch, bool loans, bool foreign_keys) {
     }
 }
 
-void SqliteWriter::drop_cancelled(Batch& batch) {
-    Batch dropped;
-    {
-        const std::lock_guard lock(mutex_);
-        const auto cancelled = [](const JobPtr& job) { return job->cancelled; };
-        const auto from = std::stable_partition(
-            batch.begin(), batch.end(), [&](const JobPtr& job) { return !cancelled(job); });
-        dropped.assign(from, batch.end());
-        batch.erase(from, batch.end());
-        std::copy_if(queue_.begin(), queue_.end(), std::back_inserter(dropped), cancelled);
-        std::erase_if(queue_, cancelled);
-    }
-    if (dropped.empty()) return;
-    fail_all(dropped, std::make_exception_ptr(Error(ErrorCode::closed, "the database was closed")));
+// Removes the matching requests and returns them.
+template <class Requests, class Predicate>
+SqliteWriter::Batch SqliteWriter::extract_if(Requests& from, Predicate matches) {
+    Batch extracted;
+    const std::lock_guard lock(mutex_);
+    std::ranges::copy_if(from, std::back_inserter(extracted), matches);
+    std::erase_if(from, matches);
+    return extracted;
 }
 
-// Fails requests whose lock timeout has passed. Called after a lock attempt, so that even a request
-// that expired in the queue gets one attempt.
-void SqliteWriter::drop_expired(Batch& batch) {
-    const clock::time_point now = clock::now();
-    Batch expired;
-    {
-        const std::lock_guard lock(mutex_);
-        const auto from = std::stable_partition(
-            batch.begin(), batch.end(), [&](const JobPtr& job) { return job->give_up > now; });
-        expired.assign(from, batch.end());
-        batch.erase(from, batch.end());
+void SqliteWriter::drop_cancelled(Batch& batch) {
+    const auto cancelled = [](const JobPtr& job) { return job->cancelled; };
+    for (const Batch& dropped : {extract_if(batch, cancelled), extract_if(queue_, cancelled)}) {
+        if (dropped.empty()) continue;
+        fail_all(
+            dropped, std::make_exception_ptr(Error(ErrorCode::closed, "the database was closed")));
     }
-    fail_locked(expired);
 }
 
 void SqliteWriter::fail_locked(const Batch& expired) {
@@ -299,19 +259,16 @@ void SqliteWriter::answer_while_lent() {
     std::ranges::copy_if(loans_, std::back_inserter(expired), [&](const JobPtr& job) {
         return job->answered == 0 && is_over(job);
     });
-    {
-        const std::lock_guard lock(mutex_);
-        std::copy_if(queue_.begin(), queue_.end(), std::back_inserter(expired), is_over);
-        std::erase_if(queue_, is_over);
-    }
     fail_locked(expired);
+    fail_locked(extract_if(queue_, is_over));
 }
 
 // Runs one request. Its error is not reported until the commit, because the cause may be another
 // request's write that is later rolled back.
-SqliteWriter::Ran SqliteWriter::run_job(Job& job, bool alone) {
+// Returns false if SQLite has rolled back the whole transaction.
+bool SqliteWriter::run_job(Job& job, bool alone) {
     // Skip a request that timed out while the connection was lent.
-    if (job.answered == Job::done) return Ran::in_place;
+    if (job.answered == Job::done) return true;
     connection_->set_limits(job.limits);
     job.error = nullptr;
     job.results.clear();
@@ -323,19 +280,19 @@ SqliteWriter::Ran SqliteWriter::run_job(Job& job, bool alone) {
     } catch (...) {
         job.error = std::current_exception();
     }
-    if (!connection_->in_transaction()) return Ran::transaction_gone;
-    if (alone) return Ran::in_place;
+    if (!connection_->in_transaction()) return false;
+    if (alone) return true;
     if (job.error != nullptr)
         connection_->rollback_to_savepoint();
     else
         connection_->release_savepoint();
-    return Ran::in_place;
+    return true;
 }
 
 void SqliteWriter::run_each_alone(const Batch& batch) {
     for (const JobPtr& job : batch) {
         if (job->error != nullptr && ran_out_of_time(job->error)) {
-            job->fail(job->error); // a rerun would block all writes for another timeout
+            job->finish(); // a rerun would block all writes for another timeout
             continue;
         }
         Batch single{job};
@@ -344,29 +301,16 @@ void SqliteWriter::run_each_alone(const Batch& batch) {
 }
 
 void SqliteWriter::commit(const Batch& batch) {
-    const bool failed = std::all_of(
-        batch.begin(), batch.end(), [](const JobPtr& job) { return job->error != nullptr; });
-    if (failed) { // nothing to commit
-        connection_->rollback();
-        for (const JobPtr& job : batch) job->fail(job->error);
-        return;
+    std::chrono::milliseconds timeout{0};
+    for (const JobPtr& job : batch) timeout = std::max(timeout, job->limits.lock);
+    if (std::ranges::all_of(batch, [](const JobPtr& job) { return job->error != nullptr; })) {
+        connection_->rollback(); // nothing to commit
+    } else if (!connection_->try_commit(clock::now() + timeout)) {
+        connection_
+            ->rollback(); // first, so that the error does not name this process as the holder
+        throw connection_->locked(batch.front()->limits.lock);
     }
-    clock::time_point until = clock::time_point::min();
-    for (const JobPtr& job : batch) until = std::max(until, clock::now() + job->limits.lock);
-    try {
-        if (!connection_->try_commit(until)) {
-            connection_->rollback();
-            throw connection_->locked(batch.front()->limits.lock);
-        }
-    } catch (const Error&) {
-        return fail_all(batch, std::current_exception());
-    }
-    for (const JobPtr& job : batch) {
-        if (job->error != nullptr)
-            job->fail(job->error);
-        else
-            job->succeed();
-    }
+    for (const JobPtr& job : batch) job->finish();
 }
 
 void SqliteWriter::fail_all(const Batch& batch, const std::exception_ptr& why) {
@@ -417,13 +361,10 @@ private:
         // call means that SQLite rolled back the whole batch and the borrower's writes are lost.
         Results lend(SqliteWriter& writer, SqliteConnection& writers) {
             if (session != nullptr) {
-                Error::Details details;
-                details.retryable = true;
-                details.cause = ErrorCause::conflict;
                 throw Error(
                     ErrorCode::database,
                     "SQLite rolled back the transaction after a failure in the same group commit",
-                    details);
+                    {.retryable = true, .cause = ErrorCause::conflict});
             }
             session = &writers;
             session->lend(true);

@@ -14,7 +14,6 @@
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <stop_token>
 #include <thread>
 #include <vector>
 
@@ -22,8 +21,7 @@ namespace rowq::detail::db {
 
 // SQLite allows one writer at a time, and each commit waits for the disk. All writes of a process
 // therefore go to one thread, which runs each queued request in a savepoint of one transaction and
-// commits once. This amortizes the disk sync and avoids lock contention between threads. `Job` in
-// this class is such a request, not a job in a queue.
+// commits once. This amortizes the disk sync and avoids lock contention between threads.
 //
 // A failed request is rolled back without affecting the others. If SQLite rolls back the whole
 // transaction (disk full, RAISE(ROLLBACK), statement timeout), each request is rerun in its own
@@ -50,11 +48,15 @@ public:
 
     // Blocks until `work` is committed. It may run more than once. `owner` identifies the caller
     // for cancel().
-    Results write(const void* owner, Work work, SqliteLimits limits);
+    Results write(const void* owner, Work work, SqliteLimits limits) {
+        return submit(owner, std::move(work), limits, true);
+    }
 
     // Runs read-only work on the writer's connection between transactions. For in-memory databases,
     // which have no other connection.
-    Results read(const void* owner, const Work& work, SqliteLimits limits);
+    Results read(const void* owner, Work work, SqliteLimits limits) {
+        return submit(owner, std::move(work), limits, false);
+    }
 
     // Lends the writer's connection, inside a transaction, to the calling thread. Such a loan can
     // last arbitrarily long, so a batch commits its ordinary writes first and then its loans
@@ -99,17 +101,16 @@ private:
         // that wait() can use a futex directly.
         std::atomic<int> answered{0};
 
-        void succeed();
+        void finish();                            // reports `results` or `error`
         void fail(const std::exception_ptr& why); // does nothing if already done
     };
     using JobPtr = std::shared_ptr<Job>;
     using Batch = std::vector<JobPtr>;
-    enum class Ran { in_place, transaction_gone };
 
     class Lent;
 
     void post(const JobPtr& job);
-    Results submit(JobPtr job);
+    Results submit(const void* owner, Work work, SqliteLimits limits, bool writes);
     void loop();
     void wait_for_jobs(Batch& batch);
     void serve(const Batch& batch);
@@ -117,11 +118,11 @@ private:
     void commit_together(Batch& batch, bool may_grow);
     [[nodiscard]] bool begin(Batch& batch, bool may_grow);
     void watch(Batch* batch);
-    void apply_synchronous();
     void take_more(Batch& batch, bool loans, bool foreign_keys);
+    template <class Requests, class Predicate>
+    [[nodiscard]] Batch extract_if(Requests& from, Predicate matches);
     void drop_cancelled(Batch& batch);
-    void drop_expired(Batch& batch);
-    [[nodiscard]] Ran run_job(Job& job, bool alone);
+    [[nodiscard]] bool run_job(Job& job, bool alone);
     void run_each_alone(const Batch& batch);
     void commit(const Batch& batch);
     void fail_all(const Batch& batch, const std::exception_ptr& why);
@@ -144,8 +145,7 @@ private:
     // The batch that is waiting for the write lock. Guarded by mutex_.
     Batch* beginning_ = nullptr;
     bool stopping_ = false;
-    int synchronous_;              // the strictest level requested; guarded by mutex_
-    bool new_synchronous_ = false; // synchronous_ is not yet applied; guarded by mutex_
+    std::atomic<int> synchronous_; // the strictest level requested; written under mutex_
     clock::time_point last_gap_ = clock::now();
     std::jthread thread_; // declared last, because it uses the other members
 };

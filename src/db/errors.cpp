@@ -1,17 +1,15 @@
-// Default implementations and errors shared by all Connection classes.
-#include "db/connection.hpp"
+// Errors that all drivers report in the same words.
+#include "db/errors.hpp"
 
 #include <fmt/format.h>
 
 namespace rowq::detail::db {
 
-Ran Connection::try_run(const Run& one) {
-    return ran([&] { return run(one.calls, one.frame); });
-}
-
-std::pair<Ran, Ran> Connection::run_both(const Run& first, const Run& second) {
-    auto before = try_run(first);
-    return {std::move(before), try_run(second)};
+Error connection_error(std::string_view name, std::string_view what, Error::Details details) {
+    details.connection_lost = details.retryable = true;
+    return {
+        ErrorCode::database, fmt::format("the connection to {} {}", name, what),
+        std::move(details)};
 }
 
 Error transaction_ended_error() {

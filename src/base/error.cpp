@@ -15,23 +15,23 @@ constexpr std::size_t max_server_text = 500;
 std::string in_quotes(std::string_view name) { return std::string("\"").append(name) + '"'; }
 
 std::string full_text(std::string_view text, const Error::Details& details) {
-    std::string places;
-    const auto add = [&places](std::string_view word, std::string_view name) {
-        if (!places.empty()) places += ", ";
-        places.append(word).append(name);
+    std::string context;
+    const auto add = [&context](std::string_view word, std::string_view name) {
+        if (!context.empty()) context += ", ";
+        context.append(word).append(name);
     };
     if (!details.table.empty()) add("table ", in_quotes(details.table));
     if (!details.subscription.empty() && details.subscription != details.table)
         add("subscription ", in_quotes(details.subscription));
     if (details.row) add("row ", detail::shortened(to_string(*details.row), max_server_text));
     if (!details.server_text.empty() || !details.sqlstate.empty()) {
-        places.append(places.empty() ? "" : "; ").append("the server says:");
+        context.append(context.empty() ? "" : "; ").append("the server says:");
         if (!details.server_text.empty())
-            places.append(" ").append(detail::shortened(details.server_text, max_server_text));
-        if (!details.sqlstate.empty()) places.append(" [").append(details.sqlstate).append("]");
+            context.append(" ").append(detail::shortened(details.server_text, max_server_text));
+        if (!details.sqlstate.empty()) context.append(" [").append(details.sqlstate).append("]");
     }
     std::string line(text);
-    if (!places.empty()) line.append(" (").append(places).append(")");
+    if (!context.empty()) line.append(" (").append(context).append(")");
     return detail::on_one_line(std::move(line));
 }
 

@@ -10,8 +10,8 @@ std::string on_one_line(std::string text) {
     return text;
 }
 
-std::string shortened(std::string_view text, std::size_t longest) {
-    std::string start(text.substr(0, longest));
+std::string shortened(std::string_view text, std::size_t max_bytes) {
+    std::string start(text.substr(0, max_bytes));
     if (start.size() == text.size()) return start;
     while (!start.empty() && (static_cast<unsigned char>(text[start.size()]) & 0xC0U) == 0x80U)
         start.pop_back();

@@ -11,8 +11,8 @@ namespace rowq::detail {
 // messages.
 [[nodiscard]] std::string on_one_line(std::string text);
 
-// Truncates to at most `longest` bytes at a UTF-8 character boundary, and appends "..." if anything
-// was cut.
-[[nodiscard]] std::string shortened(std::string_view text, std::size_t longest);
+// Truncates to at most `max_bytes` bytes at a UTF-8 character boundary, and appends "..." if
+// anything was cut.
+[[nodiscard]] std::string shortened(std::string_view text, std::size_t max_bytes);
 
 } // namespace rowq::detail

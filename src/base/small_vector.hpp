@@ -20,40 +20,40 @@ public:
     SmallVector(const SmallVector&) = default;
     SmallVector& operator=(const SmallVector&) = default;
     SmallVector(SmallVector&& other) noexcept
-        : few_(std::move(other.few_)),
-          in_place_(std::exchange(other.in_place_, 0)),
-          many_(std::move(other.many_)) {}
+        : inline_(std::move(other.inline_)),
+          inline_size_(std::exchange(other.inline_size_, 0)),
+          heap_(std::move(other.heap_)) {}
     SmallVector& operator=(SmallVector&& other) noexcept {
-        few_ = std::move(other.few_);
-        in_place_ = std::exchange(other.in_place_, 0);
-        many_ = std::move(other.many_);
+        inline_ = std::move(other.inline_);
+        inline_size_ = std::exchange(other.inline_size_, 0);
+        heap_ = std::move(other.heap_);
         return *this;
     }
     ~SmallVector() = default;
     SmallVector(std::initializer_list<T> elements) {
         for (const T& element : elements) push_back(element);
     }
-    SmallVector(std::vector<T> elements) : many_(std::move(elements)) {}
+    SmallVector(std::vector<T> elements) : heap_(std::move(elements)) {}
 
     void push_back(T element) {
-        if (many_.empty() && in_place_ < N) {
-            few_[in_place_++] = std::move(element);
+        if (heap_.empty() && inline_size_ < N) {
+            inline_[inline_size_++] = std::move(element);
             return;
         }
-        if (many_.empty())
-            many_.assign(
-                std::make_move_iterator(few_.begin()), std::make_move_iterator(few_.end()));
-        many_.push_back(std::move(element));
+        if (heap_.empty())
+            heap_.assign(
+                std::make_move_iterator(inline_.begin()), std::make_move_iterator(inline_.end()));
+        heap_.push_back(std::move(element));
     }
 
     [[nodiscard]] std::size_t size() const noexcept {
-        return many_.empty() ? in_place_ : many_.size();
+        return heap_.empty() ? inline_size_ : heap_.size();
     }
     [[nodiscard]] bool empty() const noexcept { return size() == 0; }
 
-    [[nodiscard]] T* data() noexcept { return many_.empty() ? few_.data() : many_.data(); }
+    [[nodiscard]] T* data() noexcept { return heap_.empty() ? inline_.data() : heap_.data(); }
     [[nodiscard]] const T* data() const noexcept {
-        return many_.empty() ? few_.data() : many_.data();
+        return heap_.empty() ? inline_.data() : heap_.data();
     }
     [[nodiscard]] T* begin() noexcept { return data(); }
     [[nodiscard]] T* end() noexcept { return data() + size(); }
@@ -78,9 +78,9 @@ private:
         return i;
     }
 
-    std::array<T, N> few_{};
-    std::size_t in_place_ = 0;
-    std::vector<T> many_; // if not empty, holds all elements instead of `few_`
+    std::array<T, N> inline_{};
+    std::size_t inline_size_ = 0;
+    std::vector<T> heap_; // if not empty, holds all elements instead of `inline_`
 };
 
 } // namespace rowq::detail

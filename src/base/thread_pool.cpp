@@ -25,32 +25,32 @@ void ThreadPool::run(std::function<void()> task) {
     const std::lock_guard lock(mutex_);
     tasks_.push_back(std::move(task));
     // Not notify_one(): glibc before 2.41 can lose that wake-up.
-    if (tasks_.size() <= free_) return changed_.notify_all();
-    const auto place = threads_.emplace(threads_.end());
+    if (tasks_.size() <= idle_) return changed_.notify_all();
+    const auto slot = threads_.emplace(threads_.end());
     try {
-        *place = std::thread([this, place] { serve(place); });
+        *slot = std::thread([this, slot] { serve(slot); });
     } catch (...) {
-        threads_.erase(place);
+        threads_.erase(slot);
         tasks_.pop_back();
         throw;
     }
-    ++free_;
+    ++idle_;
 }
 
-void ThreadPool::serve(Place self) {
+void ThreadPool::serve(ThreadSlot self) {
     std::unique_lock lock(mutex_);
     while (changed_.wait_for(lock, max_idle, [&] { return !tasks_.empty() || stopping_; }) &&
            !tasks_.empty()) {
         auto task = std::move(tasks_.front());
         tasks_.pop_front();
-        --free_;
+        --idle_;
         lock.unlock();
         task();
         task = nullptr;
         lock.lock();
-        ++free_;
+        ++idle_;
     }
-    --free_;
+    --idle_;
     auto before = std::exchange(ended_, std::move(*self));
     threads_.erase(self);
     if (threads_.empty()) changed_.notify_all();

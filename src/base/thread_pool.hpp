@@ -24,14 +24,14 @@ public:
     void run(std::function<void()> task);
 
 private:
-    using Place = std::list<std::thread>::iterator;
+    using ThreadSlot = std::list<std::thread>::iterator;
 
-    void serve(Place self);
+    void serve(ThreadSlot self);
 
     std::mutex mutex_;
     std::condition_variable changed_;
-    std::deque<std::function<void()>> tasks_; // never more than free_
-    std::size_t free_ = 0;                    // idle threads, including those about to take a task
+    std::deque<std::function<void()>> tasks_; // never more than idle_
+    std::size_t idle_ = 0;                    // idle threads, including those about to take a task
     std::list<std::thread> threads_;
     std::thread ended_; // the last thread that exited; the next one to exit joins it
     bool stopping_ = false;

@@ -141,7 +141,7 @@ public:
     [[nodiscard]] virtual std::string_view library() const noexcept = 0;
 
     // Runs a handler's statement, the last of `calls`, with server-side parameters. Calls before
-    // it come from plan_as_usual(). Session state that is changed here or through native() applies
+    // it come from planner_reset(). Session state that is changed here or through native() applies
     // only to later uses of these two: run() suspends it, and it is gone after reset_session().
     virtual Result run_user(std::span<const Call> calls) { return std::move(run(calls).back()); }
 
@@ -154,7 +154,7 @@ public:
 
     // Statements that undo rowq's planner settings for the rest of the transaction, so that user
     // SQL is planned normally. Empty if the driver changes no planner settings.
-    [[nodiscard]] virtual std::span<const Query> plan_as_usual() const noexcept { return {}; }
+    [[nodiscard]] virtual std::span<const Query> planner_reset() const noexcept { return {}; }
 
     virtual void close() noexcept = 0;
 

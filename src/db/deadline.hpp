@@ -19,14 +19,15 @@ inline constexpr std::chrono::milliseconds max_timeout = std::chrono::hours(24 *
 // A timer that waiting threads poll together with their socket, so it can be set while they wait.
 // If the timer could not be created (out of file descriptors), only each wait's own timeout
 // applies. Thread safe.
-class Cutoff {
+class ShutdownTimer {
 public:
-    Cutoff() noexcept : timer_(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)) {}
-    ~Cutoff() {
+    ShutdownTimer() noexcept
+        : timer_(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)) {}
+    ~ShutdownTimer() {
         if (timer_ >= 0) close(timer_);
     }
-    Cutoff(const Cutoff&) = delete;
-    Cutoff& operator=(const Cutoff&) = delete;
+    ShutdownTimer(const ShutdownTimer&) = delete;
+    ShutdownTimer& operator=(const ShutdownTimer&) = delete;
 
     void set(std::chrono::steady_clock::time_point at) const noexcept {
         const auto nanoseconds = std::chrono::nanoseconds(at.time_since_epoch()).count();
@@ -42,10 +43,10 @@ private:
     int timer_;
 };
 
-// Ends a wait at the time `at` or when the shared Cutoff fires, whichever comes first.
+// Ends a wait at the time `at` or when the shared ShutdownTimer fires, whichever comes first.
 struct Deadline {
     std::chrono::steady_clock::time_point at;
-    int cutoff = -1; // see Cutoff
+    int shutdown_timer = -1; // see ShutdownTimer
     std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
 
     // Grants the full duration again, starting now.
@@ -57,15 +58,16 @@ struct Deadline {
 };
 
 [[nodiscard]] inline Deadline deadline_after(
-    std::chrono::milliseconds limit, const Cutoff& cutoff) {
+    std::chrono::milliseconds limit, const ShutdownTimer& shutdown_timer) {
     const auto now = std::chrono::steady_clock::now();
-    return {now + std::min(limit, max_timeout), cutoff.descriptor(), now};
+    return {now + std::min(limit, max_timeout), shutdown_timer.descriptor(), now};
 }
 
 // Returns the socket's poll events, 0 if the deadline passed first, or POLLHUP if poll() fails.
 [[nodiscard]] inline short wait_for(int socket, short events, Deadline deadline) {
     using std::chrono::milliseconds;
-    std::array<pollfd, 2> ready{pollfd{socket, events, 0}, pollfd{deadline.cutoff, POLLIN, 0}};
+    std::array<pollfd, 2> ready{
+        pollfd{socket, events, 0}, pollfd{deadline.shutdown_timer, POLLIN, 0}};
     for (;;) {
         const auto left =
             std::chrono::ceil<milliseconds>(deadline.at - std::chrono::steady_clock::now()).count();

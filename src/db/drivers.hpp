@@ -10,4 +10,10 @@ namespace rowq::detail::db {
 [[nodiscard]] std::unique_ptr<Database> open_mysql(std::string_view url, const Options& options);
 [[nodiscard]] std::unique_ptr<Database> open_sqlite(std::string_view url, const Options& options);
 
+// These implement Database::borrow(). `dialect` is a custom dialect, or null.
+[[nodiscard]] std::unique_ptr<UserSession> wrap_postgres_connection(
+    void* handle, const PostgresDialect* dialect);
+[[nodiscard]] std::unique_ptr<UserSession> wrap_mysql_connection(void* handle);
+[[nodiscard]] std::unique_ptr<UserSession> wrap_sqlite_connection(void* handle);
+
 } // namespace rowq::detail::db

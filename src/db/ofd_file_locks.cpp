@@ -50,7 +50,7 @@ struct flock range(short type, std::uint64_t byte) noexcept {
 // Copies the database's permissions and owner to a new lock file or directory, as SQLite does for
 // its auxiliary files, so that any user who can write the database can take locks. Failures are
 // ignored and leave the umask's permissions.
-void share_with_users_of(const std::string& database, int file, bool folder) {
+void copy_permissions(const std::string& database, int file, bool folder) {
     struct stat status {};
     if (::stat(database.c_str(), &status) != 0) return;
     if (::geteuid() == 0 && ::fchown(file, status.st_uid, status.st_gid) != 0) return;
@@ -58,11 +58,12 @@ void share_with_users_of(const std::string& database, int file, bool folder) {
     static_cast<void>(::fchmod(file, folder ? mode | (mode & 0444) >> 2 : mode));
 }
 
-bool in_place(int file, const std::string& path) noexcept {
-    struct stat mine {};
+bool is_still_at_path(int file, const std::string& path) noexcept {
+    struct stat opened {};
     struct stat named {};
-    return ::fstat(file, &mine) == 0 && mine.st_nlink > 0 && ::stat(path.c_str(), &named) == 0 &&
-           mine.st_dev == named.st_dev && mine.st_ino == named.st_ino;
+    return ::fstat(file, &opened) == 0 && opened.st_nlink > 0 &&
+           ::stat(path.c_str(), &named) == 0 && opened.st_dev == named.st_dev &&
+           opened.st_ino == named.st_ino;
 }
 
 } // namespace
@@ -79,15 +80,15 @@ OfdFileLocks::~OfdFileLocks() {
 std::optional<FileLock> OfdFileLocks::try_lock(std::uint64_t number) {
     const std::uint64_t byte = byte_of(number);
     const std::lock_guard lock(mutex_);
-    const auto [place, inserted] = held_.insert(byte);
+    const auto [entry, inserted] = held_.insert(byte);
     if (!inserted) return std::nullopt;
     try {
         if (lock_byte(byte)) return FileLock{*this, number};
     } catch (...) {
-        held_.erase(place);
+        held_.erase(entry);
         throw;
     }
-    held_.erase(place);
+    held_.erase(entry);
     return std::nullopt;
 }
 
@@ -102,7 +103,7 @@ void OfdFileLocks::open_folder() {
     if (created || errno == EEXIST)
         folder_ = ::open(path_.c_str(), O_DIRECTORY | O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (folder_ < 0) fail(fmt::format("the lock directory {} cannot be opened", path_), errno);
-    if (created) share_with_users_of(database_, folder_, true);
+    if (created) copy_permissions(database_, folder_, true);
 }
 
 const OfdFileLocks::File& OfdFileLocks::file_of(std::uint64_t byte) {
@@ -119,7 +120,7 @@ const OfdFileLocks::File& OfdFileLocks::file_of(std::uint64_t byte) {
     if (file.descriptor < 0 && errno == ENOENT) fail_replaced(path_);
     if (file.descriptor < 0)
         fail(fmt::format("the lock file {} cannot be opened", file.path), errno);
-    if (created) share_with_users_of(database_, file.descriptor, false);
+    if (created) copy_permissions(database_, file.descriptor, false);
     file.close_on_fork.emplace(file.descriptor);
     return file;
 }
@@ -141,7 +142,7 @@ bool OfdFileLocks::lock_byte(std::uint64_t byte) {
         fail(fmt::format("a lock on {} failed", file.path), error);
     }
     // Check for a replaced file after locking, so that no earlier replacement can be missed.
-    if (in_place(file.descriptor, file.path)) return true;
+    if (is_still_at_path(file.descriptor, file.path)) return true;
     unlock_byte(byte);
     fail_replaced(path_);
 }

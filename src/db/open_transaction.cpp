@@ -50,7 +50,7 @@ StatementResult OpenTransaction::run(std::string sql, std::vector<Value> paramet
     const Query query(std::move(sql));
     Call call{.query = &query, .parameters = std::move(parameters), .from_user = true};
     auto result = with_connection([&](Connection& session) {
-        auto calls = plan_as_usual(session);
+        auto calls = planner_reset(session);
         calls.push_back(std::move(call));
         return session.run_user(calls);
     });
@@ -60,7 +60,7 @@ StatementResult OpenTransaction::run(std::string sql, std::vector<Value> paramet
 NativeSession OpenTransaction::native() {
     return with_connection([&](Connection& session) {
         native_in_use_ = true;
-        const auto calls = plan_as_usual(session);
+        const auto calls = planner_reset(session);
         if (!calls.empty()) static_cast<void>(session.run_user(calls));
         return session.native();
     });
@@ -68,10 +68,10 @@ NativeSession OpenTransaction::native() {
 
 // Returns the calls that restore normal query planning before the user's first statement. Returns
 // none after that.
-std::vector<Call> OpenTransaction::plan_as_usual(const Connection& session) {
+std::vector<Call> OpenTransaction::planner_reset(const Connection& session) {
     std::vector<Call> calls;
     if (std::exchange(planner_restored_, true)) return calls;
-    for (const auto& query : session.plan_as_usual()) calls.push_back({&query, {}});
+    for (const auto& query : session.planner_reset()) calls.push_back({&query, {}});
     return calls;
 }
 

@@ -61,7 +61,7 @@ public:
 private:
     template <class Action>
     auto with_connection(const Action& action);
-    [[nodiscard]] std::vector<Call> plan_as_usual(const Connection& session);
+    [[nodiscard]] std::vector<Call> planner_reset(const Connection& session);
 
     OwningProcess process_;
     Begin begin_;

@@ -98,8 +98,7 @@ void Pool::back_off(const Error& error) {
     if (error.cause() == ErrorCause::read_only) {
         last_read_only_ = now;
         backoff.max = read_only_reconnect_interval;
-        failures_ =
-            std::min(failures_, 2); // the server responds, so an outage starts with a short delay
+        failures_ = std::min(failures_, 2); // a later outage starts with a short delay
     }
     next_attempt_ = now + backoff.delay(attempt, random_jitter());
 }

@@ -17,41 +17,41 @@ namespace rowq::detail::db {
 template <class Statement, std::size_t Capacity = 500>
 class PreparedStatements {
 public:
-    static constexpr std::size_t most = Capacity;
+    static constexpr std::size_t capacity = Capacity;
 
     // Statements found or added after this call are not evicted until the next begin_run().
     void begin_run() noexcept { ++run_; }
 
     // Returns null if the query is not cached.
     [[nodiscard]] Statement* find(const Query& query) {
-        const auto place = kept_.find(query);
-        if (place == kept_.end()) return nullptr;
-        place->second.last_run = run_;
-        return &place->second.statement;
+        const auto found = entries_.find(query);
+        if (found == entries_.end()) return nullptr;
+        found->second.last_run = run_;
+        return &found->second.statement;
     }
 
     Statement& add(const Query& query, Statement statement) {
-        return kept_.insert_or_assign(query, Kept{std::move(statement), run_})
+        return entries_.insert_or_assign(query, Entry{std::move(statement), run_})
             .first->second.statement;
     }
 
     // Evicts and returns the least recently used statements, to make room for `count` new ones.
     [[nodiscard]] std::vector<Statement> make_room(std::size_t count) {
-        std::vector<Statement> gone;
-        while (!kept_.empty() && kept_.size() + count > most) {
+        std::vector<Statement> evicted;
+        while (!entries_.empty() && entries_.size() + count > capacity) {
             const auto oldest = std::ranges::min_element(
-                kept_, {}, [](const auto& each) { return each.second.last_run; });
+                entries_, {}, [](const auto& each) { return each.second.last_run; });
             if (oldest->second.last_run == run_) break;
-            gone.push_back(std::move(oldest->second.statement));
-            kept_.erase(oldest);
+            evicted.push_back(std::move(oldest->second.statement));
+            entries_.erase(oldest);
         }
-        return gone;
+        return evicted;
     }
 
-    void clear() noexcept { kept_.clear(); }
+    void clear() noexcept { entries_.clear(); }
 
 private:
-    struct Kept {
+    struct Entry {
         Statement statement;
         std::uint64_t last_run = 0;
     };
@@ -59,7 +59,7 @@ private:
         std::size_t operator()(const Query& query) const noexcept { return query.hash(); }
     };
 
-    std::unordered_map<Query, Kept, Hash> kept_;
+    std::unordered_map<Query, Entry, Hash> entries_;
     std::uint64_t run_ = 0;
 };
 

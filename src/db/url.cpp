@@ -84,7 +84,7 @@ bool is_secret(std::string_view key) {
 
 // True for options whose values may be shown. This is an allowlist, because a misspelled option may
 // hold a password.
-bool is_harmless(std::string_view key) {
+bool is_safe_to_show(std::string_view key) {
     constexpr auto names = std::to_array<std::string_view>(
         {"application_name", "connect_timeout", "dbname", "host", "hostaddr", "port", "socket",
          "ssl_ca", "sslmode", "ssl_mode", "target_session_attrs", "user"});
@@ -98,7 +98,7 @@ std::string redacted_query(std::string_view query) {
         // Hide a key without a value: it may be the rest of a password that contains a question
         // mark.
         if (has_value) result.append(key).append("=");
-        result += has_value && is_harmless(key) ? value : hidden;
+        result += has_value && is_safe_to_show(key) ? value : hidden;
     }
     return result;
 }
@@ -145,15 +145,15 @@ UrlParts parts_of(std::string_view url) {
         std::min(parts.hosts.find(':', bracket == none ? 0 : bracket), parts.hosts.size());
     auto host = parts.hosts.substr(0, host_end);
     if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-    const auto behind = [](std::string_view text, std::size_t mark) {
+    const auto decoded_after = [](std::string_view text, std::size_t mark) {
         return percent_decoded(text.substr(std::min(mark + 1, text.size())));
     };
     UrlParts decoded{
         .user = percent_decoded(parts.user_part.substr(0, user_end)),
-        .password = behind(parts.user_part, user_end),
+        .password = decoded_after(parts.user_part, user_end),
         .host = percent_decoded(host),
-        .port = behind(parts.hosts, host_end),
-        .path = behind(parts.path, 0),
+        .port = decoded_after(parts.hosts, host_end),
+        .path = decoded_after(parts.path, 0),
         .options = {}};
     for (const auto& [key, value, has_value] : split_options(parts.query)) {
         decoded.options.emplace_back(percent_decoded(key), percent_decoded(value));
@@ -234,11 +234,11 @@ std::string scrub(std::string text, const std::vector<std::string>& passwords) {
 }
 
 ServerUrl::ServerUrl(std::string_view url) : name_(redact(url)), passwords_(passwords_in(url)) {
-    if (const std::string why = ambiguity_in(url); !why.empty()) refuse(why);
-    if (url.find('\0') != none) refuse("it contains a zero byte");
+    if (const std::string why = ambiguity_in(url); !why.empty()) reject(why);
+    if (url.find('\0') != none) reject("it contains a zero byte");
 }
 
-void ServerUrl::refuse(std::string_view why) const {
+void ServerUrl::reject(std::string_view why) const {
     throw Error(
         ErrorCode::connect, fmt::format("{} is not a valid connection URL: {}", name_, why));
 }

@@ -64,11 +64,11 @@ public:
 
     // The URL without its password.
     [[nodiscard]] const std::string& name() const noexcept { return name_; }
-    [[nodiscard]] std::string scrubbed(const std::string& text) const {
+    [[nodiscard]] std::string without_passwords(const std::string& text) const {
         return scrub(text, passwords_);
     }
     // Throws the `connect` error for an invalid URL.
-    [[noreturn]] void refuse(std::string_view why) const;
+    [[noreturn]] void reject(std::string_view why) const;
 
 private:
     std::string name_;

@@ -35,11 +35,11 @@ void check_library(std::string_view given, std::string_view needed) {
 Results UserSession::run(std::span<const Call> calls, Frame frame) {
     std::string_view before, after;
     if (frame.begin) {
-        within_ = in_transaction();
-        before = within_ ? "SAVEPOINT rowq_push" : "BEGIN";
+        in_user_transaction_ = in_transaction();
+        before = in_user_transaction_ ? "SAVEPOINT rowq_push" : "BEGIN";
         begun_ = true;
     }
-    if (frame.commit) after = within_ ? "RELEASE SAVEPOINT rowq_push" : "COMMIT";
+    if (frame.commit) after = in_user_transaction_ ? "RELEASE SAVEPOINT rowq_push" : "COMMIT";
     auto results = execute(before, calls, after);
     if (frame.commit) begun_ = false;
     return results;
@@ -48,8 +48,8 @@ Results UserSession::run(std::span<const Call> calls, Frame frame) {
 void UserSession::undo() noexcept {
     if (!std::exchange(begun_, false) || !in_transaction()) return;
     try {
-        command(within_ ? "ROLLBACK TO SAVEPOINT rowq_push" : "ROLLBACK");
-        if (within_) command("RELEASE SAVEPOINT rowq_push");
+        command(in_user_transaction_ ? "ROLLBACK TO SAVEPOINT rowq_push" : "ROLLBACK");
+        if (in_user_transaction_) command("RELEASE SAVEPOINT rowq_push");
     } catch (...) {
         return;
     }

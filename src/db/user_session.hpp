@@ -42,7 +42,7 @@ protected:
 
 private:
     bool begun_ = false;
-    bool within_ = false; // the application already had a transaction open
+    bool in_user_transaction_ = false; // the application already had a transaction open
 };
 
 // Runs `work` atomically. Returns true if it was committed, or false if it joined the application's

@@ -62,7 +62,7 @@ TEST_F(PostgresStatements, are_planned_once_a_session) {
 }
 
 TEST_F(PostgresStatements, cache_keeps_the_most_recently_used) {
-    const auto most = static_cast<std::int64_t>(PreparedStatements<int>::most);
+    const auto most = static_cast<std::int64_t>(PreparedStatements<int>::capacity);
     const std::string count =
         "SELECT count(*), min(name) FILTER (WHERE statement = 'SELECT 0') FROM pg_prepared_statements";
     run("SELECT 0");

@@ -1,7 +1,7 @@
 // The SQLite driver: opening, values, statements, reads.
 #include "admin/inspect.hpp"
 #include "db/sqlite/database.hpp"
-#include "db/sqlite/file.hpp"
+#include "db/sqlite/shared_file.hpp"
 #include "support/sqlite_files.hpp"
 
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 // SQLite's single writer: group commit, failures within a group, external locks and a full disk.
 #include "db/sqlite/database.hpp"
-#include "db/sqlite/file.hpp"
+#include "db/sqlite/shared_file.hpp"
 #include "support/required.hpp"
 #include "support/small_disk.hpp"
 #include "support/sqlite_files.hpp"
@@ -81,7 +81,7 @@ TEST_F(SqliteWrites, of_many_threads_need_one_commit) {
 }
 
 TEST_F(SqliteWrites, group_commit_size_is_limited) {
-    constexpr std::size_t jobs = SqliteWriter::most_jobs + 10;
+    constexpr std::size_t jobs = SqliteWriter::max_batch + 10;
     write(*database, "CREATE TABLE t(a)");
     const std::int64_t before = writer().commits();
     for (auto& answer :

@@ -1,6 +1,6 @@
 // Placeholder scanning: `?1` on MySQL and `{name}` in custom SQL. Scanners accept any text or throw
 // a typed error, and never substitute inside a literal, a quoted name or a comment.
-#include "db/mysql/text.hpp"
+#include "db/mysql/text_protocol.hpp"
 #include "fuzz.hpp"
 #include "sql/custom_sql.hpp"
 

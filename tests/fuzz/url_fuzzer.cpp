@@ -20,7 +20,7 @@ std::string visible_text(const std::string& url) try {
     switch (scheme_of(url)) {
     case Scheme::postgres: return PostgresUrl(url, std::chrono::seconds(1)).name();
     case Scheme::mysql: return MysqlUrl(url).name();
-    case Scheme::sqlite: return parse_sqlite_url(url).shown();
+    case Scheme::sqlite: return parse_sqlite_url(url).display_name();
     default: return redact(url);
     }
 } catch (const Error& error) {

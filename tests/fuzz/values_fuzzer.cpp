@@ -1,9 +1,9 @@
 // Value encoding: values round-trip, and decoders reject malformed content with a typed error.
 #include "base/value_conversions.hpp"
-#include "db/mysql/text.hpp"
+#include "db/mysql/text_protocol.hpp"
 #include "db/postgres/parameters.hpp"
-#include "db/postgres/types.hpp"
-#include "db/postgres/values.hpp"
+#include "db/postgres/result_decoding.hpp"
+#include "db/postgres/type_oids.hpp"
 #include "fuzz.hpp"
 
 #include <rowq/error.hpp>

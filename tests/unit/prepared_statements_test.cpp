@@ -35,7 +35,7 @@ TEST_F(KeptStatements, are_keyed_by_sql_text) {
 }
 
 TEST_F(KeptStatements, evict_the_least_recently_used) {
-    const auto most = PreparedStatements<std::string>::most;
+    const auto most = PreparedStatements<std::string>::capacity;
     for (std::size_t i = 0; i < most; ++i) EXPECT_TRUE(use(std::to_string(i)));
     EXPECT_FALSE(use("0"));
     EXPECT_TRUE(gone.empty());
@@ -46,7 +46,7 @@ TEST_F(KeptStatements, evict_the_least_recently_used) {
 }
 
 TEST_F(KeptStatements, of_the_current_run_are_not_evicted) {
-    const auto most = PreparedStatements<std::string>::most;
+    const auto most = PreparedStatements<std::string>::capacity;
     use("before");
     statements.begin_run();
     for (std::size_t i = 0; i < most + 5; ++i) {

@@ -3,7 +3,7 @@
 
 #include "base/value_conversions.hpp"
 #include "db/errors.hpp"
-#include "db/mysql/text.hpp"
+#include "db/mysql/text_protocol.hpp"
 
 #include <array>
 #include <new>

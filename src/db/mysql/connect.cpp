@@ -26,7 +26,7 @@ constexpr std::string_view session_settings =
     "NO_BACKSLASH_ESCAPES,STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION', autocommit = 1, "
     "completion_type = 0, wait_timeout = 31536000; "
     "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED";
-constexpr std::string_view settings_of_mariadb =
+constexpr std::string_view mariadb_settings =
     "; SET SESSION idle_transaction_timeout = 0, idle_readonly_transaction_timeout = 0, "
     "idle_write_transaction_timeout = 0"
     // With snapshot isolation, newer servers fail every claim that loses a race.
@@ -35,7 +35,7 @@ constexpr std::string_view settings_of_mariadb =
 // Keeps child programs from inheriting the socket, and enables TCP keepalives. They detect a dead
 // peer within 30 seconds and stop firewalls from dropping an idle connection that holds a lock. The
 // TCP options fail harmlessly on a Unix socket.
-void set_socket(int socket) {
+void configure_socket(int socket) {
     fcntl(socket, F_SETFD, FD_CLOEXEC);
     const auto set = [&](int level, int option, int value) {
         setsockopt(socket, level, option, &value, sizeof value);
@@ -57,44 +57,44 @@ bool set_up(MYSQL* connection) {
 
 std::string mysql_session_setup(MYSQL* connection) {
     std::string text(session_settings);
-    if (mariadb_connection(connection) != 0) text += settings_of_mariadb;
+    if (mariadb_connection(connection) != 0) text += mariadb_settings;
     return text;
 }
 
 MysqlHandle connect_mysql(
-    const MysqlUrl& address, std::chrono::milliseconds timeout, SocketAlarms& alarms) {
+    const MysqlUrl& url, std::chrono::milliseconds timeout, SocketWatchdog& watchdog) {
     // The library must be initialized once before any thread uses it.
     static const int ready = mysql_library_init(0, nullptr, nullptr);
     MysqlHandle handle(mysql_init(nullptr));
     if (ready != 0 || !handle) throw std::bad_alloc();
-    const auto seconds = address.connect_timeout.value_or(
+    const auto seconds = url.connect_timeout.value_or(
         std::max(std::chrono::ceil<std::chrono::seconds>(timeout), std::chrono::seconds(1)));
     const auto limit = static_cast<unsigned>(seconds.count());
     mysql_options(handle.get(), MYSQL_OPT_CONNECT_TIMEOUT, &limit);
     mysql_options(handle.get(), MYSQL_SET_CHARSET_NAME, "utf8mb4");
-    const MysqlTlsSetup tls(handle.get(), address);
+    const MysqlTlsSetup tls(handle.get(), url);
     const auto or_null = [](const std::string& text) {
         return text.empty() ? nullptr : text.c_str();
     };
     constexpr unsigned long flags = CLIENT_FOUND_ROWS | CLIENT_MULTI_STATEMENTS;
     // Omit the host if a socket is given, because the library would prefer the host.
-    const char* const host = address.socket.empty() ? or_null(address.host) : nullptr;
+    const char* const host = url.socket.empty() ? or_null(url.host) : nullptr;
     const bool connected =
         mysql_real_connect(
-            handle.get(), host, address.user.c_str(), address.password.c_str(),
-            address.database.c_str(), address.port, or_null(address.socket), flags) != nullptr;
-    if (connected && address.tls >= MysqlTls::required &&
-        mysql_get_ssl_cipher(handle.get()) == nullptr)
-        throw cannot_connect(
-            address.name(), {CR_SSL_CONNECTION_ERROR, "HY000", ""}, "the server offers no TLS");
+            handle.get(), host, url.user.c_str(), url.password.c_str(), url.database.c_str(),
+            url.port, or_null(url.socket), flags) != nullptr;
+    if (connected && url.tls >= MysqlTls::required && mysql_get_ssl_cipher(handle.get()) == nullptr)
+        throw connect_error(
+            url.name(), {CR_SSL_CONNECTION_ERROR, "HY000", ""}, "the server offers no TLS");
     if (connected) {
         const auto socket = static_cast<int>(mysql_get_socket(handle.get()));
-        set_socket(socket);
-        const SocketAlarms::Alarm alarm(alarms, socket, SocketAlarms::Time::clock::now() + seconds);
+        configure_socket(socket);
+        const SocketWatchdog::Timeout entry(
+            watchdog, socket, SocketWatchdog::Time::clock::now() + seconds);
         if (set_up(handle.get())) return handle;
     }
     const auto failure = failure_of(handle.get());
-    throw cannot_connect(address.name(), failure, address.scrubbed(failure.text));
+    throw connect_error(url.name(), failure, url.without_passwords(failure.text));
 }
 
 } // namespace rowq::detail::db

@@ -1,8 +1,8 @@
 // Opens and configures a MySQL or MariaDB connection.
 #pragma once
 
-#include "db/mysql/alarms.hpp"
 #include "db/mysql/handle.hpp"
+#include "db/mysql/socket_watchdog.hpp"
 #include "db/mysql/url.hpp"
 
 #include <chrono>
@@ -12,7 +12,7 @@ namespace rowq::detail::db {
 
 // Throws `connect` on failure. `timeout` is rounded up to whole seconds.
 [[nodiscard]] MysqlHandle connect_mysql(
-    const MysqlUrl& address, std::chrono::milliseconds timeout, SocketAlarms& alarms);
+    const MysqlUrl& url, std::chrono::milliseconds timeout, SocketWatchdog& watchdog);
 
 // The statements that configure a new or reset session.
 [[nodiscard]] std::string mysql_session_setup(MYSQL* connection);

@@ -3,9 +3,8 @@
 
 #include "db/deadline.hpp"
 #include "db/mysql/error.hpp"
-#include "db/mysql/text.hpp"
+#include "db/mysql/text_protocol.hpp"
 
-#include <errmsg.h>
 #include <fmt/format.h>
 #include <mysqld_error.h>
 #include <poll.h>
@@ -23,7 +22,7 @@ namespace {
 constexpr std::string_view unlock_all = "DO RELEASE_ALL_LOCKS()";
 
 // Returns the statement that sets the isolation level of the next transaction only.
-std::string_view next_level(Isolation level) {
+std::string_view isolation_statement(Isolation level) {
     constexpr std::array<std::string_view, 4> texts{
         "SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED",
         "SET TRANSACTION ISOLATION LEVEL READ COMMITTED",
@@ -32,7 +31,7 @@ std::string_view next_level(Isolation level) {
     return texts.at(static_cast<std::size_t>(level));
 }
 
-bool moves(const Run& run) {
+bool moves_rows(const Run& run) {
     return std::ranges::any_of(run.calls, [](const Call& call) { return call.completes_move; });
 }
 
@@ -42,7 +41,7 @@ bool expects_lock_timeout(const Frame& frame) {
            (frame.limits.lock.count() > 0 && frame.limits.answer == Limits().answer);
 }
 
-bool waits_out(const Frame& frame, const Error& error) {
+bool retries_lock_wait(const Frame& frame, const Error& error) {
     return frame.lock_wait != nullptr && error.cause() == ErrorCause::lock_not_available;
 }
 
@@ -50,16 +49,17 @@ bool waits_out(const Frame& frame, const Error& error) {
 
 // Runs `work` with a timeout, after which the socket is shut down.
 template <class Work>
-auto MysqlConnection::within(
+auto MysqlConnection::with_timeout(
     std::chrono::milliseconds limit, const Work& work, bool waits_for_locks) {
     limit_ = waits_for_locks ? lock_timeouts_.response_timeout()
                              : std::min(limit, shared_.statement_timeout);
-    alarm_.emplace(
-        shared_.alarms, socket(), std::chrono::steady_clock::now() + std::min(limit_, max_timeout));
+    timeout_.emplace(
+        shared_.watchdog, socket(),
+        std::chrono::steady_clock::now() + std::min(limit_, max_timeout));
     struct Reset {
-        std::optional<SocketAlarms::Alarm>& alarm;
-        ~Reset() { alarm.reset(); }
-    } const reset{alarm_};
+        std::optional<SocketWatchdog::Timeout>& entry;
+        ~Reset() { entry.reset(); }
+    } const reset{timeout_};
     return work();
 }
 
@@ -68,7 +68,7 @@ Results MysqlConnection::run(std::span<const Call> calls, Frame frame) {
     try {
         return run_once(calls, frame);
     } catch (const Error& error) {
-        if (!waits_out(frame, error) || std::ranges::any_of(calls, needs_binding)) throw;
+        if (!retries_lock_wait(frame, error) || std::ranges::any_of(calls, needs_binding)) throw;
         return retry_while_locked({calls, frame}, resumes, error);
     }
 }
@@ -83,18 +83,19 @@ Results MysqlConnection::retry_while_locked(const Run& blocked, bool resumes, Er
         if (resumes) {
             for (auto& result : completed_) results.push_back(std::move(result));
             // An error packet has no transaction status, and innodb_rollback_on_timeout ends it.
-            within([&] { command("DO 0"); });
+            with_timeout([&] { command("DO 0"); });
             if (!is_open()) throw Error(error);
         } else {
             rollback();
         }
         frame.lock_wait->blocked();
         std::this_thread::sleep_for(std::chrono::milliseconds(20)); // custom SQL may use NOWAIT
-        auto rest = ran([&] { return run_once(blocked.calls.subspan(results.size()), frame); });
-        for (auto& result : rest.results) results.push_back(std::move(result));
-        if (!rest.error) break;
-        error = std::move(*rest.error);
-        if (!waits_out(frame, error)) throw Error(error);
+        auto remaining =
+            ran([&] { return run_once(blocked.calls.subspan(results.size()), frame); });
+        for (auto& result : remaining.results) results.push_back(std::move(result));
+        if (!remaining.error) break;
+        error = std::move(*remaining.error);
+        if (!retries_lock_wait(frame, error)) throw Error(error);
     }
     check_moves(blocked.calls, results);
     if (resumes && blocked.frame.commit) static_cast<void>(run_once({}, {.commit = true}));
@@ -111,18 +112,18 @@ Results MysqlConnection::run_once(std::span<const Call> calls, Frame frame) {
     if (std::ranges::any_of(calls, needs_binding)) return run_one_by_one(calls, frame);
     const bool was_in_transaction = is_open();
     // Moving a row to another table requires checking the row counts before COMMIT is sent.
-    const bool late_commit = frame.commit && moves({calls, frame});
+    const bool late_commit = frame.commit && moves_rows({calls, frame});
     try {
-        return within(
+        return with_timeout(
             frame.limits.answer,
             [&] {
-                text_.clear();
+                message_.clear();
                 bool open = was_in_transaction;
                 Frame sent = frame;
                 if (late_commit) sent.commit = false;
-                const Part part = write({calls, sent}, open);
+                const RunLayout layout = append_run({calls, sent}, open);
                 send();
-                auto results = receive(part);
+                auto results = receive(layout);
                 if (busy_) {
                     close(); // the extra results would be mistaken for those of later statements
                     throw Error(
@@ -139,34 +140,34 @@ Results MysqlConnection::run_once(std::span<const Call> calls, Frame frame) {
             expects_lock_timeout(frame));
     } catch (const Error& error) {
         lock_timeouts_.invalidate();
-        if (waits_out(frame, error)) throw;
+        if (retries_lock_wait(frame, error)) throw;
         if (frame.commit || !(frame.begin || was_in_transaction)) rollback();
         throw;
     }
 }
 
 std::pair<Ran, Ran> MysqlConnection::run_both(const Run& first, const Run& second) {
-    if (!handle_ || moves(first) || moves(second)) return Connection::run_both(first, second);
-    if (session_state_.active()) return Connection::run_both(first, second);
+    if (!handle_ || moves_rows(first) || moves_rows(second) || session_state_.active())
+        return Connection::run_both(first, second);
     std::pair<Ran, Ran> both;
     const bool resumes = is_open();
     try {
-        within(
+        with_timeout(
             first.frame.limits.answer,
             [&] {
-                text_.clear();
+                message_.clear();
                 bool open = is_open();
-                const Part before = write(first, open);
-                const Part behind = write(second, open, true);
+                const RunLayout before = append_run(first, open);
+                const RunLayout after = append_run(second, open, true);
                 send();
                 both.first = ran([&] { return receive(before); });
-                if (!both.first.error) both.second = ran([&] { return receive(behind); });
+                if (!both.first.error) both.second = ran([&] { return receive(after); });
             },
             first.frame.lock_wait != nullptr);
     } catch (const Error& error) { // building the message failed
         both.first.error = error;
     }
-    if (both.first.error && waits_out(first.frame, *both.first.error)) {
+    if (both.first.error && retries_lock_wait(first.frame, *both.first.error)) {
         lock_timeouts_.invalidate();
         both.first = ran([&] { return retry_while_locked(first, resumes, *both.first.error); });
         if (!both.first.error) both.second = try_run(second);
@@ -182,10 +183,12 @@ std::pair<Ran, Ran> MysqlConnection::run_both(const Run& first, const Run& secon
     return both;
 }
 
-// Appends the run's statements to text_, and updates `in_transaction` to the state after the run.
-MysqlConnection::Part MysqlConnection::write(const Run& run, bool& in_transaction, bool follows) {
-    Part part;
-    part.calls = run.calls;
+// Appends the run's statements to message_, and updates `in_transaction` to the state after the
+// run.
+MysqlConnection::RunLayout MysqlConnection::append_run(
+    const Run& run, bool& in_transaction, bool follows) {
+    RunLayout layout;
+    layout.calls = run.calls;
     bool begin = run.frame.begin;
     bool commit = run.frame.commit;
     // With autocommit, a single statement is already a transaction.
@@ -193,43 +196,44 @@ MysqlConnection::Part MysqlConnection::write(const Run& run, bool& in_transactio
     if (run.calls.size() > 1 && !begin && !commit && !in_transaction) begin = commit = true;
     const auto add_setup = [&](std::string_view statement) {
         add(statement);
-        ++part.before;
+        ++layout.before;
     };
     if (const auto statement = lock_timeouts_.update(run.frame, follows)) add_setup(*statement);
     if (run.frame.begin && run.frame.limits.isolation)
-        add_setup(next_level(*run.frame.limits.isolation));
+        add_setup(isolation_statement(*run.frame.limits.isolation));
     if (begin) add_setup("START TRANSACTION");
     for (const Call& call : run.calls) add(call.query->text(), call.parameters);
-    part.locks = std::ranges::any_of(run.calls, [](const Call& call) { return call.locks_names; });
+    layout.locks =
+        std::ranges::any_of(run.calls, [](const Call& call) { return call.locks_names; });
     if (commit) add("COMMIT");
-    part.unlocks = commit && (part.locks || names_locked_);
-    if (part.unlocks) add(unlock_all);
-    part.commits = commit;
-    part.writes = commit || !(begin || in_transaction);
+    layout.unlocks = commit && (layout.locks || names_locked_);
+    if (layout.unlocks) add(unlock_all);
+    layout.commits = commit;
+    layout.writes = commit || !(begin || in_transaction);
     in_transaction = (in_transaction || begin) && !commit;
-    return part;
+    return layout;
 }
 
 void MysqlConnection::add(std::string_view statement, const Parameters& parameters) {
-    if (!text_.empty()) text_ += ";\n";
-    append_statement(text_, statement, parameters);
+    if (!message_.empty()) message_ += ";\n";
+    append_statement(message_, statement, parameters);
 }
 
-// Sends text_ and blocks until the first result arrives.
+// Sends message_ and blocks until the first result arrives.
 void MysqlConnection::send() {
     busy_ = first_ = true;
-    refused_ = mysql_real_query(handle_.get(), text_.data(), text_.size()) != 0;
+    first_failed_ = mysql_real_query(handle_.get(), message_.data(), message_.size()) != 0;
 }
 
-Results MysqlConnection::receive(const Part& part) {
+Results MysqlConnection::receive(const RunLayout& layout) {
     completed_ = {};
-    writes_ = part.writes;
-    names_locked_ |= part.locks;
-    for (std::size_t i = 0; i < part.before; ++i) next_result(false);
-    const bool each_commits = part.writes && !part.commits;
-    for (const Call& call : part.calls) completed_.push_back(call_result(call, each_commits));
-    if (part.commits) next_result(true);
-    if (part.unlocks) {
+    writes_ = layout.writes;
+    names_locked_ |= layout.locks;
+    for (std::size_t i = 0; i < layout.before; ++i) next_result(false);
+    const bool each_commits = layout.writes && !layout.commits;
+    for (const Call& call : layout.calls) completed_.push_back(call_result(call, each_commits));
+    if (layout.commits) next_result(true);
+    if (layout.unlocks) {
         next_result(true);
         names_locked_ = false;
     }
@@ -239,7 +243,7 @@ Results MysqlConnection::receive(const Part& part) {
 
 Result MysqlConnection::next_result(bool may_be_committed, bool with_names) {
     const bool first = std::exchange(first_, false);
-    if (first ? refused_ : mysql_next_result(handle_.get()) != 0) fail(may_be_committed);
+    if (first ? first_failed_ : mysql_next_result(handle_.get()) != 0) fail(may_be_committed);
     auto result = read_result(handle_.get(), with_names);
     if (!result) fail(may_be_committed);
     return std::move(*result);
@@ -257,7 +261,7 @@ Result MysqlConnection::call_result(const Call& call, bool may_be_committed) {
 
 // Sends the text unchanged. Returns its first result and discards the others.
 Result MysqlConnection::command(std::string_view text, bool may_commit, bool with_names) {
-    text_ = text;
+    message_ = text;
     writes_ = may_commit;
     send();
     auto result = next_result(may_commit, with_names);
@@ -290,7 +294,8 @@ Results MysqlConnection::run_one_by_one(std::span<const Call> calls, Frame frame
         for (const Call& call : calls) {
             names_locked_ |= call.locks_names;
             if (needs_binding(call))
-                results.push_back(within(frame.limits.answer, [&] { return run_bound(call); }));
+                results.push_back(
+                    with_timeout(frame.limits.answer, [&] { return run_bound(call); }));
             else
                 results.push_back(std::move(run({&call, 1}, {.limits = frame.limits}).front()));
         }
@@ -305,19 +310,18 @@ Results MysqlConnection::run_one_by_one(std::span<const Call> calls, Frame frame
 
 Result MysqlConnection::run_user(std::span<const Call> calls) {
     check_connected();
-    return within([&] { return session_state_.run_user(calls.back()); });
+    return with_timeout([&] { return session_state_.run_user(calls.back()); });
 }
 
 NativeSession MysqlConnection::native() {
     check_connected();
-    within([&] { session_state_.lend_native(); });
+    with_timeout([&] { session_state_.expose_native(); });
     return {library(), handle_.get()};
 }
 
 void MysqlConnection::suspend_session_state(const Run& run) {
-    check_connected();
     try {
-        within([&] { session_state_.suspend(run.calls, run.frame.commit); });
+        with_timeout([&] { session_state_.suspend(run.calls, run.frame.commit); });
     } catch (const Error&) {
         close(); // the settings are unknown, and the transaction must not be committed
         throw;
@@ -327,7 +331,7 @@ void MysqlConnection::suspend_session_state(const Run& run) {
 void MysqlConnection::reset_session() noexcept {
     if (!session_state_.active() || !usable()) return;
     try {
-        within([&] { session_state_.reset(); });
+        with_timeout([&] { session_state_.reset(); });
     } catch (...) {
         close();
     }
@@ -339,22 +343,22 @@ void MysqlConnection::unlock_names() {
 
 // The server skips the rest of a message after an error.
 void MysqlConnection::fail(const MysqlFailure& failure, bool may_be_committed) {
-    if (is_too_long(failure)) {
+    if (exceeds_packet_limit(failure)) {
         close();
-        throw refused(failure);
+        throw statement_error(failure);
     }
     if (!ends_session(failure)) {
         busy_ = false;
-        throw observed(refused(failure));
+        throw observed(statement_error(failure));
     }
-    const bool late = alarm_ && alarm_->rang();
-    if (is_silence(failure)) may_be_committed = writes_;
+    const bool timed_out = timeout_ && timeout_->expired();
+    if (got_no_response(failure)) may_be_committed = writes_;
     close();
     throw connection_error(
         shared_.name,
-        late ? fmt::format("timed out: no answer within {} ms", limit_.count()) : "was lost",
+        timed_out ? fmt::format("timed out: no answer within {} ms", limit_.count()) : "was lost",
         {.outcome_unknown = may_be_committed,
-         .cause = late ? ErrorCause::timeout : ErrorCause::other});
+         .cause = timed_out ? ErrorCause::timeout : ErrorCause::other});
 }
 
 void MysqlConnection::check_connected() const {
@@ -364,7 +368,7 @@ void MysqlConnection::check_connected() const {
 void MysqlConnection::rollback() noexcept {
     if (!handle_ || !in_transaction()) return;
     try {
-        within([&] {
+        with_timeout([&] {
             if (is_open()) {
                 command("ROLLBACK AND NO CHAIN NO RELEASE"); // whatever completion_type is
                 session_state_.rolled_back();
@@ -384,19 +388,19 @@ void MysqlConnection::savepoint() {
 
 void MysqlConnection::rollback_to_savepoint() {
     check_connected();
-    within([&] { command("ROLLBACK TO SAVEPOINT rowq_work"); });
+    with_timeout([&] { command("ROLLBACK TO SAVEPOINT rowq_work"); });
     session_state_.rolled_back();
 }
 
 void MysqlConnection::prepare(const Query& query) {
     check_connected();
     const std::string text = to_prepare(query.text());
-    within([&] {
+    with_timeout([&] {
         const MysqlStatement statement(mysql_stmt_init(handle_.get()));
         if (!statement) throw std::bad_alloc();
         if (mysql_stmt_prepare(statement.get(), text.data(), text.size()) == 0) return;
         const auto failure = failure_of(statement.get());
-        if (!ends_session(failure)) throw observed(refused(failure, true));
+        if (!ends_session(failure)) throw observed(statement_error(failure, true));
         busy_ = true; // it must not be used again
         throw connection_error(shared_.name, "was lost");
     });
@@ -419,7 +423,7 @@ int MysqlConnection::socket() const noexcept {
 
 void MysqlConnection::close() noexcept {
     if (!handle_) return;
-    alarm_.reset();                             // the alarm must not outlive the socket
+    timeout_.reset();                           // the timeout must not outlive the socket
     if (busy_) ::shutdown(socket(), SHUT_RDWR); // do not wait for unread results
     handle_.reset();
 }

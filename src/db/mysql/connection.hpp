@@ -4,11 +4,11 @@
 #include "db/connection.hpp"
 #include "db/fork.hpp"
 #include "db/kind.hpp"
-#include "db/mysql/alarms.hpp"
 #include "db/mysql/bound_statements.hpp"
 #include "db/mysql/handle.hpp"
 #include "db/mysql/lock_timeouts.hpp"
 #include "db/mysql/session_state.hpp"
+#include "db/mysql/socket_watchdog.hpp"
 
 #include <rowq/error.hpp>
 
@@ -24,7 +24,7 @@ namespace rowq::detail::db {
 struct MysqlShared {
     std::string name; // the connection URL without its password
     std::chrono::milliseconds statement_timeout{};
-    SocketAlarms alarms;
+    SocketWatchdog watchdog;
 };
 
 class MysqlConnection final : public Connection {
@@ -63,7 +63,7 @@ private:
     friend class MysqlSessionState;
 
     // Describes one run's statements within a multi-statement message.
-    struct Part {
+    struct RunLayout {
         std::size_t before = 0; // number of setup statements before the calls
         std::span<const Call> calls = {};
         bool commits = false; // includes an explicit COMMIT
@@ -73,18 +73,19 @@ private:
     };
 
     template <class Work>
-    auto within(std::chrono::milliseconds limit, const Work& work, bool waits_for_locks = false);
+    auto with_timeout(
+        std::chrono::milliseconds limit, const Work& work, bool waits_for_locks = false);
     template <class Work>
-    auto within(const Work& work) {
-        return within(shared_.statement_timeout, work);
+    auto with_timeout(const Work& work) {
+        return with_timeout(shared_.statement_timeout, work);
     }
-    [[nodiscard]] Part write(const Run& run, bool& in_transaction, bool follows = false);
+    [[nodiscard]] RunLayout append_run(const Run& run, bool& in_transaction, bool follows = false);
     [[nodiscard]] Results run_once(std::span<const Call> calls, Frame frame);
     [[nodiscard]] Results retry_while_locked(const Run& blocked, bool resumes, Error error);
     void add(std::string_view statement, const Parameters& parameters = {});
     [[nodiscard]] bool is_open() const noexcept; // whether a transaction is open
     void send();
-    [[nodiscard]] Results receive(const Part& part);
+    [[nodiscard]] Results receive(const RunLayout& layout);
     Result next_result(bool may_be_committed, bool with_names = false);
     [[nodiscard]] Result call_result(const Call& call, bool may_be_committed);
     [[nodiscard]] Results run_one_by_one(std::span<const Call> calls, Frame frame);
@@ -102,14 +103,14 @@ private:
     MysqlShared& shared_;
     MysqlHandle handle_;
     CloseOnFork close_on_fork_{static_cast<int>(mysql_get_socket(handle_.get()))};
-    std::string text_; // the outgoing message; the buffer is reused
+    std::string message_; // the outgoing message; the buffer is reused
     MysqlSessionState session_state_{*this};
-    std::optional<SocketAlarms::Alarm> alarm_;
+    std::optional<SocketWatchdog::Timeout> timeout_;
     std::chrono::milliseconds limit_{0}; // the timeout of the current operation
     bool busy_ = false;                  // there may be unread results
-    bool first_ = false;   // the next result is the first, which send() has already awaited
-    bool refused_ = false; // the first result is an error
-    bool writes_ = false;  // Part::writes of the part that is being read
+    bool first_ = false;        // the next result is the first, which send() has already awaited
+    bool first_failed_ = false; // the first result is an error
+    bool writes_ = false;       // RunLayout::writes of the part that is being read
     bool names_locked_ = false;
     Results completed_; // results of the calls before the one that failed
     MysqlLockTimeouts lock_timeouts_{shared_.statement_timeout};

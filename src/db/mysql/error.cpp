@@ -19,8 +19,8 @@ constexpr unsigned changed_since_read = 1020;
 constexpr unsigned no_such_index = 1176;
 constexpr unsigned locked_nowait = 3572;
 constexpr unsigned idle_too_long = 4031;
-constexpr unsigned too_long_on_mysql = 3024;
-constexpr unsigned too_long_on_mariadb = 1969;
+constexpr unsigned mysql_timeout = 3024;
+constexpr unsigned mariadb_timeout = 1969;
 
 // The meaning of an error number. `reason` is appended to the error message.
 struct KnownMysqlError {
@@ -52,8 +52,8 @@ KnownMysqlError classify(unsigned number) {
         {ER_OPTION_PREVENTS_STATEMENT, other,
          "the server is read only, or one of its options forbids this"},
         {ER_QUERY_INTERRUPTED, other, "it was cancelled or took too long"},
-        {too_long_on_mysql, other, "it was cancelled or took too long"},
-        {too_long_on_mariadb, other, "it was cancelled or took too long"},
+        {mysql_timeout, other, "it was cancelled or took too long"},
+        {mariadb_timeout, other, "it was cancelled or took too long"},
         {CR_NET_PACKET_TOO_LARGE, other, "it is longer than the server's max_allowed_packet"},
         {ER_NET_PACKET_TOO_LARGE, other, "it is longer than the server's max_allowed_packet"},
     });
@@ -73,7 +73,7 @@ bool is_schema_mismatch(unsigned number) {
 
 // Returns the message on one line. Removes quoted values from data and constraint errors, because
 // they may contain a payload.
-std::string told(const MysqlFailure& failure) {
+std::string sanitized_message(const MysqlFailure& failure) {
     std::string text = failure.text;
     std::ranges::replace(text, '\n', ' ');
     if (!failure.state.starts_with("22") && !failure.state.starts_with("23") &&
@@ -85,7 +85,7 @@ std::string told(const MysqlFailure& failure) {
 }
 
 // Whether the error is a temporary server condition: read-only, or out of connections or space.
-bool will_pass(unsigned number) {
+bool is_transient(unsigned number) {
     return is_one_of(
         number, {ER_CON_COUNT_ERROR, ER_READ_ONLY_MODE, ER_RECORD_FILE_FULL, ER_DISK_FULL});
 }
@@ -100,11 +100,11 @@ bool is_read_only(const MysqlFailure& failure) {
 Error::Details details_of(const MysqlFailure& failure) {
     Error::Details details;
     details.sqlstate = failure.state;
-    details.server_text = fmt::format("{} ({})", told(failure), failure.number);
+    details.server_text = fmt::format("{} ({})", sanitized_message(failure), failure.number);
     details.cause = is_read_only(failure) ? ErrorCause::read_only : classify(failure.number).cause;
     details.retryable =
         details.cause == ErrorCause::conflict || details.cause == ErrorCause::read_only ||
-        details.cause == ErrorCause::lock_not_available || will_pass(failure.number);
+        details.cause == ErrorCause::lock_not_available || is_transient(failure.number);
     return details;
 }
 
@@ -119,13 +119,13 @@ MysqlFailure failure_of(MYSQL_STMT* statement) {
         mysql_stmt_errno(statement), mysql_stmt_sqlstate(statement), mysql_stmt_error(statement)};
 }
 
-bool is_too_long(const MysqlFailure& failure) noexcept {
+bool exceeds_packet_limit(const MysqlFailure& failure) noexcept {
     return failure.number == ER_NET_PACKET_TOO_LARGE || failure.number == CR_NET_PACKET_TOO_LARGE;
 }
 
 // Matches the client library's error range, except CR_SERVER_GONE_ERROR, which means that the
 // message could not be sent.
-bool is_silence(const MysqlFailure& failure) noexcept {
+bool got_no_response(const MysqlFailure& failure) noexcept {
     return failure.number > CR_MIN_ERROR && failure.number <= CR_MAX_ERROR &&
            failure.number != CR_SERVER_GONE_ERROR;
 }
@@ -139,18 +139,18 @@ bool ends_session(const MysqlFailure& failure) noexcept {
            failure.state.starts_with("08");
 }
 
-Error refused(const MysqlFailure& failure, bool preparing) {
+Error statement_error(const MysqlFailure& failure, bool preparing) {
     const auto why = classify(failure.number).reason;
-    const bool by_text = preparing && failure.state.starts_with("42") &&
-                         classify(failure.number).cause == ErrorCause::other;
+    const bool invalid_sql = preparing && failure.state.starts_with("42") &&
+                             classify(failure.number).cause == ErrorCause::other;
     const auto code =
-        by_text || is_schema_mismatch(failure.number) ? ErrorCode::schema : ErrorCode::database;
+        invalid_sql || is_schema_mismatch(failure.number) ? ErrorCode::schema : ErrorCode::database;
     return {
         code, fmt::format("the server refused the statement{}{}", why.empty() ? "" : ": ", why),
         details_of(failure)};
 }
 
-Error cannot_connect(std::string_view name, const MysqlFailure& failure, std::string text) {
+Error connect_error(std::string_view name, const MysqlFailure& failure, std::string text) {
     auto details = details_of({failure.number, failure.state, std::move(text)});
     std::string_view why;
     if (failure.number == ER_ACCESS_DENIED_ERROR)

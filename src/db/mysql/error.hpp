@@ -22,16 +22,16 @@ struct MysqlFailure {
 // Whether the error leaves the connection unusable.
 [[nodiscard]] bool ends_session(const MysqlFailure& failure) noexcept;
 // Whether the message exceeded max_allowed_packet. The connection is lost, but nothing has run.
-[[nodiscard]] bool is_too_long(const MysqlFailure& failure) noexcept;
+[[nodiscard]] bool exceeds_packet_limit(const MysqlFailure& failure) noexcept;
 // Whether no response arrived, in which case the server may have executed the whole message.
-[[nodiscard]] bool is_silence(const MysqlFailure& failure) noexcept;
+[[nodiscard]] bool got_no_response(const MysqlFailure& failure) noexcept;
 
 // Builds the error for a statement that the server rejected. With `preparing`, errors in the SQL
 // text get the code `schema`.
-[[nodiscard]] Error refused(const MysqlFailure& failure, bool preparing = false);
+[[nodiscard]] Error statement_error(const MysqlFailure& failure, bool preparing = false);
 
 // Builds the error for a failed connection attempt. `text` must not contain passwords.
-[[nodiscard]] Error cannot_connect(
+[[nodiscard]] Error connect_error(
     std::string_view name, const MysqlFailure& failure, std::string text);
 
 } // namespace rowq::detail::db

@@ -26,7 +26,7 @@ public:
     [[nodiscard]] std::optional<std::string> update(const Frame& frame, bool follows) {
         if (frame.lock_wait != nullptr) {
             if (std::exchange(current_, retried) == retried) return std::nullopt;
-            // The metadata lock timeout stays long: it also applies to COMMIT, which is not retried.
+            // The metadata lock timeout stays long: it applies to COMMIT, which is not retried.
             const auto metadata = std::chrono::floor<Seconds>(response_timeout_) - slack;
             return statement(1, std::min(metadata, Seconds(30)).count(), 0);
         }

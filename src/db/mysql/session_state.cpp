@@ -4,7 +4,7 @@
 #include "base/value_conversions.hpp"
 #include "db/mysql/connect.hpp"
 #include "db/mysql/connection.hpp"
-#include "db/mysql/text.hpp"
+#include "db/mysql/text_protocol.hpp"
 
 #include <fmt/format.h>
 
@@ -149,7 +149,7 @@ Result MysqlSessionState::run_user(const Call& call) {
     return result;
 }
 
-void MysqlSessionState::lend_native() {
+void MysqlSessionState::expose_native() {
     resume();
     mark_transaction();
     job_.native = true;

@@ -16,7 +16,7 @@ class MysqlConnection;
 // Session state is not transactional here, and resetting it takes several round trips. So plain
 // queries and DML leave the session clean unless the server reports a change, for example by a
 // stored function. Any other statement, an error or use of the native handle makes it dirty.
-// The connection must have an alarm set during all calls that are not noexcept.
+// The connection must have a timeout set during all calls that are not noexcept.
 class MysqlSessionState {
 public:
     explicit MysqlSessionState(MysqlConnection& connection) noexcept : connection_(connection) {}
@@ -26,7 +26,7 @@ public:
     [[nodiscard]] bool transaction_ended() const noexcept { return job_.ended; }
 
     [[nodiscard]] Result run_user(const Call& call);
-    void lend_native();
+    void expose_native();
     // Prepares the session for rowq's own `calls`, which may be followed by a commit.
     void suspend(std::span<const Call> calls, bool commits);
     // Call directly after a full rollback, or one to the savepoint before the handler's work.

@@ -32,18 +32,16 @@ void after_mysql_io(int is_write, MYSQL* connection, const unsigned char*, std::
 
 } // namespace
 
-MysqlTlsSetup::MysqlTlsSetup(MYSQL* connection, const MysqlUrl& address) {
+MysqlTlsSetup::MysqlTlsSetup(MYSQL* connection, const MysqlUrl& url) {
     // Registration is not thread safe, so it precedes the first connection whatever its mode.
     [[maybe_unused]] static const int registered = ma_pvio_register_callback(1, after_mysql_io);
-    const bool local =
-        !address.socket.empty() || address.host.empty() || address.host == "localhost";
-    if (address.tls == MysqlTls::off || (address.tls == MysqlTls::preferred && local)) return;
-    if (!address.authorities.empty())
-        mysql_options(connection, MYSQL_OPT_SSL_CA, address.authorities.c_str());
+    const bool local = !url.socket.empty() || url.host.empty() || url.host == "localhost";
+    if (url.tls == MysqlTls::off || (url.tls == MysqlTls::preferred && local)) return;
+    if (!url.ca_file.empty()) mysql_options(connection, MYSQL_OPT_SSL_CA, url.ca_file.c_str());
     const my_bool use_tls = 1;
     mysql_options(connection, MYSQL_OPT_SSL_ENFORCE, &use_tls);
-    verify_certificate(connection, address.tls >= MysqlTls::required);
-    if (address.tls == MysqlTls::required) awaiting_tls_request = connection;
+    verify_certificate(connection, url.tls >= MysqlTls::required);
+    if (url.tls == MysqlTls::required) awaiting_tls_request = connection;
 }
 
 MysqlTlsSetup::~MysqlTlsSetup() { awaiting_tls_request = nullptr; }

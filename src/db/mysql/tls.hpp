@@ -11,7 +11,7 @@ namespace rowq::detail::db {
 // server that does not offer TLS. Must live on the connecting thread during mysql_real_connect().
 class MysqlTlsSetup {
 public:
-    MysqlTlsSetup(MYSQL* connection, const MysqlUrl& address);
+    MysqlTlsSetup(MYSQL* connection, const MysqlUrl& url);
     ~MysqlTlsSetup();
     MysqlTlsSetup(const MysqlTlsSetup&) = delete;
     MysqlTlsSetup& operator=(const MysqlTlsSetup&) = delete;

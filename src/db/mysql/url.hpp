@@ -39,13 +39,12 @@ public:
     std::string database;
     std::string socket;
     MysqlTls tls = MysqlTls::preferred;
-    std::string authorities;
+    std::string ca_file;
     std::optional<std::chrono::seconds> connect_timeout;
 
 private:
     void set(std::string_view key, const std::string& value);
-    [[nodiscard]] unsigned number(
-        std::string_view what, std::string_view text, unsigned most) const;
+    [[nodiscard]] unsigned number(std::string_view what, std::string_view text, unsigned max) const;
 };
 
 } // namespace rowq::detail::db

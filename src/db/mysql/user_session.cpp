@@ -1,10 +1,9 @@
 // Runs rowq's statements on the application's MYSQL handle. Each statement takes a round trip,
 // because the handle may not have multi-statement support enabled.
-#include "db/mysql/user_session.hpp"
-
+#include "db/drivers.hpp"
 #include "db/mysql/bound_statements.hpp"
 #include "db/mysql/error.hpp"
-#include "db/mysql/text.hpp"
+#include "db/mysql/text_protocol.hpp"
 
 #include <rowq/error.hpp>
 
@@ -18,12 +17,12 @@ namespace {
 // Applies the settings of rowq's own connections: the SQL mode and character set that
 // append_statement() assumes, UTC for TIMESTAMP columns and column defaults, and strict mode. The
 // application's values are saved in user variables.
-constexpr std::string_view use_ours =
+constexpr std::string_view apply_rowq_settings =
     "SET @rowq_mode = @@sql_mode, @rowq_zone = @@time_zone, @rowq_client = @@character_set_client, "
     "@rowq_texts = @@collation_connection, time_zone = '+00:00', character_set_client = utf8mb4, "
     "character_set_connection = utf8mb4, sql_mode = "
     "'PIPES_AS_CONCAT,NO_BACKSLASH_ESCAPES,STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'";
-constexpr std::string_view use_theirs =
+constexpr std::string_view restore_user_settings =
     "SET sql_mode = @rowq_mode, time_zone = @rowq_zone, character_set_client = @rowq_client, "
     "collation_connection = @rowq_texts, @rowq_mode = NULL, @rowq_zone = NULL, "
     "@rowq_client = NULL, @rowq_texts = NULL";
@@ -33,7 +32,8 @@ public:
     explicit MysqlUserSession(MYSQL* connection) noexcept : connection_(connection) {}
     ~MysqlUserSession() override {
         if (changed_)
-            static_cast<void>(mysql_real_query(connection_, use_theirs.data(), use_theirs.size()));
+            static_cast<void>(mysql_real_query(
+                connection_, restore_user_settings.data(), restore_user_settings.size()));
     }
 
     // With autocommit off, the next statement is always part of a transaction.
@@ -55,7 +55,7 @@ private:
 
 Results MysqlUserSession::execute(
     std::string_view before, std::span<const Call> calls, std::string_view after) {
-    if (!changed_) command(use_ours);
+    if (!changed_) command(apply_rowq_settings);
     changed_ = true;
     if (!before.empty()) command(before);
     Results results;
@@ -82,7 +82,7 @@ Result MysqlUserSession::send(std::string_view text, bool commits) {
 }
 
 void MysqlUserSession::fail(const MysqlFailure& failure, bool commits) const {
-    const auto error = refused(failure);
+    const auto error = statement_error(failure);
     auto details = error.details();
     if (!ends_session(failure)) {
         if (details.cause != ErrorCause::conflict || !in_transaction()) throw Error(error);
@@ -96,7 +96,8 @@ void MysqlUserSession::fail(const MysqlFailure& failure, bool commits) const {
 
 } // namespace
 
-std::unique_ptr<UserSession> borrow_mysql(MYSQL* connection) {
+std::unique_ptr<UserSession> wrap_mysql_connection(void* handle) {
+    auto* const connection = static_cast<MYSQL*>(handle);
     if (mysql_get_socket(connection) == MARIADB_INVALID_SOCKET)
         reject_user_connection("it is not connected");
     if (connection->status != MYSQL_STATUS_READY || mysql_more_results(connection) != 0)

@@ -2,7 +2,7 @@
 #include "db/postgres/connect.hpp"
 
 #include "db/postgres/error.hpp"
-#include "db/postgres/settings.hpp"
+#include "db/postgres/session_settings.hpp"
 #include "db/postgres/simple_query.hpp"
 
 #include <fmt/format.h>
@@ -28,7 +28,7 @@ PgHandle start(const PgOptions& options) {
     return PgHandle(PQconnectStartParams(keys.data(), values.data(), 0));
 }
 
-std::string silent(const PgOptions& options) {
+std::string timeout_message(const PgOptions& options) {
     const auto of = [&](const char* key) {
         const auto found = options.find(key);
         return found == options.end() ? std::string() : found->second;
@@ -45,7 +45,7 @@ void abandon(PgHandle& handle) {
 }
 
 // Completes the connection handshake. Returns an error message, or an empty string on success.
-std::string drive(PGconn* connection, const PgOptions& options, Deadline deadline) {
+std::string handshake(PGconn* connection, const PgOptions& options, Deadline deadline) {
     if (connection == nullptr) return "out of memory";
     const auto ignore = [](void*, const PGresult*) {};
     PQsetNoticeReceiver(connection, ignore, nullptr); // libpq would print notices to stderr
@@ -56,7 +56,7 @@ std::string drive(PGconn* connection, const PgOptions& options, Deadline deadlin
         if (next == PGRES_POLLING_FAILED || PQstatus(connection) == CONNECTION_BAD)
             return PQerrorMessage(connection);
         const short events = next == PGRES_POLLING_READING ? POLLIN : POLLOUT;
-        if (wait_for(PQsocket(connection), events, deadline) == 0) return silent(options);
+        if (wait_for(PQsocket(connection), events, deadline) == 0) return timeout_message(options);
         next = PQconnectPoll(connection);
     }
     PQsetErrorVerbosity(connection, PQERRORS_DEFAULT);
@@ -66,24 +66,24 @@ std::string drive(PGconn* connection, const PgOptions& options, Deadline deadlin
 // Opens the second connection for pooler detection. Returns null on failure or timeout.
 PgHandle connect_another(const PgOptions& options, Deadline deadline) {
     PgHandle handle = start(options);
-    if (!drive(handle.get(), options, deadline).empty()) abandon(handle);
+    if (!handshake(handle.get(), options, deadline).empty()) abandon(handle);
     return handle;
 }
 
 std::string set_up(
     PGconn* connection, const PgOptions& options, Deadline deadline, PgShared& shared) {
-    using Answer = PgSimpleAnswer::Kind;
+    using Status = SimpleQueryResult::Kind;
     if (shared.pooling == Pooling::unknown)
-        shared.pooling = pooling_of(
+        shared.pooling = detect_pooling(
             connection, [&] { return connect_another(options, deadline); }, deadline);
     const bool pooled = shared.pools_transactions();
     const bool checks = !pooled && PQserverVersion(connection) >= 140000;
     const auto apply = [&](const std::string& settings) {
-        return ask_simply(connection, shared.rewrite(settings), deadline);
+        return run_simple_query(connection, shared.rewrite(settings), deadline);
     };
-    auto applied = apply(pooled ? carried_settings() : session_settings(checks));
-    if (applied.kind == Answer::refused && checks) applied = apply(session_settings(false));
-    if (applied.kind != Answer::complete) return applied.failure;
+    auto applied = apply(pooled ? pooler_tracked_settings() : session_settings(checks));
+    if (applied.kind == Status::statement_error && checks) applied = apply(session_settings(false));
+    if (applied.kind != Status::complete) return applied.failure;
     return PQenterPipelineMode(connection) == 1 ? "" : PQerrorMessage(connection);
 }
 
@@ -98,17 +98,18 @@ std::string without_location(std::string text) {
 
 PgHandle connect_postgres(PgShared& shared, std::chrono::milliseconds timeout) {
     using std::chrono::milliseconds;
-    const Deadline end = deadline_after(timeout, shared.cutoff);
+    const Deadline end = deadline_after(timeout, shared.shutdown_timer);
     const auto& attempts = shared.url.attempts();
     std::string failures;
     for (std::size_t i = 0; i < attempts.size(); ++i) {
         const auto left =
             std::chrono::ceil<milliseconds>(end.at - std::chrono::steady_clock::now());
-        const auto share = left / static_cast<milliseconds::rep>(attempts.size() - i);
+        const auto per_host = left / static_cast<milliseconds::rep>(attempts.size() - i);
         const auto limit = shared.url.connect_timeout();
-        const auto deadline = deadline_after(limit ? milliseconds(*limit) : share, shared.cutoff);
+        const auto deadline =
+            deadline_after(limit ? milliseconds(*limit) : per_host, shared.shutdown_timer);
         PgHandle handle = start(attempts[i]);
-        std::string failure = drive(handle.get(), attempts[i], deadline);
+        std::string failure = handshake(handle.get(), attempts[i], deadline);
         if (failure.empty()) failure = set_up(handle.get(), attempts[i], deadline, shared);
         if (failure.empty()) return handle;
         abandon(handle);
@@ -117,7 +118,7 @@ PgHandle connect_postgres(PgShared& shared, std::chrono::milliseconds timeout) {
         // Stop after an authentication failure: the other hosts would reject the user too.
         if (sqlstate_in(failures).starts_with("28")) break;
     }
-    throw cannot_connect(shared.url.name(), shared.url.scrubbed(failures));
+    throw connect_error(shared.url.name(), shared.url.without_passwords(failures));
 }
 
 } // namespace rowq::detail::db

@@ -3,7 +3,7 @@
 
 #include "db/deadline.hpp"
 #include "db/postgres/handle.hpp"
-#include "db/postgres/pooling.hpp"
+#include "db/postgres/pooler_detection.hpp"
 #include "db/postgres/url.hpp"
 
 #include <rowq/dialect.hpp>
@@ -22,7 +22,7 @@ struct PgShared {
     std::chrono::milliseconds statement_timeout{};
     PgLockMonitor* lock_monitor = nullptr;
     std::shared_ptr<const PostgresDialect> dialect; // null: standard PostgreSQL
-    Cutoff cutoff = {};
+    ShutdownTimer shutdown_timer = {};
     // Behind a transaction pooler, each transaction may get a different server session. Statements
     // are then sent unnamed, and each run is a transaction that applies its own settings.
     std::atomic<Pooling> pooling{Pooling::unknown};

@@ -3,8 +3,8 @@
 
 #include "db/postgres/error.hpp"
 #include "db/postgres/lock_monitor.hpp"
-#include "db/postgres/settings.hpp"
-#include "db/postgres/values.hpp"
+#include "db/postgres/result_decoding.hpp"
+#include "db/postgres/session_settings.hpp"
 
 #include <fmt/format.h>
 #include <sys/socket.h>
@@ -27,7 +27,7 @@ bool reports_writable(const PGconn* connection) {
     return is_off("in_hot_standby") && is_off("default_transaction_read_only");
 }
 
-const Query& begin_verb(std::optional<Isolation> isolation) {
+const Query& begin_query(std::optional<Isolation> isolation) {
     static const Query plain{"BEGIN"};
     static const std::array levels{
         Query{"BEGIN ISOLATION LEVEL READ UNCOMMITTED"},
@@ -36,7 +36,7 @@ const Query& begin_verb(std::optional<Isolation> isolation) {
         Query{"BEGIN ISOLATION LEVEL SERIALIZABLE"}};
     return isolation ? levels.at(static_cast<std::size_t>(*isolation)) : plain;
 }
-const Query& commit_verb() {
+const Query& commit_query() {
     static const Query verb{"COMMIT"};
     return verb;
 }
@@ -65,15 +65,15 @@ Result PostgresConnection::run_user(std::span<const Call> calls) {
 
 Results PostgresConnection::run_directly(std::span<const Call> calls, Frame frame) {
     const bool was_in_transaction = in_transaction();
-    frame = framed({calls, frame}, was_in_transaction);
+    frame = effective_frame({calls, frame}, was_in_transaction);
     for (bool again = false;; again = true) {
         stale_ = false;
         try {
-            take_back();
+            restore_pipeline_mode();
             if (calls.empty() && !frame.begin && !frame.commit) return {};
             const Deadline deadline = prepare_runs({Run{calls, frame}});
-            Trip trip = send_run({calls, frame}, deadline, in_transaction(), false);
-            return receive(trip);
+            SentRun sent = send_run({calls, frame}, deadline, in_transaction(), false);
+            return receive(sent);
         } catch (const Error&) {
             // Retry once if a prepared statement was stale. That is safe if no transaction was open
             // before, because the rollback then undoes only this run.
@@ -86,19 +86,19 @@ Results PostgresConnection::run_directly(std::span<const Call> calls, Frame fram
 
 std::pair<Ran, Ran> PostgresConnection::run_both(const Run& first, const Run& second) {
     if (session_state_.active()) return Connection::run_both(first, second);
-    const Run one{first.calls, framed(first, in_transaction())};
+    const Run one{first.calls, effective_frame(first, in_transaction())};
     const bool stays_open = (one.frame.begin || in_transaction()) && !one.frame.commit;
-    const Run other{second.calls, framed(second, stays_open)};
+    const Run other{second.calls, effective_frame(second, stays_open)};
     std::pair<Ran, Ran> both;
-    std::optional<Trip> sent;
+    std::optional<SentRun> sent;
     try {
-        take_back();
+        restore_pipeline_mode();
         const Deadline deadline = prepare_runs({one, other});
         sent = send_run(one, deadline, in_transaction(), true);
-        Trip next = send_run(other, deadline, stays_open, false);
+        SentRun next = send_run(other, deadline, stays_open, false);
         both.first = ran([&] { return receive(*sent); });
         // Unread results of the first run would be mistaken for those of the second.
-        if (amid_answers_) close();
+        if (reading_) close();
         if (one.frame.lock_wait != nullptr) next.deadline.restart();
         both.second = ran([&] { return receive(next); });
     } catch (const Error& error) { // preparing or sending failed
@@ -113,7 +113,7 @@ std::pair<Ran, Ran> PostgresConnection::run_both(const Run& first, const Run& se
 
 // Behind a transaction pooler, wraps the run in a transaction, so that rowq's settings can be
 // applied locally to it.
-Frame PostgresConnection::framed(const Run& run, bool in_transaction) const {
+Frame PostgresConnection::effective_frame(const Run& run, bool in_transaction) const {
     Frame frame = run.frame;
     if (!shared_.pools_transactions() || in_transaction) return frame;
     if (!frame.begin && !run.calls.empty()) frame.begin = frame.commit = true;
@@ -122,7 +122,8 @@ Frame PostgresConnection::framed(const Run& run, bool in_transaction) const {
 }
 
 Deadline PostgresConnection::deadline_of(const Frame& frame) const {
-    return deadline_after(std::min(frame.limits.answer, shared_.statement_timeout), shared_.cutoff);
+    return deadline_after(
+        std::min(frame.limits.answer, shared_.statement_timeout), shared_.shutdown_timer);
 }
 
 // Prepares the statements that the runs need, and returns the deadline for executing them.
@@ -132,8 +133,8 @@ Deadline PostgresConnection::prepare_runs(std::initializer_list<Run> runs) {
     statements_.begin_run();
     for (const auto& [calls, frame] : runs) {
         for (const Call& call : calls) statements_.require(*call.query, call.parameters);
-        if (frame.begin) statements_.require(begin_verb(frame.limits.isolation));
-        if (frame.commit) statements_.require(commit_verb());
+        if (frame.begin) statements_.require(begin_query(frame.limits.isolation));
+        if (frame.commit) statements_.require(commit_query());
     }
     prepare_missing(
         deadline, runs.size() == 1 ? first : Frame{.lock_wait = first.lock_wait}, false);
@@ -143,30 +144,31 @@ Deadline PostgresConnection::prepare_runs(std::initializer_list<Run> runs) {
 
 void PostgresConnection::prepare_missing(Deadline deadline, const Frame& frame, bool preparing) {
     if (!statements_.has_missing()) return;
-    Trip trip{PgPipeline(handle_.get()), deadline, frame.lock_wait};
-    const bool suspended = suspend_server_timeouts(trip);
-    statements_.send_deallocations(trip.pipeline);
+    SentRun sent{PgPipeline(handle_.get()), deadline, frame.lock_wait};
+    const bool suspended = suspend_server_timeouts(sent);
+    statements_.send_deallocations(sent.pipeline);
     const bool limits_locks = frame.limits.lock.count() > 0; // preparing also takes table locks
-    if (limits_locks) send_begin(trip.pipeline, {.lock = frame.limits.lock});
-    const std::size_t first = trip.pipeline.steps();
-    statements_.send_prepares(trip.pipeline);
-    if (limits_locks) trip.pipeline.execute("COMMIT");
-    finish_sending(trip);
-    std::vector<PgAnswer> answers(trip.pipeline.steps());
-    read_answers(
-        trip, [&](std::size_t step, PgAnswer answer) { answers.at(step) = std::move(answer); },
+    if (limits_locks) send_begin(sent.pipeline, {.lock = frame.limits.lock});
+    const std::size_t first = sent.pipeline.steps();
+    statements_.send_prepares(sent.pipeline);
+    if (limits_locks) sent.pipeline.execute("COMMIT");
+    finish_sending(sent);
+    std::vector<PgResult> responses(sent.pipeline.steps());
+    read_results(
+        sent,
+        [&](std::size_t step, PgResult response) { responses.at(step) = std::move(response); },
         preparing);
     if (suspended && !has_server_timeouts_.value_or(false))
-        has_server_timeouts_ = *PQgetvalue(answers.front().get(), 0, 0) == 't';
-    statements_.store(std::span(answers).subspan(first));
+        has_server_timeouts_ = *PQgetvalue(responses.front().get(), 0, 0) == 't';
+    statements_.store(std::span(responses).subspan(first));
 }
 
 // A server-side timeout would abort the transaction and release its row locks. Disables both until
 // the transaction ends; the first result column says whether one was set. Returns false if it
 // sent nothing.
-bool PostgresConnection::suspend_server_timeouts(Trip& trip) const {
-    if (trip.lock_wait == nullptr || shared_.dialect) return false;
-    trip.pipeline.execute(
+bool PostgresConnection::suspend_server_timeouts(SentRun& sent) const {
+    if (sent.lock_wait == nullptr || shared_.dialect) return false;
+    sent.pipeline.execute(
         "VALUES (current_setting('lock_timeout') <> '0' OR "
         "current_setting('statement_timeout') <> '0', "
         "set_config('lock_timeout', '0', true), set_config('statement_timeout', '0', true))");
@@ -175,7 +177,7 @@ bool PostgresConnection::suspend_server_timeouts(Trip& trip) const {
 
 // Sends a run whose statements have all been prepared already. `followed` means that another run
 // is sent in the same round trip.
-PostgresConnection::Trip PostgresConnection::send_run(
+PostgresConnection::SentRun PostgresConnection::send_run(
     const Run& run, Deadline deadline, bool in_transaction, bool followed) {
     Frame frame = run.frame;
     const auto lock_timeout = frame.limits.lock.count();
@@ -190,34 +192,34 @@ PostgresConnection::Trip PostgresConnection::send_run(
     for (const Call& call : run.calls)
         parameters_.add(call.parameters, statements_.find(*call.query)->parameters);
 
-    Trip trip{PgPipeline(handle_.get()), deadline, frame.lock_wait};
-    if (frame.begin) send_begin(trip.pipeline, frame.limits);
+    SentRun sent{PgPipeline(handle_.get()), deadline, frame.lock_wait};
+    if (frame.begin) send_begin(sent.pipeline, frame.limits);
     if (by_sync && lock_timeout != 0) // SET LOCAL would cause a warning here
-        trip.pipeline.execute(
+        sent.pipeline.execute(
             fmt::format("VALUES (set_config('lock_timeout', '{}', true))", lock_timeout).c_str());
     // In a transaction that stays open, a handler may have set timeouts of its own.
     if (has_server_timeouts_.value_or(true) || !run.frame.commit)
-        trip.suspends_timeouts = suspend_server_timeouts(trip);
-    trip.before_calls = trip.pipeline.steps();
+        sent.suspends_timeouts = suspend_server_timeouts(sent);
+    sent.before_calls = sent.pipeline.steps();
     std::size_t sent_parameters = 0;
     for (const Call& call : run.calls) {
-        send_query(trip.pipeline, *call.query, parameters_.from(sent_parameters));
+        send_query(sent.pipeline, *call.query, parameters_.from(sent_parameters));
         sent_parameters += call.parameters.size();
     }
-    trip.before_commit = trip.pipeline.steps();
-    if (frame.commit) send_query(trip.pipeline, commit_verb());
-    trip.names_columns = !run.calls.empty() && run.calls.back().from_user;
-    trip.ends_by_commit = frame.commit;
+    sent.before_commit = sent.pipeline.steps();
+    if (frame.commit) send_query(sent.pipeline, commit_query());
+    sent.names_columns = !run.calls.empty() && run.calls.back().from_user;
+    sent.ends_by_commit = frame.commit;
     // A session that has already ended cannot commit.
-    trip.commits = (frame.commit || implied) && !ended_;
+    sent.commits = (frame.commit || implied) && !ended_;
     // After an explicit COMMIT, the next run's Sync is sufficient.
-    finish_sending(trip, !followed || !frame.commit);
-    return trip;
+    finish_sending(sent, !followed || !frame.commit);
+    return sent;
 }
 
 // Sends BEGIN and the transaction's settings.
 void PostgresConnection::send_begin(PgPipeline& pipeline, const Limits& limits) {
-    const Query& begin = begin_verb(limits.isolation);
+    const Query& begin = begin_query(limits.isolation);
     const auto lock_timeout = limits.lock.count();
     if (!shared_.pools_transactions() && lock_timeout <= 0) return send_query(pipeline, begin);
     pipeline.execute(begin.text().c_str());
@@ -229,7 +231,7 @@ void PostgresConnection::send_begin(PgPipeline& pipeline, const Limits& limits) 
 }
 
 void PostgresConnection::send_query(
-    PgPipeline& pipeline, const Query& query, const PgLaidOut& values) {
+    PgPipeline& pipeline, const Query& query, const PgParameterArrays& values) {
     const PgStatement& statement = *statements_.find(query);
     if (!statement.name.empty() && !session_state_.distrusts_prepared())
         pipeline.execute_prepared(statement, values);
@@ -239,30 +241,30 @@ void PostgresConnection::send_query(
         pipeline.execute(query.text().c_str(), statement, values);
 }
 
-void PostgresConnection::finish_sending(Trip& trip, bool sync) {
-    if (trip.pipeline.send_failed()) trip.commits = false; // neither COMMIT nor Sync was sent
-    if (trip.pipeline.send_failed() || (sync && !trip.pipeline.sync())) fail_connection({}, trip);
+void PostgresConnection::finish_sending(SentRun& sent, bool sync) {
+    if (sent.pipeline.send_failed()) sent.commits = false; // neither COMMIT nor Sync was sent
+    if (sent.pipeline.send_failed() || (sync && !sent.pipeline.sync())) fail_connection({}, sent);
 }
 
-Results PostgresConnection::receive(Trip& trip) {
+Results PostgresConnection::receive(SentRun& sent) {
     if (!handle_) throw connection_error(shared_.url.name(), "was lost");
     Results results;
-    for (std::size_t i = trip.before_calls; i < trip.before_commit; ++i) results.push_back({});
+    for (std::size_t i = sent.before_calls; i < sent.before_commit; ++i) results.push_back({});
     bool committed = false;
-    const auto read = [&](std::size_t step, const PgAnswer& answer) {
-        if (session_state_.active()) session_state_.note_command_tag(PQcmdStatus(answer.get()));
-        if (trip.suspends_timeouts && step + 1 == trip.before_calls && !has_server_timeouts_)
-            has_server_timeouts_ = *PQgetvalue(answer.get(), 0, 0) == 't';
-        if (step == trip.before_commit)
-            committed = std::string_view(PQcmdStatus(answer.get())) == "COMMIT";
-        else if (step >= trip.before_calls)
-            read_result(answer.get(), results[step - trip.before_calls]);
-        if (!trip.names_columns || step + 1 != trip.before_commit) return;
-        for (int i = 0; i < PQnfields(answer.get()); ++i)
-            results.back().column_names.emplace_back(PQfname(answer.get(), i));
+    const auto read = [&](std::size_t step, const PgResult& response) {
+        if (session_state_.active()) session_state_.note_command_tag(PQcmdStatus(response.get()));
+        if (sent.suspends_timeouts && step + 1 == sent.before_calls && !has_server_timeouts_)
+            has_server_timeouts_ = *PQgetvalue(response.get(), 0, 0) == 't';
+        if (step == sent.before_commit)
+            committed = std::string_view(PQcmdStatus(response.get())) == "COMMIT";
+        else if (step >= sent.before_calls)
+            read_result(response.get(), results[step - sent.before_calls]);
+        if (!sent.names_columns || step + 1 != sent.before_commit) return;
+        for (int i = 0; i < PQnfields(response.get()); ++i)
+            results.back().column_names.emplace_back(PQfname(response.get(), i));
     };
-    read_answers(trip, std::ref(read)); // std::ref avoids a heap allocation
-    if (trip.ends_by_commit && !committed)
+    read_results(sent, std::ref(read)); // std::ref avoids a heap allocation
+    if (sent.ends_by_commit && !committed)
         throw Error(
             ErrorCode::database,
             "PostgreSQL rolled the transaction back instead of committing it: an earlier statement had "
@@ -270,22 +272,22 @@ Results PostgresConnection::receive(Trip& trip) {
     return results;
 }
 
-void PostgresConnection::read_answers(Trip& trip, const OnAnswer& on_answer, bool preparing) {
-    amid_answers_ = true;
+void PostgresConnection::read_results(SentRun& sent, const OnResult& on_result, bool preparing) {
+    reading_ = true;
     PgPipeline::IsBlocked is_blocked;
-    if (trip.lock_wait != nullptr && shared_.lock_monitor != nullptr)
-        is_blocked = [this, &trip] {
+    if (sent.lock_wait != nullptr && shared_.lock_monitor != nullptr)
+        is_blocked = [this, &sent] {
             if (!shared_.lock_monitor->waits_for_lock(PQbackendPID(handle_.get()))) return false;
-            trip.lock_wait->blocked();
+            sent.lock_wait->blocked();
             return true;
         };
-    const auto collected = trip.pipeline.receive(trip.deadline, on_answer, is_blocked);
+    const auto outcome = sent.pipeline.receive(sent.deadline, on_result, is_blocked);
     // A configuration reload may have introduced a timeout.
-    if (collected.failure && trip.lock_wait != nullptr) has_server_timeouts_ = true;
-    amid_answers_ = false;
-    if (collected.arrival != Arrival::complete) fail_connection(collected, trip);
-    if (collected.failure) fail_statement(*collected.failure, preparing);
-    if (collected.skipped)
+    if (outcome.failure && sent.lock_wait != nullptr) has_server_timeouts_ = true;
+    reading_ = false;
+    if (outcome.status != PipelineStatus::complete) fail_connection(outcome, sent);
+    if (outcome.failure) fail_statement(*outcome.failure, preparing);
+    if (outcome.skipped)
         throw Error(ErrorCode::database, "statement skipped because an earlier statement failed");
 }
 
@@ -297,7 +299,7 @@ void PostgresConnection::fail_statement(const PGresult& failure, bool preparing)
     stale_ = is_stale_statement(failure) || outdated_types;
     // Column types may have changed, so prepare the statements again before their next use.
     if (stale_ || state.starts_with("42") || state.starts_with("22")) statements_.clear();
-    const Error error = refused(failure, preparing);
+    const Error error = statement_error(failure, preparing);
     if (error.cause() == ErrorCause::read_only && in_transaction() &&
         !shared_.pools_transactions() && reports_writable(handle_.get())) {
         // Not a failover: a handler has made its own transaction read-only.
@@ -309,16 +311,16 @@ void PostgresConnection::fail_statement(const PGresult& failure, bool preparing)
     throw observed(error);
 }
 
-void PostgresConnection::fail_connection(const Collected& collected, const Trip& trip) {
+void PostgresConnection::fail_connection(const PipelineOutcome& outcome, const SentRun& sent) {
     close();
-    auto details = collected.details();
+    auto details = outcome.details();
     // If the server reported an error for an earlier statement, it never reached the commit.
     details.outcome_unknown =
-        trip.commits && (details.sqlstate.empty() || collected.step >= trip.before_commit);
-    if (collected.arrival != Arrival::timed_out)
+        sent.commits && (details.sqlstate.empty() || outcome.step >= sent.before_commit);
+    if (outcome.status != PipelineStatus::timed_out)
         throw connection_error(shared_.url.name(), "was lost", details);
     details.cause = ErrorCause::timeout;
-    const auto elapsed = std::chrono::steady_clock::now() - trip.deadline.since;
+    const auto elapsed = std::chrono::steady_clock::now() - sent.deadline.since;
     const auto waited =
         std::min(shared_.statement_timeout, std::chrono::floor<std::chrono::milliseconds>(elapsed));
     throw connection_error(
@@ -328,11 +330,11 @@ void PostgresConnection::fail_connection(const Collected& collected, const Trip&
 
 // Runs a statement without preparing it, which would fail in an aborted transaction.
 void PostgresConnection::command(const char* text) {
-    take_back();
-    Trip trip{PgPipeline(handle_.get()), deadline_of({})};
-    trip.pipeline.execute(text);
-    finish_sending(trip);
-    read_answers(trip, [](std::size_t, const PgAnswer&) {});
+    restore_pipeline_mode();
+    SentRun sent{PgPipeline(handle_.get()), deadline_of({})};
+    sent.pipeline.execute(text);
+    finish_sending(sent);
+    read_results(sent, [](std::size_t, const PgResult&) {});
 }
 
 void PostgresConnection::rollback() noexcept {
@@ -353,24 +355,25 @@ void PostgresConnection::rollback_to_savepoint() {
 }
 
 // A server with a custom dialect may not support the planner settings.
-std::span<const Query> PostgresConnection::plan_as_usual() const noexcept {
-    static const auto queries = usual_planner();
+std::span<const Query> PostgresConnection::planner_reset() const noexcept {
+    static const auto queries = planner_reset_queries();
     if (shared_.dialect) return {};
     return queries;
 }
 
 NativeSession PostgresConnection::native() {
     if (!handle_) throw connection_error(shared_.url.name(), "is already closed");
-    session_state_.lend_native();
-    lent_ = true;
+    session_state_.expose_native();
+    native_in_use_ = true;
     PQexitPipelineMode(handle_.get()); // most libpq code does not expect pipeline mode
     return {library(), handle_.get()};
 }
 
-void PostgresConnection::take_back() {
+void PostgresConnection::restore_pipeline_mode() {
     if (!handle_) throw connection_error(shared_.url.name(), "is already closed");
-    if (lent_) PQsetnonblocking(handle_.get(), 1); // timeouts depend on it
-    if (!std::exchange(lent_, false) || PQpipelineStatus(handle_.get()) != PQ_PIPELINE_OFF ||
+    if (native_in_use_) PQsetnonblocking(handle_.get(), 1); // timeouts depend on it
+    if (!std::exchange(native_in_use_, false) ||
+        PQpipelineStatus(handle_.get()) != PQ_PIPELINE_OFF ||
         PQenterPipelineMode(handle_.get()) == 1)
         return;
     close();
@@ -379,7 +382,7 @@ void PostgresConnection::take_back() {
 }
 
 void PostgresConnection::prepare(const Query& query) {
-    take_back();
+    restore_pipeline_mode();
     statements_.begin_run();
     statements_.require(query);
     prepare_missing(deadline_of({}), {}, true);

@@ -8,8 +8,6 @@
 #include "db/postgres/session_state.hpp"
 #include "db/postgres/statement_cache.hpp"
 
-#include <rowq/error.hpp>
-
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -35,7 +33,7 @@ public:
         return library_of(Kind::postgres);
     }
     [[nodiscard]] NativeSession native() override;
-    [[nodiscard]] std::span<const Query> plan_as_usual() const noexcept override;
+    [[nodiscard]] std::span<const Query> planner_reset() const noexcept override;
     void prepare(const Query& query) override;
     [[nodiscard]] bool in_transaction() const noexcept override;
 
@@ -49,7 +47,7 @@ private:
     friend class PgSessionState;
 
     // Describes the messages of a run, in order to match results to them and to classify failures.
-    struct Trip {
+    struct SentRun {
         PgPipeline pipeline;
         Deadline deadline;
         LockWaitObserver* lock_wait = nullptr;
@@ -64,28 +62,28 @@ private:
 
     // Runs under the session's current settings, even if a handler has changed them.
     Results run_directly(std::span<const Call> calls, Frame frame);
-    [[nodiscard]] Frame framed(const Run& run, bool in_transaction) const;
+    [[nodiscard]] Frame effective_frame(const Run& run, bool in_transaction) const;
     [[nodiscard]] Deadline deadline_of(const Frame& frame) const;
-    void take_back();
+    void restore_pipeline_mode();
 
     // Preparing.
     [[nodiscard]] Deadline prepare_runs(std::initializer_list<Run> runs);
     void prepare_missing(Deadline deadline, const Frame& frame, bool preparing);
 
     // Sending.
-    [[nodiscard]] Trip send_run(
+    [[nodiscard]] SentRun send_run(
         const Run& run, Deadline deadline, bool in_transaction, bool followed);
     void send_begin(PgPipeline& pipeline, const Limits& limits);
-    void send_query(PgPipeline& pipeline, const Query& query, const PgLaidOut& values = {});
-    [[nodiscard]] bool suspend_server_timeouts(Trip& trip) const;
-    void finish_sending(Trip& trip, bool sync = true);
+    void send_query(PgPipeline& pipeline, const Query& query, const PgParameterArrays& values = {});
+    [[nodiscard]] bool suspend_server_timeouts(SentRun& sent) const;
+    void finish_sending(SentRun& sent, bool sync = true);
     void command(const char* text);
 
     // Receiving.
-    [[nodiscard]] Results receive(Trip& trip);
-    void read_answers(Trip& trip, const OnAnswer& on_answer, bool preparing = false);
+    [[nodiscard]] Results receive(SentRun& sent);
+    void read_results(SentRun& sent, const OnResult& on_result, bool preparing = false);
     [[noreturn]] void fail_statement(const PGresult& failure, bool preparing);
-    [[noreturn]] void fail_connection(const Collected& collected, const Trip& trip);
+    [[noreturn]] void fail_connection(const PipelineOutcome& outcome, const SentRun& sent);
 
     PgShared& shared_;
     PgHandle handle_;
@@ -95,9 +93,9 @@ private:
     PgParameters parameters_; // buffer that each run reuses
     // Whether the server sets lock_timeout or statement_timeout for this session; empty: unknown.
     std::optional<bool> has_server_timeouts_;
-    bool amid_answers_ = false;  // reading results; stays set if an exception interrupts that
+    bool reading_ = false;       // reading results; stays set if an exception interrupts that
     bool stale_ = false;         // an outdated prepared statement may have caused the last error
-    bool lent_ = false;          // native() has given the libpq handle to the application
+    bool native_in_use_ = false; // native() has given the libpq handle to the application
     mutable bool ended_ = false; // the server is known to have closed the session
 };
 

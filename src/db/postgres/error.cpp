@@ -5,14 +5,15 @@
 
 #include <algorithm>
 #include <array>
+#include <span>
 #include <utility>
 
 namespace rowq::detail::db {
 
 namespace {
 
-std::string field(const PGresult& answer, char code) {
-    const char* text = PQresultErrorField(&answer, code);
+std::string field(const PGresult& response, char code) {
+    const char* text = PQresultErrorField(&response, code);
     return text == nullptr ? "" : text;
 }
 
@@ -23,22 +24,21 @@ std::string one_line(std::string text) {
     return text;
 }
 
-template <std::size_t N>
-bool is_one_of(std::string_view state, const std::array<std::string_view, N>& states) {
+bool is_one_of(std::string_view state, std::span<const std::string_view> states) {
     return std::ranges::find(states, state) != states.end();
 }
 
 // Shutdown, crash, not accepting connections, the two idle timeouts, and database dropped.
 constexpr std::array<std::string_view, 6> session_ended{"57P01", "57P02", "57P03",
                                                         "57P05", "25P03", "57P04"};
-constexpr std::array<std::string_view, 6> worth_retrying{"25006", "40001", "40P01",
-                                                         "55P03", "53300", "57P03"};
-constexpr std::array<std::string_view, 8> not_as_described{"42P01", "42703", "42P18", "42883",
-                                                           "42804", "3F000", "42P02", "42846"};
+constexpr std::array<std::string_view, 6> retryable_states{"25006", "40001", "40P01",
+                                                           "55P03", "53300", "57P03"};
+constexpr std::array<std::string_view, 8> schema_mismatches{"42P01", "42703", "42P18", "42883",
+                                                            "42804", "3F000", "42P02", "42846"};
 
 constexpr std::array<std::string_view, 4> duplicates{"23505", "42P06", "42P07", "42710"};
 
-ErrorCause meaning_of(std::string_view state) {
+ErrorCause cause_of(std::string_view state) {
     if (state == "40001" || state == "40P01") return ErrorCause::conflict;
     if (state == "55P03") return ErrorCause::lock_not_available;
     if (state == "25006") return ErrorCause::read_only;
@@ -81,47 +81,47 @@ std::string without_quotes(std::string text) {
 
 } // namespace
 
-std::string sqlstate_of(const PGresult& answer) { return field(answer, PG_DIAG_SQLSTATE); }
+std::string sqlstate_of(const PGresult& response) { return field(response, PG_DIAG_SQLSTATE); }
 
-std::string server_text_of(const PGresult& answer) {
-    const std::string state = sqlstate_of(answer);
-    std::string text = field(answer, PG_DIAG_MESSAGE_PRIMARY);
-    if (text.empty()) text = PQresultErrorMessage(&answer);
+std::string server_text_of(const PGresult& response) {
+    const std::string state = sqlstate_of(response);
+    std::string text = field(response, PG_DIAG_MESSAGE_PRIMARY);
+    if (text.empty()) text = PQresultErrorMessage(&response);
     if (state.starts_with("22")) return one_line(without_quotes(std::move(text)));
     // The detail of a constraint violation contains row data, so use the constraint's name instead.
     const char more = state.starts_with("23") ? PG_DIAG_CONSTRAINT_NAME : PG_DIAG_MESSAGE_DETAIL;
-    if (const std::string detail = field(answer, more);
+    if (const std::string detail = field(response, more);
         !detail.empty() && text.find(detail) == std::string::npos)
         text += ": " + detail;
     return one_line(std::move(text));
 }
 
-bool ends_session(const PGresult& answer) {
-    const std::string state = sqlstate_of(answer);
-    const std::string severity = field(answer, PG_DIAG_SEVERITY_NONLOCALIZED);
+bool ends_session(const PGresult& response) {
+    const std::string state = sqlstate_of(response);
+    const std::string severity = field(response, PG_DIAG_SEVERITY_NONLOCALIZED);
     return state.empty() || severity == "FATAL" || severity == "PANIC" || has_session_ended(state);
 }
 
-bool is_stale_statement(const PGresult& answer) {
-    const std::string state = sqlstate_of(answer);
+bool is_stale_statement(const PGresult& response) {
+    const std::string state = sqlstate_of(response);
     if (state == "26000" || state == "42P05") return true;
     // 0A000 also means "feature not supported". The source function distinguishes the two cases
     // and, unlike the message, is never translated.
-    return state == "0A000" && field(answer, PG_DIAG_SOURCE_FUNCTION) == "RevalidateCachedQuery";
+    return state == "0A000" && field(response, PG_DIAG_SOURCE_FUNCTION) == "RevalidateCachedQuery";
 }
 
-Error refused(const PGresult& answer, bool preparing) {
-    const std::string state = sqlstate_of(answer);
+Error statement_error(const PGresult& response, bool preparing) {
+    const std::string state = sqlstate_of(response);
     // A migration changed the type of a result column: running the transaction again succeeds.
-    const bool migrated = state == "0A000" && is_stale_statement(answer);
+    const bool migrated = state == "0A000" && is_stale_statement(response);
     const bool invalid_sql = preparing && state.starts_with("42");
-    Error::Details details{.sqlstate = state, .server_text = server_text_of(answer)};
+    Error::Details details{.sqlstate = state, .server_text = server_text_of(response)};
     // A distributed server reports 40003 when it cannot tell whether a commit succeeded.
     details.outcome_unknown = state == "40003";
-    details.retryable = details.outcome_unknown || is_one_of(state, worth_retrying) ||
-                        (is_stale_statement(answer) && !invalid_sql);
-    details.cause = migrated ? ErrorCause::conflict : meaning_of(state);
-    const bool schema = migrated || invalid_sql || is_one_of(state, not_as_described);
+    details.retryable = details.outcome_unknown || is_one_of(state, retryable_states) ||
+                        (is_stale_statement(response) && !invalid_sql);
+    details.cause = migrated ? ErrorCause::conflict : cause_of(state);
+    const bool schema = migrated || invalid_sql || is_one_of(state, schema_mismatches);
     const auto why = reason(state);
     return {
         schema ? ErrorCode::schema : ErrorCode::database,
@@ -143,7 +143,7 @@ std::string sqlstate_in(std::string_view text) {
     return {};
 }
 
-Error cannot_connect(std::string_view name, std::string text) {
+Error connect_error(std::string_view name, std::string text) {
     Error::Details details;
     details.sqlstate = sqlstate_in(text);
     const std::string_view state = details.sqlstate;
@@ -154,7 +154,7 @@ Error cannot_connect(std::string_view name, std::string text) {
     if (state == "53300") why = ": all connections of the server are in use";
     if (state == "57P03") why = ": the server is starting or stopping";
     details.retryable = !state.starts_with("28") && state != "3D000";
-    details.cause = meaning_of(state);
+    details.cause = cause_of(state);
     // libpq gives no SQLSTATE when target_session_attrs rejects a host.
     for (const char* rejection : {"session is read-only", "server is in hot standby mode"}) {
         if (details.retryable && text.find(rejection) != std::string::npos)

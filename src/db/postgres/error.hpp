@@ -11,23 +11,23 @@
 namespace rowq::detail::db {
 
 // Returns the server's error message on one line, with column values removed.
-[[nodiscard]] std::string server_text_of(const PGresult& answer);
-[[nodiscard]] std::string sqlstate_of(const PGresult& answer);
+[[nodiscard]] std::string server_text_of(const PGresult& response);
+[[nodiscard]] std::string sqlstate_of(const PGresult& response);
 
 // Whether the error means that the server ended the session or libpq lost the connection.
-[[nodiscard]] bool ends_session(const PGresult& answer);
+[[nodiscard]] bool ends_session(const PGresult& response);
 
 // Whether the error means that prepared statements are no longer valid, because a proxy switched
 // server sessions or a table was altered.
-[[nodiscard]] bool is_stale_statement(const PGresult& answer);
+[[nodiscard]] bool is_stale_statement(const PGresult& response);
 
 // Builds the error for a statement that the server rejected. The connection remains usable.
 // With `preparing`, errors of SQLSTATE class 42 get the code `schema`.
-[[nodiscard]] Error refused(const PGresult& answer, bool preparing = false);
+[[nodiscard]] Error statement_error(const PGresult& response, bool preparing = false);
 
 // Builds the error for a failed connection attempt. `text` is libpq's verbose message, which
 // includes the SQLSTATE. The caller must have removed passwords from it.
-[[nodiscard]] Error cannot_connect(std::string_view name, std::string text);
+[[nodiscard]] Error connect_error(std::string_view name, std::string text);
 
 // Extracts the SQLSTATE from a verbose libpq message. Empty if there is none.
 [[nodiscard]] std::string sqlstate_in(std::string_view text);

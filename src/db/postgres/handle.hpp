@@ -8,6 +8,6 @@
 namespace rowq::detail::db {
 
 using PgHandle = UniqueHandle<PGconn, PQfinish>;
-using PgAnswer = UniqueHandle<PGresult, PQclear>;
+using PgResult = UniqueHandle<PGresult, PQclear>;
 
 } // namespace rowq::detail::db

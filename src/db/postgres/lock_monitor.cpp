@@ -32,7 +32,7 @@ void PgLockMonitor::refresh() {
         "WHERE NOT granted AND datname = current_database() AND usename = session_user");
     const auto timeout = std::min(std::chrono::milliseconds(5'000), shared_.statement_timeout);
     auto handle = connect_postgres(shared_, timeout);
-    const std::int64_t announced_pid = PQbackendPID(handle.get());
+    const std::int64_t handshake_pid = PQbackendPID(handle.get());
     PostgresConnection connection(std::move(handle), shared_);
     const auto results =
         connection.run(std::array{Call{&query, {}}}, {.limits = {.answer = timeout}});
@@ -40,7 +40,7 @@ void PgLockMonitor::refresh() {
     waiting_.clear();
     for (std::size_t row = 0; row < found.rows(); ++row) {
         waiting_.push_back(as_integer(found.at(row, 0)).value_or(0));
-        behind_proxy_ = as_integer(found.at(row, 1)) != announced_pid;
+        behind_proxy_ = as_integer(found.at(row, 1)) != handshake_pid;
     }
 }
 

@@ -3,7 +3,7 @@
 
 #include "base/value_conversions.hpp"
 #include "db/errors.hpp"
-#include "db/postgres/types.hpp"
+#include "db/postgres/type_oids.hpp"
 
 #include <rowq/error.hpp>
 
@@ -41,7 +41,7 @@ std::string binary_time(Timestamp time) {
     return binary_integer(count);
 }
 
-void refuse_zero(std::string_view content) {
+void reject_zero_byte(std::string_view content) {
     if (content.find('\0') == std::string_view::npos) return;
     throw Error(
         ErrorCode::database, "a parameter contains a zero byte, which its type does not allow",
@@ -61,21 +61,21 @@ void PgParameters::add_one(const Value& value, Oid type) {
     } else if (const auto* truth = std::get_if<bool>(&value)) {
         add_text(*truth ? "true" : "false");
     } else if (const auto* number = std::get_if<std::int64_t>(&value)) {
-        if (type != pg::int8) return add_own_text(std::to_string(*number));
+        if (type != pg::int8) return add_stored_text(std::to_string(*number));
         add_raw(texts_.emplace_back(binary_integer(*number)));
     } else if (const auto* real = std::get_if<double>(&value)) {
-        add_own_text(fmt::format("{}", *real)); // the shortest text that loses no precision
+        add_stored_text(fmt::format("{}", *real)); // the shortest text that loses no precision
     } else if (const auto* text = std::get_if<std::string>(&value)) {
         if (takes_raw(type)) return add_raw(*text);
-        refuse_zero(*text);
+        reject_zero_byte(*text);
         add_text(text->c_str());
     } else if (const auto* bytes = std::get_if<Bytes>(&value)) {
         if (takes_raw(type)) return add_raw(as_chars(*bytes));
-        refuse_zero(as_chars(*bytes));
-        add_own_text(std::string(as_chars(*bytes)));
+        reject_zero_byte(as_chars(*bytes));
+        add_stored_text(std::string(as_chars(*bytes)));
     } else if (const auto* time = std::get_if<Timestamp>(&value)) {
         if (type != pg::timestamptz && type != pg::timestamp)
-            return add_own_text(format_timestamp(*time) + "+00");
+            return add_stored_text(format_timestamp(*time) + "+00");
         add_raw(texts_.emplace_back(binary_time(*time)));
     } else {
         throw Error(ErrorCode::database, "a parameter has an unsupported type");
@@ -83,8 +83,8 @@ void PgParameters::add_one(const Value& value, Oid type) {
 }
 
 void PgParameters::clear() noexcept {
-    constexpr std::size_t few = 1'000;
-    if (pointers_.size() > few) *this = {};
+    constexpr std::size_t max_kept = 1'000;
+    if (pointers_.size() > max_kept) *this = {};
     texts_.clear();
     pointers_.clear();
     lengths_.clear();
@@ -97,9 +97,8 @@ void PgParameters::add_text(const char* text) {
     formats_.push_back(0);
 }
 
-void PgParameters::add_own_text(std::string text) {
-    texts_.push_back(std::move(text));
-    add_text(texts_.back().c_str());
+void PgParameters::add_stored_text(std::string text) {
+    add_text(texts_.emplace_back(std::move(text)).c_str());
 }
 
 void PgParameters::add_raw(std::string_view content) {

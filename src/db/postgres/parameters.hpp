@@ -11,7 +11,7 @@
 namespace rowq::detail::db {
 
 // The parameter arrays that libpq needs to execute one statement.
-struct PgLaidOut {
+struct PgParameterArrays {
     const char* const* values;
     const int* lengths;
     const int* formats;
@@ -29,14 +29,14 @@ public:
     void clear() noexcept;
 
     // Returns the arrays from index `first` on. They are valid until the next add().
-    [[nodiscard]] PgLaidOut from(std::size_t first) const noexcept {
+    [[nodiscard]] PgParameterArrays from(std::size_t first) const noexcept {
         return {pointers_.data() + first, lengths_.data() + first, formats_.data() + first};
     }
 
 private:
     void add_one(const Value& value, Oid type);
     void add_text(const char* text); // null means SQL NULL
-    void add_own_text(std::string text);
+    void add_stored_text(std::string text);
     void add_raw(std::string_view content);
 
     // Stores values that had to be converted. A deque keeps pointers to its elements valid.

@@ -11,18 +11,18 @@
 
 namespace rowq::detail::db {
 
-enum class Arrival {
+enum class PipelineStatus {
     complete,  // the server has answered everything
     timed_out, // the deadline passed first
     broken,    // the session ended
 };
 
-struct Collected {
-    Arrival arrival = Arrival::broken;
+struct PipelineOutcome {
+    PipelineStatus status = PipelineStatus::broken;
     // Whether the server skipped a message because an earlier one had failed.
     bool skipped = false;
     std::size_t step = 0; // index of the message that failed
-    PgAnswer failure;     // the first error, or null
+    PgResult failure;     // the first error, or null
 
     // The SQLSTATE and message of `failure`.
     [[nodiscard]] Error::Details details() const;
@@ -30,7 +30,7 @@ struct Collected {
 
 // Takes ownership of each successful result as it arrives, so that results do not accumulate. An
 // exception propagates and leaves results unread; the connection must then not be used again.
-using OnAnswer = std::function<void(std::size_t step, PgAnswer answer)>;
+using OnResult = std::function<void(std::size_t step, PgResult response)>;
 
 // A statement as the server described it.
 struct PgStatement {
@@ -48,8 +48,9 @@ public:
 
     void prepare(const std::string& name, const std::string& sql);
     void describe(const std::string& name);
-    void execute_prepared(const PgStatement& statement, const PgLaidOut& values);
-    void execute(const char* sql, const PgStatement& statement = {}, const PgLaidOut& values = {});
+    void execute_prepared(const PgStatement& statement, const PgParameterArrays& values);
+    void execute(
+        const char* sql, const PgStatement& statement = {}, const PgParameterArrays& values = {});
     bool sync(); // returns false if the Sync could not be sent
 
     [[nodiscard]] std::size_t steps() const noexcept { return steps_; }
@@ -58,8 +59,8 @@ public:
     // Reads the result of each message, and of the Sync if there was one. `is_blocked`, if set, is
     // called periodically while nothing arrives. Returning true restarts the timeout.
     using IsBlocked = std::function<bool()>;
-    [[nodiscard]] Collected receive(
-        Deadline deadline, const OnAnswer& on_answer, const IsBlocked& is_blocked = {});
+    [[nodiscard]] PipelineOutcome receive(
+        Deadline deadline, const OnResult& on_result, const IsBlocked& is_blocked = {});
 
 private:
     void send(auto libpq_function, auto... arguments);

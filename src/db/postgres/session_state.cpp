@@ -3,7 +3,7 @@
 
 #include "base/value_conversions.hpp"
 #include "db/postgres/connection.hpp"
-#include "db/postgres/settings.hpp"
+#include "db/postgres/session_settings.hpp"
 
 #include <fmt/format.h>
 
@@ -155,7 +155,7 @@ Result PgSessionState::run_user(std::span<const Call> calls) {
     return std::move(results.back());
 }
 
-void PgSessionState::lend_native() {
+void PgSessionState::expose_native() {
     if (mode_ == Mode::suspended) static_cast<void>(run_user({}));
     native_ = active();
 }

@@ -26,7 +26,7 @@ public:
     [[nodiscard]] bool distrusts_prepared() const noexcept { return native_ || changed_prepared_; }
 
     [[nodiscard]] Result run_user(std::span<const Call> calls);
-    void lend_native();
+    void expose_native();
     // Runs rowq's own statements while active().
     [[nodiscard]] Results run_internal(std::span<const Call> calls, Frame frame);
 

@@ -11,7 +11,7 @@ namespace rowq::detail::db {
 namespace {
 
 // Waits until a result is available. Returns an error message, or an empty string on success.
-std::string wait_for_part(PGconn* connection, Deadline deadline) {
+std::string wait_for_result(PGconn* connection, Deadline deadline) {
     const int unsent = PQflush(connection);
     while (PQisBusy(connection) != 0) {
         const auto events = static_cast<short>(unsent > 0 ? POLLIN | POLLOUT : POLLIN);
@@ -25,23 +25,23 @@ std::string wait_for_part(PGconn* connection, Deadline deadline) {
 
 } // namespace
 
-PgSimpleAnswer ask_simply(PGconn* connection, const std::string& text, Deadline deadline) {
-    using Answer = PgSimpleAnswer::Kind;
+SimpleQueryResult run_simple_query(PGconn* connection, const std::string& text, Deadline deadline) {
+    using Status = SimpleQueryResult::Kind;
     if (PQsendQuery(connection, text.c_str()) == 0)
-        return {Answer::none, {}, PQerrorMessage(connection)};
-    PgSimpleAnswer whole{Answer::complete, {}, {}};
+        return {Status::none, {}, PQerrorMessage(connection)};
+    SimpleQueryResult whole{Status::complete, {}, {}};
     for (;;) {
-        if (auto failure = wait_for_part(connection, deadline); !failure.empty())
-            return {Answer::none, {}, std::move(failure)};
-        const PgAnswer part(PQgetResult(connection));
+        if (auto failure = wait_for_result(connection, deadline); !failure.empty())
+            return {Status::none, {}, std::move(failure)};
+        const PgResult part(PQgetResult(connection));
         if (!part) return whole;
         const auto status = PQresultStatus(part.get());
         if (status == PGRES_TUPLES_OK && PQntuples(part.get()) > 0)
             whole.value = PQgetvalue(part.get(), PQntuples(part.get()) - 1, 0);
         if (status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK) continue;
-        whole.kind = ends_session(*part) ? Answer::none : Answer::refused;
+        whole.kind = ends_session(*part) ? Status::none : Status::statement_error;
         whole.failure = server_text_of(*part);
-        if (whole.kind == Answer::none) return whole;
+        if (whole.kind == Status::none) return whole;
     }
 }
 

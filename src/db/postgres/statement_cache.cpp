@@ -1,8 +1,8 @@
 // Prepares, describes and deallocates the statements of one PostgreSQL connection.
 #include "db/postgres/statement_cache.hpp"
 
-#include "db/postgres/types.hpp"
-#include "db/postgres/values.hpp"
+#include "db/postgres/result_decoding.hpp"
+#include "db/postgres/type_oids.hpp"
 
 #include <fmt/format.h>
 
@@ -53,7 +53,7 @@ void PgStatementCache::send_prepares(PgPipeline& pipeline) {
     }
 }
 
-void PgStatementCache::store(std::span<const PgAnswer> results) {
+void PgStatementCache::store(std::span<const PgResult> results) {
     deallocate_all_ = false;
     for (std::size_t i = 0; i < missing_.size(); ++i) {
         const PGresult& description = *results[2 * i + 1];

@@ -25,7 +25,7 @@ public:
     // messages that send_prepares() added.
     void send_deallocations(PgPipeline& pipeline);
     void send_prepares(PgPipeline& pipeline);
-    void store(std::span<const PgAnswer> results);
+    void store(std::span<const PgResult> results);
 
     [[nodiscard]] const PgStatement* find(const Query& query) { return cache_.find(query); }
 

@@ -13,7 +13,7 @@ namespace rowq::detail::db {
 namespace {
 
 // libpq quotes the URL in parse errors. If it has a password, cuts the message at the first quote.
-std::string complaint(std::string text, bool has_password) {
+std::string parse_error_text(std::string text, bool has_password) {
     while (!text.empty() && text.back() == '\n') text.pop_back();
     if (!has_password) return text;
     const auto first = text.find('"');
@@ -27,7 +27,8 @@ PgOptions parse(const std::string& url, const ServerUrl& checked) {
     const UniqueHandle<char, PQfreemem> owned(message);
     if (!parsed) {
         const bool has_password = checked.name() != url || url.find('@') != std::string::npos;
-        checked.refuse(message == nullptr ? "out of memory" : complaint(message, has_password));
+        checked.reject(
+            message == nullptr ? "out of memory" : parse_error_text(message, has_password));
     }
     PgOptions options;
     for (const auto* option = parsed.get(); option->keyword != nullptr; ++option)

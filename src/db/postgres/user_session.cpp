@@ -1,11 +1,10 @@
 // Runs rowq's statements on the application's PGconn. Each execute() takes two round trips,
 // regardless of the number of rows.
-#include "db/postgres/user_session.hpp"
-
 #include "db/deadline.hpp"
+#include "db/drivers.hpp"
 #include "db/postgres/error.hpp"
 #include "db/postgres/pipeline.hpp"
-#include "db/postgres/values.hpp"
+#include "db/postgres/result_decoding.hpp"
 
 #include <rowq/error.hpp>
 
@@ -46,23 +45,23 @@ private:
 };
 
 // Sends a Sync and reads all results. `commits` means that the last statement is a COMMIT.
-void round_trip(PgPipeline& pipeline, bool commits, const OnAnswer& on_answer) {
+void round_trip(PgPipeline& pipeline, bool commits, const OnResult& on_result) {
     pipeline.sync();
     std::exception_ptr unreadable; // rethrown after all results have been read
-    const auto read = [&](std::size_t step, PgAnswer answer) {
+    const auto read = [&](std::size_t step, PgResult response) {
         try {
-            if (!unreadable) on_answer(step, std::move(answer));
+            if (!unreadable) on_result(step, std::move(response));
         } catch (...) {
             unreadable = std::current_exception();
         }
     };
-    const auto collected = pipeline.receive({std::chrono::steady_clock::now() + max_timeout}, read);
-    if (collected.arrival != Arrival::complete || pipeline.send_failed()) {
-        auto details = collected.details();
+    const auto outcome = pipeline.receive({std::chrono::steady_clock::now() + max_timeout}, read);
+    if (outcome.status != PipelineStatus::complete || pipeline.send_failed()) {
+        auto details = outcome.details();
         details.outcome_unknown = commits && details.sqlstate.empty();
         throw user_connection_lost(std::move(details));
     }
-    if (collected.failure) throw refused(*collected.failure);
+    if (outcome.failure) throw statement_error(*outcome.failure);
     if (unreadable) std::rethrow_exception(unreadable);
 }
 
@@ -90,7 +89,8 @@ private:
 
     PGconn* connection_;
     const PostgresDialect* dialect_;
-    std::vector<std::string> set_back_; // statements that restore the application's settings
+    std::vector<std::string>
+        restore_settings_; // statements that restore the application's settings
 };
 
 // Applies needed_settings with SET LOCAL, and records how to restore the previous values.
@@ -101,7 +101,7 @@ void PostgresUserSession::set_up(PgPipeline& pipeline) {
         pipeline.execute(fmt::format("SET LOCAL {} = '{}'", name, needed).c_str());
         std::string quoted;
         for (const char* c = now; *c != '\0'; ++c) quoted.append(*c == '\'' ? 2 : 1, *c);
-        set_back_.push_back(fmt::format("SET LOCAL {} = '{}'", name, quoted));
+        restore_settings_.push_back(fmt::format("SET LOCAL {} = '{}'", name, quoted));
     }
 }
 
@@ -122,9 +122,9 @@ Results PostgresUserSession::execute(
         pipeline.prepare("", known.back().text);
         pipeline.describe("");
     }
-    round_trip(pipeline, false, [&](std::size_t step, const PgAnswer& answer) {
+    round_trip(pipeline, false, [&](std::size_t step, const PgResult& response) {
         if (step < first || (step - first) % 2 == 0) return;
-        known[(step - first) / 2].statement.parameters = parameter_types(*answer);
+        known[(step - first) / 2].statement.parameters = parameter_types(*response);
     });
 
     // Encode all parameters first, so that an invalid one cannot leave the pipeline half sent.
@@ -150,26 +150,30 @@ Results PostgresUserSession::execute(
         sent += calls[i].parameters.size();
     }
     if (!after.empty()) {
-        for (const auto& text : std::exchange(set_back_, {})) pipeline.execute(text.c_str());
+        for (const auto& text : std::exchange(restore_settings_, {}))
+            pipeline.execute(text.c_str());
         pipeline.execute(std::string(after).c_str());
     }
     std::size_t next = 0;
-    round_trip(pipeline, after == "COMMIT", [&](std::size_t step, const PgAnswer& answer) {
-        if (next < steps.size() && step == steps[next]) read_result(answer.get(), results[next++]);
+    round_trip(pipeline, after == "COMMIT", [&](std::size_t step, const PgResult& response) {
+        if (next < steps.size() && step == steps[next])
+            read_result(response.get(), results[next++]);
     });
     return results;
 }
 
 void PostgresUserSession::command(std::string_view text) {
-    set_back_.clear(); // the rollback restores the settings too
-    const PgAnswer answer(PQexec(connection_, std::string(text).c_str()));
-    if (!answer || PQresultStatus(answer.get()) != PGRES_COMMAND_OK)
+    restore_settings_.clear(); // the rollback restores the settings too
+    const PgResult response(PQexec(connection_, std::string(text).c_str()));
+    if (!response || PQresultStatus(response.get()) != PGRES_COMMAND_OK)
         throw Error(ErrorCode::database, "rollback failed on the supplied connection");
 }
 
 } // namespace
 
-std::unique_ptr<UserSession> borrow_postgres(PGconn* connection, const PostgresDialect* dialect) {
+std::unique_ptr<UserSession> wrap_postgres_connection(
+    void* handle, const PostgresDialect* dialect) {
+    auto* const connection = static_cast<PGconn*>(handle);
     if (PQstatus(connection) != CONNECTION_OK) reject_user_connection("it is not connected");
     if (PQpipelineStatus(connection) != PQ_PIPELINE_OFF)
         reject_user_connection("it is in pipeline mode");

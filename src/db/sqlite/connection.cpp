@@ -3,7 +3,7 @@
 
 #include "db/sqlite/error.hpp"
 #include "db/sqlite/fork.hpp"
-#include "db/sqlite/functions.hpp"
+#include "db/sqlite/sql_functions.hpp"
 #include "db/sqlite/values.hpp"
 
 #include <fmt/format.h>
@@ -51,12 +51,12 @@ int open_flags(SqliteMode mode, bool writer) noexcept {
 
 } // namespace
 
-SqliteConnection::SqliteConnection(const SqliteUrl& address, Use use, SqliteLimits limits)
-    : shown_(address.shown()), limits_(limits), in_memory_(address.in_memory()), use_(use) {
+SqliteConnection::SqliteConnection(const SqliteUrl& url, Use use, SqliteLimits limits)
+    : name_(url.display_name()), limits_(limits), in_memory_(url.in_memory()), use_(use) {
     if (sqlite3_threadsafe() == 0)
-        throw cannot_open(shown_, "the SQLite library was built without thread safety");
-    const char* const path = in_memory_ ? ":memory:" : address.path.c_str();
-    const int flags = open_flags(address.mode, use == Use::writer) | SQLITE_OPEN_NOMUTEX;
+        throw cannot_open(name_, "the SQLite library was built without thread safety");
+    const char* const path = in_memory_ ? ":memory:" : url.path.c_str();
+    const int flags = open_flags(url.mode, use == Use::writer) | SQLITE_OPEN_NOMUTEX;
     sqlite3* raw = nullptr;
     const int code = sqlite3_open_v2(path, &raw, flags, nullptr);
     db_.reset(raw);
@@ -66,16 +66,16 @@ SqliteConnection::SqliteConnection(const SqliteUrl& address, Use use, SqliteLimi
     // Make an unknown double-quoted column an error instead of a string literal.
     sqlite3_db_config(raw, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);
     check_opened(add_sqlite_functions(raw));
-    wait_.attach(raw);
+    timeouts_.attach(raw);
     if (use == Use::reader || in_memory_) {
         // SQLite opens files lazily, so check now that this is a readable database.
-        start_clock();
+        start_timeouts();
         check_opened(pragma(use == Use::reader ? "PRAGMA query_only = 1" : "PRAGMA user_version"));
         check_opened(pragma("PRAGMA schema_version"));
     } else {
         if (sqlite3_db_readonly(raw, "main") != 0)
             throw cannot_open(
-                shown_,
+                name_,
                 "this user may read but not write it; grant write permission or add mode=ro to "
                 "the URL");
         set_write_ahead_log();
@@ -84,8 +84,8 @@ SqliteConnection::SqliteConnection(const SqliteUrl& address, Use use, SqliteLimi
     std::string level;
     check_opened(pragma("PRAGMA synchronous", &level));
     synchronous_ = default_synchronous_ = std::stoi(level);
-    if (address.synchronous) set_synchronous(*address.synchronous);
-    enforce_foreign_keys(address.foreign_keys);
+    if (url.synchronous) set_synchronous(*url.synchronous);
+    enforce_foreign_keys(url.foreign_keys);
     install_hooks();
 }
 
@@ -94,7 +94,7 @@ void SqliteConnection::install_hooks() {
         db_.get(),
         [](void* self, int action, const char*, const char*, const char* database, const char*) {
             auto& connection = *static_cast<SqliteConnection*>(self);
-            if (!connection.lent_) return SQLITE_OK;
+            if (!connection.handler_access_) return SQLITE_OK;
             connection.session_state_.observe(action, database);
             return action == SQLITE_TRANSACTION ? SQLITE_DENY : SQLITE_OK;
         },
@@ -107,35 +107,35 @@ void SqliteConnection::install_hooks() {
 }
 
 void SqliteConnection::check_opened(int code) const {
-    if (code != SQLITE_OK) throw sqlite_open_error(db_.get(), code, shown_, limits_.lock);
+    if (code != SQLITE_OK) throw sqlite_open_error(db_.get(), code, name_, limits_.lock);
 }
 
 void SqliteConnection::check_usable() const {
-    if (!usable()) throw Error(ErrorCode::closed, fmt::format("{} is closed", shown_));
+    if (!usable()) throw Error(ErrorCode::closed, fmt::format("{} is closed", name_));
 }
 
 // Enables WAL mode. Needs its own retry loop, because SQLite does not always call the busy handler
 // while another connection is enabling or recovering the log.
 void SqliteConnection::set_write_ahead_log() {
-    wait_.set(clock::now() + limits_.lock);
+    timeouts_.set(clock::now() + limits_.lock);
     for (int tries = 0;; ++tries) {
         std::string mode;
         const int code = pragma("PRAGMA journal_mode = WAL", &mode);
         if (code == SQLITE_OK && mode == "wal") return;
-        if (is_sqlite_busy(code) && wait_.pause(tries)) continue;
+        if (is_sqlite_busy(code) && timeouts_.pause(tries)) continue;
         check_opened(code);
         throw cannot_open(
-            shown_, fmt::format("SQLite cannot switch it from journal_mode={} to WAL", mode));
+            name_, fmt::format("SQLite cannot switch it from journal_mode={} to WAL", mode));
     }
 }
 
-int SqliteConnection::pragma(const char* text, std::string* answer) {
+int SqliteConnection::pragma(const char* text, std::string* value) {
     const auto keep = [](void* to, int columns, char** values, char**) {
         if (to != nullptr && columns > 0 && values[0] != nullptr)
             *static_cast<std::string*>(to) = values[0];
         return 0;
     };
-    return sqlite3_exec(db_.get(), text, keep, answer, nullptr);
+    return sqlite3_exec(db_.get(), text, keep, value, nullptr);
 }
 
 void SqliteConnection::set_synchronous(int level) {
@@ -159,62 +159,61 @@ void SqliteConnection::check_deferred_foreign_keys() const {
     if (violated == 0) return;
     throw Error(
         ErrorCode::database,
-        fmt::format("a transaction on {} violates a deferred foreign key", shown_),
+        fmt::format("a transaction on {} violates a deferred foreign key", name_),
         {.sqlstate = std::to_string(SQLITE_CONSTRAINT_FOREIGNKEY),
          .server_text = "FOREIGN KEY constraint failed"});
 }
 
-void SqliteConnection::start_clock() noexcept {
+void SqliteConnection::start_timeouts() noexcept {
     const clock::time_point now = clock::now();
-    wait_.set(now + limits_.lock, now + limits_.statement);
+    timeouts_.set(now + limits_.lock, now + limits_.statement);
 }
 
 Results SqliteConnection::run(std::span<const Call> calls, Frame frame) {
     check_usable();
-    if (lent_) session_state_.suspend(calls);
-    const bool own = calls.size() > 1 && !frame.begin && !frame.commit && !in_transaction();
-    start_clock();
+    if (handler_access_) session_state_.suspend(calls);
+    const bool implicit = calls.size() > 1 && !frame.begin && !frame.commit && !in_transaction();
+    start_timeouts();
     try {
-        if (frame.begin || own)
-            execute_verb(
-                use_ == Use::writer && !only_reading_ ? control().begin_write
-                                                      : control().begin_read);
+        if (frame.begin || implicit)
+            execute_control(
+                use_ == Use::writer && !read_only_ ? control().begin_write : control().begin_read);
         Results results;
         for (const Call& call : calls) results.push_back(execute(call));
         check_moves(calls, results);
-        if (frame.commit || own) {
-            wait_.set(clock::now() + limits_.lock);
-            execute_verb(control().commit);
+        if (frame.commit || implicit) {
+            timeouts_.set(clock::now() + limits_.lock);
+            execute_control(control().commit);
         }
         return results;
     } catch (...) {
-        if (frame.commit || own) rollback();
+        if (frame.commit || implicit) rollback();
         throw;
     }
 }
 
 Result SqliteConnection::run_user(std::span<const Call> calls) {
     session_state_.resume();
-    start_clock();
+    start_timeouts();
     return execute(calls.back());
 }
 
-void SqliteConnection::lend(bool on) {
-    lent_ = on;
+void SqliteConnection::set_handler_access(bool on) {
+    handler_access_ = on;
     if (on || !usable()) return;
-    wait_.attach(db_.get()); // setting busy_timeout replaces the busy handler
+    timeouts_.attach(db_.get()); // setting busy_timeout replaces the busy handler
     session_state_.reset();
 }
 
 Results SqliteConnection::read(std::span<const Call> calls) {
-    if (usable()) check_in_place(); // never deliver jobs from a deleted or replaced file
-    only_reading_ = true;
+    if (usable()) check_not_replaced(); // never deliver jobs from a deleted or replaced file
+    read_only_ = true;
     try {
         Results results = run(calls);
-        only_reading_ = false;
+        read_only_ = false;
         return results;
     } catch (...) {
-        only_reading_ = false;
+        read_only_ = false;
         throw;
     }
 }
@@ -234,7 +233,7 @@ void SqliteConnection::close() noexcept {
     db_.reset();
 }
 
-void SqliteConnection::check_in_place() const {
+void SqliteConnection::check_not_replaced() const {
     int moved = 0;
     if (!in_memory_ &&
         sqlite3_file_control(db_.get(), "main", SQLITE_FCNTL_HAS_MOVED, &moved) == SQLITE_OK &&
@@ -244,23 +243,23 @@ void SqliteConnection::check_in_place() const {
             fmt::format(
                 "{} was removed or replaced while in use; further writes would be lost and are "
                 "rejected; restart this process",
-                shown_));
+                name_));
 }
 
 bool SqliteConnection::try_begin(clock::time_point until) {
     check_usable();
-    check_in_place();
+    check_not_replaced();
     session_state_.reset();
-    wait_.set(until);
-    const int code = step_verb(control().begin_write);
+    timeouts_.set(until);
+    const int code = step_control(control().begin_write);
     if (is_sqlite_busy(code)) return false;
     if (code != SQLITE_DONE) fail(code);
     return true;
 }
 
 bool SqliteConnection::try_commit(clock::time_point until) {
-    wait_.set(until);
-    const int code = step_verb(control().commit);
+    timeouts_.set(until);
+    const int code = step_control(control().commit);
     if (code == SQLITE_DONE) return true;
     if ((code & 0xff) == SQLITE_BUSY && in_transaction()) return false;
     Error error = last_error(code); // before rollback() clears it
@@ -268,30 +267,30 @@ bool SqliteConnection::try_commit(clock::time_point until) {
     throw Error(std::move(error));
 }
 
-void SqliteConnection::savepoint() { execute_unhurried(control().savepoint); }
+void SqliteConnection::savepoint() { execute_without_timeout(control().savepoint); }
 
-void SqliteConnection::release_savepoint() { execute_unhurried(control().release); }
+void SqliteConnection::release_savepoint() { execute_without_timeout(control().release); }
 
 void SqliteConnection::rollback_to_savepoint() {
-    execute_unhurried(control().rollback_to);
-    execute_unhurried(control().release);
+    execute_without_timeout(control().rollback_to);
+    execute_without_timeout(control().release);
 }
 
 NativeSession SqliteConnection::native() {
     session_state_.resume();
-    wait_.set();
+    timeouts_.set();
     return {library(), db_.get()};
 }
 
 // Runs a savepoint command without a deadline. It never blocks, and must not be interrupted because
 // earlier statements used up the timeout.
-void SqliteConnection::execute_unhurried(const Query& verb) {
-    wait_.set();
-    execute_verb(verb);
+void SqliteConnection::execute_without_timeout(const Query& query) {
+    timeouts_.set();
+    execute_control(query);
 }
 
-Error SqliteConnection::locked(std::chrono::milliseconds waited) const {
-    return sqlite_error(nullptr, SQLITE_BUSY, shown_, waited);
+Error SqliteConnection::lock_timeout_error(std::chrono::milliseconds waited) const {
+    return sqlite_error(nullptr, SQLITE_BUSY, name_, waited);
 }
 
 std::string SqliteConnection::file() const {
@@ -308,7 +307,7 @@ SqliteConnection::StatementPtr SqliteConnection::compile(const Query& query) {
     const int size = static_cast<int>(query.text().size()) + 1;
     int code = sqlite3_prepare_v3(db_.get(), text, size, SQLITE_PREPARE_PERSISTENT, &raw, &tail);
     StatementPtr statement{raw};
-    if (code != SQLITE_OK) throw sqlite_prepare_error(db_.get(), code, shown_, limits_.lock);
+    if (code != SQLITE_OK) throw sqlite_prepare_error(db_.get(), code, name_, limits_.lock);
     sqlite3_stmt* more = nullptr;
     code = sqlite3_prepare_v3(db_.get(), tail, -1, 0, &more, nullptr);
     const StatementPtr rest{more};
@@ -327,14 +326,14 @@ sqlite3_stmt* SqliteConnection::statement(const Query& query) {
 
 void SqliteConnection::prepare(const Query& query) {
     check_usable();
-    start_clock();
+    start_timeouts();
     static_cast<void>(statement(query));
 }
 
 Result SqliteConnection::execute(const Call& call) {
     if (call.query == nullptr) throw Error(ErrorCode::database, "a call has no statement");
     sqlite3_stmt* const prepared = statement(*call.query);
-    if (only_reading_ && sqlite3_stmt_readonly(prepared) == 0)
+    if (read_only_ && sqlite3_stmt_readonly(prepared) == 0)
         throw Error(ErrorCode::database, "cannot run a statement that writes in a read-only call");
     Result result;
     const std::int64_t before = sqlite3_total_changes64(db_.get());
@@ -382,21 +381,21 @@ void SqliteConnection::bind(sqlite3_stmt* prepared, const Call& call) {
     }
 }
 
-int SqliteConnection::step_verb(const Query& verb) {
-    sqlite3_stmt* const prepared = statement(verb);
+int SqliteConnection::step_control(const Query& query) {
+    sqlite3_stmt* const prepared = statement(query);
     const int code = sqlite3_step(prepared);
     sqlite3_reset(prepared);
     return code;
 }
 
-void SqliteConnection::execute_verb(const Query& verb) {
-    const int code = step_verb(verb);
+void SqliteConnection::execute_control(const Query& query) {
+    const int code = step_control(query);
     if (code != SQLITE_DONE) fail(code);
 }
 
 Error SqliteConnection::last_error(int code) const {
-    const bool ran_out = (code & 0xff) == SQLITE_INTERRUPT;
-    return sqlite_error(db_.get(), code, shown_, ran_out ? limits_.statement : limits_.lock);
+    const bool timed_out = (code & 0xff) == SQLITE_INTERRUPT;
+    return sqlite_error(db_.get(), code, name_, timed_out ? limits_.statement : limits_.lock);
 }
 
 // Throws the error of a failed step. The cause may be a failed recompilation after a schema change,

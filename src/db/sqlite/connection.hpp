@@ -6,8 +6,8 @@
 #include "db/kind.hpp"
 #include "db/prepared_statements.hpp"
 #include "db/sqlite/session_state.hpp"
+#include "db/sqlite/timeouts.hpp"
 #include "db/sqlite/url.hpp"
-#include "db/sqlite/wait.hpp"
 
 #include <rowq/error.hpp>
 
@@ -32,12 +32,12 @@ struct SqliteLimits {
 
 class SqliteConnection final : public Connection {
 public:
-    using clock = SqliteWait::clock;
+    using clock = SqliteTimeouts::clock;
     enum class Use { reader, writer };
 
     // A writer creates the file if the URL's mode allows it and enables WAL mode, waiting for other
     // connections that are doing the same. A reader cannot write. Throws `connect`.
-    SqliteConnection(const SqliteUrl& address, Use use, SqliteLimits limits);
+    SqliteConnection(const SqliteUrl& url, Use use, SqliteLimits limits);
 
     // Like Connection::run(), except that a failed call does not abort an open transaction. The
     // caller decides whether to keep the earlier writes, unless SQLite has rolled them back itself
@@ -57,9 +57,10 @@ public:
     }
     [[nodiscard]] NativeSession native() override;
 
-    // lend(true) hands the connection to a handler and forbids it to end the transaction.
-    // lend(false) discards the session state that the handler has changed.
-    void lend(bool on);
+    // set_handler_access(true) hands the connection to a handler and forbids it to end the
+    // transaction. set_handler_access(false) discards the session state that the handler has
+    // changed.
+    void set_handler_access(bool on);
     void prepare(const Query& query) override;
     [[nodiscard]] bool in_transaction() const noexcept override;
     [[nodiscard]] bool usable() const noexcept override { return db_ != nullptr; }
@@ -79,7 +80,7 @@ public:
     void check_deferred_foreign_keys() const;
 
     // Builds the error for a lock wait that timed out after `waited`.
-    [[nodiscard]] Error locked(std::chrono::milliseconds waited) const;
+    [[nodiscard]] Error lock_timeout_error(std::chrono::milliseconds waited) const;
 
     // The number of write transactions committed, counted by the commit hook. Thread safe.
     [[nodiscard]] std::int64_t commits() const noexcept { return commits_.load(); }
@@ -96,34 +97,34 @@ private:
     friend class SqliteSessionState;
     using StatementPtr = UniqueHandle<sqlite3_stmt, sqlite3_finalize>;
 
-    void check_in_place() const;
+    void check_not_replaced() const;
     void check_usable() const;
     void check_opened(int code) const;
     void install_hooks();
     void set_write_ahead_log();
-    int pragma(const char* text, std::string* answer = nullptr);
-    void start_clock() noexcept;
+    int pragma(const char* text, std::string* value = nullptr);
+    void start_timeouts() noexcept;
     [[nodiscard]] StatementPtr compile(const Query& query);
     [[nodiscard]] sqlite3_stmt* statement(const Query& query);
     Result execute(const Call& call);
     void bind(sqlite3_stmt* statement, const Call& call);
     void collect(sqlite3_stmt* statement, Result& result);
-    int step_verb(const Query& verb);
-    void execute_verb(const Query& verb);
-    void execute_unhurried(const Query& verb);
+    int step_control(const Query& query);
+    void execute_control(const Query& query);
+    void execute_without_timeout(const Query& query);
     [[nodiscard]] Error last_error(int code) const;
     [[noreturn]] void fail(int code) const { throw last_error(code); }
     [[noreturn]] void fail_step(int code, const Query& query);
 
-    SqliteWait wait_; // must outlive db_, whose callbacks use it
+    SqliteTimeouts timeouts_; // must outlive db_, whose callbacks use it
     UniqueHandle<sqlite3, sqlite3_close_v2> db_;
     PreparedStatements<StatementPtr> prepared_;
     SqliteSessionState session_state_{*this};
-    std::string shown_;
+    std::string name_;
     SqliteLimits limits_;
     bool in_memory_ = false;
-    bool only_reading_ = false;
-    bool lent_ = false;
+    bool read_only_ = false;
+    bool handler_access_ = false;
     std::optional<bool> foreign_keys_;
     Use use_;
     int synchronous_ = 0;

@@ -1,9 +1,7 @@
 // The Database implementation for SQLite.
 #include "db/sqlite/database.hpp"
 
-#include "db/drivers.hpp"
-#include "db/sqlite/changes.hpp"
-#include "db/sqlite/user_session.hpp"
+#include "db/sqlite/commit_watcher.hpp"
 
 #include <rowq/error.hpp>
 
@@ -19,23 +17,23 @@ std::unique_ptr<Database> open_sqlite(std::string_view url, const Options& optio
     return std::make_unique<SqliteDatabase>(parse_sqlite_url(url), options);
 }
 
-SqliteDatabase::SqliteDatabase(SqliteUrl address, const Options& options)
-    : address_(std::move(address)),
+SqliteDatabase::SqliteDatabase(SqliteUrl url, const Options& options)
+    : url_(std::move(url)),
       options_(options),
-      limits_(sqlite_limits(address_, options)),
+      limits_(sqlite_limits(url_, options)),
       readers_(
           [this] { return open_reader(); }, options.pool_size, options.acquire_timeout, Backoff{}) {
 }
 
 template <class Read>
 Results SqliteDatabase::with_reader(const Read& work) {
-    if (address_.in_memory()) return writer().read(this, work, limits_);
+    if (url_.in_memory()) return writer().read(this, work, limits_);
     return work(static_cast<SqliteConnection&>(*readers_.acquire()));
 }
 
 Server SqliteDatabase::server() {
     check_open();
-    if (address_.mode == SqliteMode::read_only)
+    if (url_.mode == SqliteMode::read_only)
         static_cast<void>(readers_.acquire());
     else
         static_cast<void>(file());
@@ -49,11 +47,11 @@ Results SqliteDatabase::read(std::span<const Call> calls, Limits) {
     return with_reader([calls](SqliteConnection& session) { return session.read(calls); });
 }
 
-Results SqliteDatabase::transact(const Work& work, Limits asked) {
+Results SqliteDatabase::transact(const Work& work, Limits requested) {
     check_open();
     check_writable();
     SqliteLimits shortened = limits();
-    shortened.lock = std::min(shortened.lock, asked.answer);
+    shortened.lock = std::min(shortened.lock, requested.answer);
     return writer().write(
         this,
         [&work](SqliteConnection& session) {
@@ -65,18 +63,14 @@ Results SqliteDatabase::transact(const Work& work, Limits asked) {
 
 std::unique_ptr<Changes> SqliteDatabase::changes() {
     check_open();
-    if (address_.in_memory()) return std::make_unique<Changes>();
-    return std::make_unique<SqliteChanges>(*this, file().path() + "-wal");
-}
-
-std::unique_ptr<UserSession> SqliteDatabase::borrow(void* handle) {
-    return borrow_sqlite(static_cast<sqlite3*>(handle));
+    if (url_.in_memory()) return std::make_unique<Changes>();
+    return std::make_unique<SqliteCommitWatcher>(*this, file().path() + "-wal");
 }
 
 std::unique_ptr<PooledTransaction> SqliteDatabase::lend(Limits) {
     check_open();
     check_writable();
-    return writer().lend(this, limits(), ends_);
+    return writer().lend(this, limits(), shutdown_deadline_);
 }
 
 void SqliteDatabase::prepare(std::span<const Query> queries) {
@@ -89,7 +83,7 @@ void SqliteDatabase::prepare(std::span<const Query> queries) {
 
 SqliteLimits SqliteDatabase::limits() const {
     using std::chrono::milliseconds;
-    const auto left = ends_.load() - std::chrono::steady_clock::now();
+    const auto left = shutdown_deadline_.load() - std::chrono::steady_clock::now();
     SqliteLimits shortened = limits_;
     if (left < shortened.lock)
         shortened.lock = std::max(milliseconds(0), std::chrono::floor<milliseconds>(left));
@@ -111,23 +105,24 @@ std::optional<FileLock> SqliteDatabase::try_lock(std::uint64_t number) {
 
 SqliteFile& SqliteDatabase::file() {
     const std::lock_guard lock(mutex_);
-    if (file_ == nullptr) file_ = SqliteFile::open(address_, options_);
+    if (file_ == nullptr) file_ = SqliteFile::open(url_, options_);
     return *file_;
 }
 
 // Opens a reader with the writer's path, so that both use the same write-ahead log.
 std::unique_ptr<SqliteConnection> SqliteDatabase::open_reader() {
-    SqliteUrl address = address_;
-    if (address_.mode != SqliteMode::read_only)
-        address.path = file().path();
-    else if (const std::shared_ptr<SqliteFile> open_one = SqliteFile::find(address_.path))
-        address.path = open_one->path();
-    return std::make_unique<SqliteConnection>(address, SqliteConnection::Use::reader, limits_);
+    SqliteUrl url = url_;
+    if (url_.mode != SqliteMode::read_only)
+        url.path = file().path();
+    else if (const std::shared_ptr<SqliteFile> existing = SqliteFile::find(url_.path))
+        url.path = existing->path();
+    return std::make_unique<SqliteConnection>(url, SqliteConnection::Use::reader, limits_);
 }
 
 void SqliteDatabase::check_open() const {
     if (closed_)
-        throw Error(ErrorCode::closed, fmt::format("the database {} was closed", address_.shown()));
+        throw Error(
+            ErrorCode::closed, fmt::format("the database {} was closed", url_.display_name()));
 }
 
 void SqliteDatabase::check_may_wait() const {
@@ -136,11 +131,12 @@ void SqliteDatabase::check_may_wait() const {
 
 bool SqliteDatabase::held_write_lock_within(std::chrono::milliseconds period) {
     const std::lock_guard lock(mutex_);
-    return file_ != nullptr && file_->writer().lent_until() > SqliteWriter::clock::now() - period;
+    return file_ != nullptr &&
+           file_->writer().checked_out_until() > SqliteWriter::clock::now() - period;
 }
 
 void SqliteDatabase::shrink_cache() {
-    if (address_.mode == SqliteMode::read_only) return;
+    if (url_.mode == SqliteMode::read_only) return;
     const Query two_mebibytes("PRAGMA cache_size = -2048");
     const Call call{&two_mebibytes, {}};
     const auto work = [&](SqliteConnection& session) { return session.run({&call, 1}); };
@@ -148,11 +144,11 @@ void SqliteDatabase::shrink_cache() {
 }
 
 void SqliteDatabase::check_writable() const {
-    if (address_.mode == SqliteMode::read_only)
+    if (url_.mode == SqliteMode::read_only)
         throw Error(
             ErrorCode::database,
             fmt::format(
-                "{} is read-only because its connection URL has mode=ro", address_.shown()));
+                "{} is read-only because its connection URL has mode=ro", url_.display_name()));
 }
 
 } // namespace rowq::detail::db

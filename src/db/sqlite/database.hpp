@@ -1,8 +1,8 @@
 // The Database implementation for SQLite.
 #pragma once
 
-#include "db/database.hpp"
-#include "db/sqlite/file.hpp"
+#include "db/drivers.hpp"
+#include "db/sqlite/shared_file.hpp"
 #include "db/sqlite/url.hpp"
 
 #include <atomic>
@@ -24,11 +24,11 @@ namespace rowq::detail::db {
 // tables and fails with "table is locked" instead of waiting.
 class SqliteDatabase final : public Database, private FileLocks {
 public:
-    SqliteDatabase(SqliteUrl address, const Options& options);
+    SqliteDatabase(SqliteUrl url, const Options& options);
     ~SqliteDatabase() override { close(); }
 
     [[nodiscard]] Kind kind() const noexcept override { return Kind::sqlite; }
-    [[nodiscard]] std::string name() const override { return address_.text; }
+    [[nodiscard]] std::string name() const override { return url_.text; }
     [[nodiscard]] Server server() override;
     Results read(std::span<const Call> calls, Limits limits) override;
     Results transact(const Work& work, Limits limits) override;
@@ -39,10 +39,14 @@ public:
     [[nodiscard]] bool held_write_lock_within(std::chrono::milliseconds period) override;
     void prepare(std::span<const Query> queries) override;
     [[nodiscard]] std::unique_ptr<Changes> changes() override;
-    [[nodiscard]] std::unique_ptr<UserSession> borrow(void* handle) override;
+    [[nodiscard]] std::unique_ptr<UserSession> borrow(void* handle) override {
+        return wrap_sqlite_connection(handle);
+    }
     [[nodiscard]] FileLocks* file_locks() noexcept override { return this; }
     void reserve(std::size_t connections) override { readers_.reserve(connections); }
-    void end_waits_at(std::chrono::steady_clock::time_point at) noexcept override { ends_ = at; }
+    void end_waits_at(std::chrono::steady_clock::time_point at) noexcept override {
+        shutdown_deadline_ = at;
+    }
     void close() noexcept override;
 
     // The writer shared by all users of this file in the process.
@@ -59,12 +63,12 @@ private:
     [[nodiscard]] SqliteLimits limits() const;
     void check_open() const;
 
-    const SqliteUrl address_;
+    const SqliteUrl url_;
     const Options options_;
     const SqliteLimits limits_;
     std::atomic<bool> closed_{false};
     // The deadline for lock waits, set by end_waits_at().
-    std::atomic<std::chrono::steady_clock::time_point> ends_{
+    std::atomic<std::chrono::steady_clock::time_point> shutdown_deadline_{
         std::chrono::steady_clock::time_point::max()};
     std::mutex mutex_;
     std::shared_ptr<SqliteFile> file_; // set once, under mutex_

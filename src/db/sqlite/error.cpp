@@ -18,7 +18,7 @@ namespace rowq::detail::db {
 namespace {
 
 // No code maps to ErrorCause::conflict, because SQLite serializes writers.
-ErrorCause meaning_of(int code) {
+ErrorCause cause_of(int code) {
     switch (code) {
     case SQLITE_CONSTRAINT_PRIMARYKEY:
     case SQLITE_CONSTRAINT_ROWID:
@@ -39,33 +39,34 @@ Error::Details details_of(sqlite3* db, int code) {
         .sqlstate = std::to_string(code),
         .server_text = db != nullptr ? sqlite3_errmsg(db) : sqlite3_errstr(code),
         .retryable = is_sqlite_busy(code) || (code & 0xff) == SQLITE_FULL, // space may be freed
-        .cause = meaning_of(code)};
+        .cause = cause_of(code)};
 }
 
-std::string locked(std::string_view shown, std::chrono::milliseconds waited) {
-    const std::string holder = sqlite_lock_holder(std::string(shown));
+std::string lock_timeout_text(std::string_view display_name, std::chrono::milliseconds waited) {
+    const std::string holder = sqlite_lock_holder(std::string(display_name));
     return fmt::format(
-        "{} stayed locked for {} ms by {}", shown, waited.count(),
+        "{} stayed locked for {} ms by {}", display_name, waited.count(),
         holder.empty() ? "another process that keeps a write transaction open, for example a "
                          "database browser, a backup or a stopped program"
                        : holder);
 }
 
-std::string text_of(int code, std::string_view shown, std::chrono::milliseconds waited) {
-    if (is_sqlite_busy(code)) return locked(shown, waited);
+std::string text_of(int code, std::string_view display_name, std::chrono::milliseconds waited) {
+    if (is_sqlite_busy(code)) return lock_timeout_text(display_name, waited);
     switch (code & 0xff) {
-    case SQLITE_FULL: return fmt::format("disk full: {} cannot grow", shown);
-    case SQLITE_READONLY: return fmt::format("{} cannot be written", shown);
-    case SQLITE_IOERR: return fmt::format("reading or writing {} failed", shown);
+    case SQLITE_FULL: return fmt::format("disk full: {} cannot grow", display_name);
+    case SQLITE_READONLY: return fmt::format("{} cannot be written", display_name);
+    case SQLITE_IOERR: return fmt::format("reading or writing {} failed", display_name);
     case SQLITE_CANTOPEN:
-        return fmt::format("{} or one of its auxiliary files cannot be opened", shown);
-    case SQLITE_CORRUPT: return fmt::format("{} is damaged", shown);
-    case SQLITE_NOTADB: return fmt::format("{} is not an SQLite database", shown);
-    case SQLITE_NOMEM: return fmt::format("no memory left for {}", shown);
+        return fmt::format("{} or one of its auxiliary files cannot be opened", display_name);
+    case SQLITE_CORRUPT: return fmt::format("{} is damaged", display_name);
+    case SQLITE_NOTADB: return fmt::format("{} is not an SQLite database", display_name);
+    case SQLITE_NOMEM: return fmt::format("no memory left for {}", display_name);
     case SQLITE_INTERRUPT:
         return fmt::format(
-            "a statement on {} ran longer than {} ms and was stopped", shown, waited.count());
-    default: return fmt::format("a statement failed on {}", shown);
+            "a statement on {} ran longer than {} ms and was stopped", display_name,
+            waited.count());
+    default: return fmt::format("a statement failed on {}", display_name);
     }
 }
 
@@ -103,15 +104,15 @@ bool is_sqlite_busy(int code) noexcept {
 }
 
 Error sqlite_error(
-    sqlite3* db, int code, std::string_view shown, std::chrono::milliseconds waited) {
-    return {ErrorCode::database, text_of(code, shown, waited), details_of(db, code)};
+    sqlite3* db, int code, std::string_view display_name, std::chrono::milliseconds waited) {
+    return {ErrorCode::database, text_of(code, display_name, waited), details_of(db, code)};
 }
 
 Error sqlite_prepare_error(
-    sqlite3* db, int code, std::string_view shown, std::chrono::milliseconds waited) {
-    if ((code & 0xff) != SQLITE_ERROR) return sqlite_error(db, code, shown, waited);
+    sqlite3* db, int code, std::string_view display_name, std::chrono::milliseconds waited) {
+    if ((code & 0xff) != SQLITE_ERROR) return sqlite_error(db, code, display_name, waited);
     return {
-        ErrorCode::schema, fmt::format("cannot prepare a statement on {}", shown),
+        ErrorCode::schema, fmt::format("cannot prepare a statement on {}", display_name),
         details_of(db, code)};
 }
 

@@ -76,7 +76,7 @@ SqliteSessionState::Statements SqliteSessionState::generate(std::string query, P
 }
 
 SqliteSessionState::Statements SqliteSessionState::snapshot() {
-    connection_.start_clock();
+    connection_.start_timeouts();
     auto statements = generate("SELECT 'PRAGMA case_sensitive_like = ' || ('a' NOT LIKE 'A')");
     for (const char* name : connection_pragmas) {
         const auto value = generate(fmt::format("PRAGMA {}", name)); // none if not supported
@@ -100,7 +100,7 @@ void SqliteSessionState::resume() {
 
 void SqliteSessionState::suspend(std::span<const Call> calls) {
     if (!dirty_) return;
-    connection_.start_clock();
+    connection_.start_timeouts();
     if (!suspended_) apply(baseline_, suspended_.emplace(snapshot()));
     const auto shadowing = temporary_drops(
         "instr(lower(?1), lower(tbl_name)) AND lower(tbl_name) IN (SELECT lower(name) FROM main.sqlite_master)");

@@ -17,7 +17,7 @@ namespace rowq::detail::db {
 
 namespace {
 
-[[noreturn]] void refuse(std::string_view url, std::string_view why) {
+[[noreturn]] void reject(std::string_view url, std::string_view why) {
     throw Error(ErrorCode::connect, fmt::format("the connection URL \"{}\" {}", url, why));
 }
 
@@ -25,14 +25,14 @@ std::string decode_path(std::string_view url, std::string_view text) {
     std::string path = percent_decoded(text);
     // Each valid %XX shortens the text by two characters.
     if (std::ssize(text) - std::ssize(path) != 2 * std::ranges::count(text, '%'))
-        refuse(url, "has a % without two hexadecimal digits; write a % itself as %25");
-    if (path.find('\0') != std::string::npos) refuse(url, "has a zero byte in its path");
+        reject(url, "has a % without two hexadecimal digits; write a % itself as %25");
+    if (path.find('\0') != std::string::npos) reject(url, "has a zero byte in its path");
     return path;
 }
 
 void set_option(SqliteUrl& url, std::string_view name, std::string_view value) {
     const auto require = [&](bool valid, std::string_view hint) {
-        if (!valid) refuse(url.text, fmt::format("has {}={}; {}", name, value, hint));
+        if (!valid) reject(url.text, fmt::format("has {}={}; {}", name, value, hint));
     };
     const auto index_in = [&](std::initializer_list<std::string_view> all, std::string_view hint) {
         const auto* const found = std::ranges::find(all, value);
@@ -50,7 +50,7 @@ void set_option(SqliteUrl& url, std::string_view name, std::string_view value) {
         url.busy_timeout = timeout;
     } else if (name == "mode") {
         if (url.in_memory())
-            refuse(
+            reject(
                 url.text, "sets mode, but an in-memory database is always new and writable; "
                           "remove the option");
         url.mode = static_cast<SqliteMode>(index_in(
@@ -59,7 +59,7 @@ void set_option(SqliteUrl& url, std::string_view name, std::string_view value) {
     } else if (name == "foreign_keys") {
         url.foreign_keys = index_in({"on", "true", "1", "off", "false", "0"}, "use on or off") < 3;
     } else {
-        refuse(
+        reject(
             url.text, fmt::format(
                           "has an unknown option \"{}\"; valid options are synchronous, "
                           "busy_timeout, mode, foreign_keys",
@@ -73,20 +73,20 @@ SqliteUrl parse_sqlite_url(std::string_view url) {
     constexpr std::string_view scheme = "sqlite:";
     SqliteUrl parsed;
     parsed.text = url;
-    if (!url.starts_with(scheme)) refuse(url, "does not start with sqlite:");
+    if (!url.starts_with(scheme)) reject(url, "does not start with sqlite:");
     std::string_view rest = url.substr(scheme.size());
     if (rest.starts_with("//")) rest.remove_prefix(2);
     const std::size_t question = std::min(rest.find('?'), rest.size());
     const std::string path = decode_path(url, rest.substr(0, question));
-    if (path.empty()) refuse(url, "names no file; write sqlite:app.db or sqlite::memory:");
+    if (path.empty()) reject(url, "names no file; write sqlite:app.db or sqlite::memory:");
     if (path != ":memory:") {
         std::error_code error;
         parsed.path = std::filesystem::absolute(path, error).string();
-        if (error) refuse(url, fmt::format("cannot be resolved: {}", error.message()));
+        if (error) reject(url, fmt::format("cannot be resolved: {}", error.message()));
     }
     std::set<std::string_view> seen;
     for (const auto& option : split_options(rest.substr(std::min(question + 1, rest.size())))) {
-        if (!seen.insert(option.key).second) refuse(url, fmt::format("sets {} twice", option.key));
+        if (!seen.insert(option.key).second) reject(url, fmt::format("sets {} twice", option.key));
         set_option(parsed, option.key, option.value);
     }
     return parsed;

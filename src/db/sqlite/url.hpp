@@ -19,7 +19,7 @@ struct SqliteUrl {
     bool foreign_keys = true;
 
     [[nodiscard]] bool in_memory() const noexcept { return path.empty(); }
-    [[nodiscard]] std::string shown() const { return in_memory() ? ":memory:" : path; }
+    [[nodiscard]] std::string display_name() const { return in_memory() ? ":memory:" : path; }
 };
 
 // Accepts sqlite:app.db, sqlite:/abs/app.db, sqlite://relative, sqlite:///abs and sqlite::memory:,

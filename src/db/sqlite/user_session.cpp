@@ -1,7 +1,6 @@
 // The UserSession for an sqlite3 handle that the application owns.
-#include "db/sqlite/user_session.hpp"
-
 #include "base/unique_handle.hpp"
+#include "db/drivers.hpp"
 #include "db/sqlite/error.hpp"
 #include "db/sqlite/lock_holder.hpp"
 #include "db/sqlite/values.hpp"
@@ -11,10 +10,8 @@
 #include <fmt/format.h>
 #include <sqlite3.h>
 
-#include <chrono>
 #include <optional>
 #include <string>
-#include <utility>
 
 namespace rowq::detail::db {
 
@@ -59,8 +56,8 @@ Results SqliteUserSession::execute(
 
 // Compiles with double-quoted string literals disabled, so that an unknown column is an error.
 SqliteUserSession::Statement SqliteUserSession::compile(const Query& query) {
-    int were_texts = 0;
-    sqlite3_db_config(db_, SQLITE_DBCONFIG_DQS_DML, -1, &were_texts);
+    int allowed_before = 0;
+    sqlite3_db_config(db_, SQLITE_DBCONFIG_DQS_DML, -1, &allowed_before);
     sqlite3_db_config(db_, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);
     sqlite3_stmt* raw = nullptr;
     const int code = sqlite3_prepare_v2(db_, query.text().c_str(), -1, &raw, nullptr);
@@ -68,7 +65,7 @@ SqliteUserSession::Statement SqliteUserSession::compile(const Query& query) {
     const auto error = code == SQLITE_OK
                            ? std::nullopt
                            : std::optional(sqlite_prepare_error(db_, code, "the database", {}));
-    sqlite3_db_config(db_, SQLITE_DBCONFIG_DQS_DML, were_texts, nullptr);
+    sqlite3_db_config(db_, SQLITE_DBCONFIG_DQS_DML, allowed_before, nullptr);
     if (error) throw Error(*error);
     return statement;
 }
@@ -97,22 +94,23 @@ void SqliteUserSession::command(std::string_view text) {
 
 void SqliteUserSession::fail(int code) const {
     const char* const path = sqlite3_db_filename(db_, "main");
-    const std::string shown = path == nullptr || *path == '\0' ? "the database" : path;
-    const Error error = sqlite_error(db_, code, shown, {});
+    const std::string display_name = path == nullptr || *path == '\0' ? "the database" : path;
+    const Error error = sqlite_error(db_, code, display_name, {});
     if ((code & 0xff) != SQLITE_BUSY) throw Error(error);
-    const std::string holder = sqlite_lock_holder(shown);
+    const std::string holder = sqlite_lock_holder(display_name);
     throw Error(
         error.code(),
         fmt::format(
             "{} is locked by {}; set or increase your connection's busy timeout, and start "
             "write transactions with BEGIN IMMEDIATE",
-            shown, holder.empty() ? "another session" : holder),
+            display_name, holder.empty() ? "another session" : holder),
         error.details());
 }
 
 } // namespace
 
-std::unique_ptr<UserSession> borrow_sqlite(sqlite3* db) {
+std::unique_ptr<UserSession> wrap_sqlite_connection(void* handle) {
+    auto* const db = static_cast<sqlite3*>(handle);
     return std::make_unique<SqliteUserSession>(db);
 }
 

@@ -17,12 +17,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// A busy writer leaves the write lock free for `gap` every `between_gaps`. The gap exceeds
-// SqliteWait::max_pause, so waiting processes retry during it.
-constexpr auto between_gaps = 200ms;
-constexpr auto gap = SqliteWait::max_pause + 500us;
+// A busy writer leaves the write lock free for `gap` every `gap_interval`. The gap exceeds
+// SqliteTimeouts::max_pause, so waiting processes retry during it.
+constexpr auto gap_interval = 200ms;
+constexpr auto gap = SqliteTimeouts::max_pause + 500us;
 
-bool ran_out_of_time(const std::exception_ptr& thrown) {
+bool is_statement_timeout(const std::exception_ptr& thrown) {
     try {
         std::rethrow_exception(thrown);
     } catch (const Error& error) {
@@ -47,41 +47,41 @@ SqliteWriter::~SqliteWriter() {
 }
 
 void SqliteWriter::check_may_wait() const {
-    if (borrower_.load() == std::this_thread::get_id())
+    if (holder_.load() == std::this_thread::get_id())
         throw Error(
             ErrorCode::invalid_config,
             "this thread has a transaction open, and SQLite allows only one writer at a "
             "time; write through the transaction");
 }
 
-void SqliteWriter::post(const JobPtr& job) {
+void SqliteWriter::post(const RequestPtr& request) {
     check_may_wait();
-    job->give_up = clock::now() + job->limits.lock;
+    request->lock_deadline = clock::now() + request->limits.lock;
     const std::lock_guard lock(mutex_);
-    queue_.push_back(job);
+    queue_.push_back(request);
     arrived_.notify_one();
 }
 
 // Queues the request and waits for its result. The caller and the writer thread share ownership of
 // it; data that it refers to stays valid because the caller blocks.
 Results SqliteWriter::submit(const void* owner, Work work, SqliteLimits limits, bool writes) {
-    const auto job = std::make_shared<Job>();
-    job->owner = owner;
-    job->work = std::move(work);
-    job->writes = writes;
-    job->limits = limits;
-    post(job);
-    job->answered.wait(0);
-    if (job->error != nullptr) std::rethrow_exception(job->error);
-    return std::move(job->results);
+    const auto request = std::make_shared<Request>();
+    request->owner = owner;
+    request->work = std::move(work);
+    request->writes = writes;
+    request->limits = limits;
+    post(request);
+    request->state.wait(0);
+    if (request->error != nullptr) std::rethrow_exception(request->error);
+    return std::move(request->results);
 }
 
 // Only marks the requests. The writer thread fails them between attempts to take the lock.
 void SqliteWriter::cancel(const void* owner) noexcept {
     const std::lock_guard lock(mutex_);
-    for (const JobPtr& job : queue_) job->cancelled |= job->owner == owner;
-    if (beginning_ == nullptr) return;
-    for (const JobPtr& job : *beginning_) job->cancelled |= job->owner == owner;
+    for (const RequestPtr& request : queue_) request->cancelled |= request->owner == owner;
+    if (waiting_batch_ == nullptr) return;
+    for (const RequestPtr& request : *waiting_batch_) request->cancelled |= request->owner == owner;
 }
 
 void SqliteWriter::require_synchronous(std::optional<int> level) {
@@ -92,77 +92,77 @@ void SqliteWriter::require_synchronous(std::optional<int> level) {
 
 std::size_t SqliteWriter::waiting() {
     const std::lock_guard lock(mutex_);
-    return queue_.size() + (beginning_ != nullptr ? beginning_->size() : 0);
+    return queue_.size() + (waiting_batch_ != nullptr ? waiting_batch_->size() : 0);
 }
 
-void SqliteWriter::Job::finish() {
-    answered = done;
-    answered.notify_one();
+void SqliteWriter::Request::finish() {
+    state = done;
+    state.notify_one();
 }
 
-void SqliteWriter::Job::fail(const std::exception_ptr& why) {
-    if (answered == done) return;
+void SqliteWriter::Request::fail(const std::exception_ptr& why) {
+    if (state == done) return;
     error = why;
     finish();
 }
 
 void SqliteWriter::loop() {
     Batch batch; // reused to avoid allocations
-    for (wait_for_jobs(batch); !batch.empty(); wait_for_jobs(batch)) {
-        serve(batch);
+    for (wait_for_requests(batch); !batch.empty(); wait_for_requests(batch)) {
+        run_batch(batch);
         batch.clear();
-        leave_gap();
+        yield_write_lock();
     }
 }
 
-void SqliteWriter::wait_for_jobs(Batch& batch) {
+void SqliteWriter::wait_for_requests(Batch& batch) {
     const clock::time_point since = clock::now();
     std::unique_lock lock(mutex_);
     arrived_.wait(lock, [this] { return stopping_ || !queue_.empty(); });
     if (const clock::time_point now = clock::now(); now - since >= gap) last_gap_ = now;
-    const std::size_t count = std::min(queue_.size(), most_jobs);
+    const std::size_t count = std::min(queue_.size(), max_batch);
     // Foreign key enforcement cannot change within a transaction.
     const auto end = std::find_if(
         queue_.begin(), queue_.begin() + static_cast<std::ptrdiff_t>(count),
-        [this](const JobPtr& job) {
-            return job->limits.foreign_keys != queue_.front()->limits.foreign_keys;
+        [this](const RequestPtr& request) {
+            return request->limits.foreign_keys != queue_.front()->limits.foreign_keys;
         });
     batch.assign(std::make_move_iterator(queue_.begin()), std::make_move_iterator(end));
     queue_.erase(queue_.begin(), end);
 }
 
 // Runs reads first, so that they see only committed data.
-void SqliteWriter::serve(const Batch& batch) {
-    for (const JobPtr& job : batch) {
-        if (job->writes)
-            (job->lends ? loans_ : writes_).push_back(job);
+void SqliteWriter::run_batch(const Batch& batch) {
+    for (const RequestPtr& request : batch) {
+        if (request->writes)
+            (request->interactive ? interactive_ : writes_).push_back(request);
         else
-            run_read(*job);
+            run_read(*request);
     }
-    for (Batch* const jobs : {&writes_, &loans_}) {
-        if (!jobs->empty()) commit_together(*jobs, true);
-        jobs->clear();
+    for (Batch* const requests : {&writes_, &interactive_}) {
+        if (!requests->empty()) group_commit(*requests, true);
+        requests->clear();
     }
 }
 
-void SqliteWriter::run_read(Job& job) {
-    connection_->set_limits(job.limits);
+void SqliteWriter::run_read(Request& request) {
+    connection_->set_limits(request.limits);
     try {
-        job.results = job.work(*connection_);
+        request.results = request.work(*connection_);
     } catch (...) {
-        job.error = std::current_exception();
+        request.error = std::current_exception();
     }
-    job.finish();
+    request.finish();
 }
 
-void SqliteWriter::commit_together(Batch& batch, bool may_grow) {
+void SqliteWriter::group_commit(Batch& batch, bool may_grow) {
     try {
         if (!begin(batch, may_grow)) return;
         const bool alone = batch.size() == 1;
-        for (const JobPtr& job : batch) {
-            if (run_job(*job, alone)) continue;
+        for (const RequestPtr& request : batch) {
+            if (run_request(*request, alone)) continue;
             if (alone)
-                job->finish();
+                request->finish();
             else
                 run_each_alone(batch);
             return;
@@ -181,14 +181,14 @@ bool SqliteWriter::begin(Batch& batch, bool may_grow) {
         connection_->set_synchronous(level);
     const bool foreign_keys = batch.front()->limits.foreign_keys;
     connection_->enforce_foreign_keys(foreign_keys);
-    watch(&batch);
-    const bool loans = batch.front()->lends;
+    set_waiting_batch(&batch);
+    const bool interactive = batch.front()->interactive;
     bool locked = false;
     for (;;) {
         drop_cancelled(batch);
         if (batch.empty()) break;
-        clock::time_point until = clock::now() + between_looks;
-        for (const JobPtr& job : batch) until = std::min(until, job->give_up);
+        clock::time_point until = clock::now() + poll_interval;
+        for (const RequestPtr& request : batch) until = std::min(until, request->lock_deadline);
         try {
             locked = connection_->try_begin(until);
         } catch (...) {
@@ -196,28 +196,29 @@ bool SqliteWriter::begin(Batch& batch, bool may_grow) {
             break;
         }
         // Checked after the attempt, so that even a request that expired in the queue gets one.
-        const auto expired = [now = clock::now()](const JobPtr& job) {
-            return job->give_up <= now;
+        const auto expired = [now = clock::now()](const RequestPtr& request) {
+            return request->lock_deadline <= now;
         };
         if (!locked) fail_locked(extract_if(batch, expired));
-        if (may_grow) take_more(batch, loans, foreign_keys);
+        if (may_grow) take_more(batch, interactive, foreign_keys);
         if (locked) break;
     }
-    watch(nullptr);
+    set_waiting_batch(nullptr);
     return locked;
 }
 
-void SqliteWriter::watch(Batch* batch) {
+void SqliteWriter::set_waiting_batch(Batch* batch) {
     const std::lock_guard lock(mutex_);
-    beginning_ = batch;
+    waiting_batch_ = batch;
 }
 
-void SqliteWriter::take_more(Batch& batch, bool loans, bool foreign_keys) {
+void SqliteWriter::take_more(Batch& batch, bool interactive, bool foreign_keys) {
     const std::lock_guard lock(mutex_);
     // Stop at a read, which waits for the next batch. Reads are normally queued only for in-memory
     // databases, which no other process can lock.
-    while (batch.size() < most_jobs && !queue_.empty() && queue_.front()->writes &&
-           queue_.front()->lends == loans && queue_.front()->limits.foreign_keys == foreign_keys) {
+    while (batch.size() < max_batch && !queue_.empty() && queue_.front()->writes &&
+           queue_.front()->interactive == interactive &&
+           queue_.front()->limits.foreign_keys == foreign_keys) {
         batch.push_back(std::move(queue_.front()));
         queue_.pop_front();
     }
@@ -234,7 +235,7 @@ SqliteWriter::Batch SqliteWriter::extract_if(Requests& from, Predicate matches) 
 }
 
 void SqliteWriter::drop_cancelled(Batch& batch) {
-    const auto cancelled = [](const JobPtr& job) { return job->cancelled; };
+    const auto cancelled = [](const RequestPtr& request) { return request->cancelled; };
     for (const Batch& dropped : {extract_if(batch, cancelled), extract_if(queue_, cancelled)}) {
         if (dropped.empty()) continue;
         fail_all(
@@ -243,46 +244,47 @@ void SqliteWriter::drop_cancelled(Batch& batch) {
 }
 
 void SqliteWriter::fail_locked(const Batch& expired) {
-    for (const JobPtr& job : expired)
-        job->fail(std::make_exception_ptr(connection_->locked(job->limits.lock)));
+    for (const RequestPtr& request : expired)
+        request->fail(
+            std::make_exception_ptr(connection_->lock_timeout_error(request->limits.lock)));
 }
 
-// Fails cancelled and timed-out requests while the connection is lent. Other lend() requests come
-// from handlers too, so they wait until their shutdown deadline instead of timing out.
-void SqliteWriter::answer_while_lent() {
+// Fails cancelled and timed-out requests while the connection is checked out. Other interactive
+// requests come from handlers too, so they wait until their shutdown deadline instead of timing
+// out.
+void SqliteWriter::fail_overdue_requests() {
     Batch none;
     drop_cancelled(none);
-    const auto is_over = [now = clock::now()](const JobPtr& job) {
-        return (job->lends ? job->end->load() : job->give_up) <= now;
+    const auto is_overdue = [now = clock::now()](const RequestPtr& request) {
+        return (request->interactive ? request->end->load() : request->lock_deadline) <= now;
     };
     Batch expired;
-    std::ranges::copy_if(loans_, std::back_inserter(expired), [&](const JobPtr& job) {
-        return job->answered == 0 && is_over(job);
+    std::ranges::copy_if(interactive_, std::back_inserter(expired), [&](const RequestPtr& request) {
+        return request->state == 0 && is_overdue(request);
     });
     fail_locked(expired);
-    fail_locked(extract_if(queue_, is_over));
+    fail_locked(extract_if(queue_, is_overdue));
 }
 
 // Runs one request. Its error is not reported until the commit, because the cause may be another
-// request's write that is later rolled back.
-// Returns false if SQLite has rolled back the whole transaction.
-bool SqliteWriter::run_job(Job& job, bool alone) {
-    // Skip a request that timed out while the connection was lent.
-    if (job.answered == Job::done) return true;
-    connection_->set_limits(job.limits);
-    job.error = nullptr;
-    job.results.clear();
+// request's write that is later rolled back. Returns false if SQLite has ended the transaction.
+bool SqliteWriter::run_request(Request& request, bool alone) {
+    // Skip a request that timed out while the connection was checked out.
+    if (request.state == Request::done) return true;
+    connection_->set_limits(request.limits);
+    request.error = nullptr;
+    request.results.clear();
     if (!alone) connection_->savepoint();
     try {
-        job.results = job.work(*connection_);
+        request.results = request.work(*connection_);
         // At the commit, a violation would also fail the other requests of the batch.
         connection_->check_deferred_foreign_keys();
     } catch (...) {
-        job.error = std::current_exception();
+        request.error = std::current_exception();
     }
     if (!connection_->in_transaction()) return false;
     if (alone) return true;
-    if (job.error != nullptr)
+    if (request.error != nullptr)
         connection_->rollback_to_savepoint();
     else
         connection_->release_savepoint();
@@ -290,117 +292,118 @@ bool SqliteWriter::run_job(Job& job, bool alone) {
 }
 
 void SqliteWriter::run_each_alone(const Batch& batch) {
-    for (const JobPtr& job : batch) {
-        if (job->error != nullptr && ran_out_of_time(job->error)) {
-            job->finish(); // a rerun would block all writes for another timeout
+    for (const RequestPtr& request : batch) {
+        if (request->error != nullptr && is_statement_timeout(request->error)) {
+            request->finish(); // a rerun would block all writes for another timeout
             continue;
         }
-        Batch single{job};
-        commit_together(single, false);
+        Batch single{request};
+        group_commit(single, false);
     }
 }
 
 void SqliteWriter::commit(const Batch& batch) {
     std::chrono::milliseconds timeout{0};
-    for (const JobPtr& job : batch) timeout = std::max(timeout, job->limits.lock);
-    if (std::ranges::all_of(batch, [](const JobPtr& job) { return job->error != nullptr; })) {
+    for (const RequestPtr& request : batch) timeout = std::max(timeout, request->limits.lock);
+    if (std::ranges::all_of(
+            batch, [](const RequestPtr& request) { return request->error != nullptr; })) {
         connection_->rollback(); // nothing to commit
     } else if (!connection_->try_commit(clock::now() + timeout)) {
-        connection_
-            ->rollback(); // first, so that the error does not name this process as the holder
-        throw connection_->locked(batch.front()->limits.lock);
+        connection_->rollback(); // first, or the error would name this process as the holder
+        throw connection_->lock_timeout_error(batch.front()->limits.lock);
     }
-    for (const JobPtr& job : batch) job->finish();
+    for (const RequestPtr& request : batch) request->finish();
 }
 
 void SqliteWriter::fail_all(const Batch& batch, const std::exception_ptr& why) {
-    for (const JobPtr& job : batch) job->fail(why);
+    for (const RequestPtr& request : batch) request->fail(why);
 }
 
 // Pauses periodically so that a busy writer cannot starve other processes. SQLite's write lock has
 // no wait queue.
-void SqliteWriter::leave_gap() {
+void SqliteWriter::yield_write_lock() {
     const clock::time_point now = clock::now();
-    if (!shared_ || now - last_gap_ < between_gaps) return;
+    if (!shared_ || now - last_gap_ < gap_interval) return;
     std::this_thread::sleep_for(gap);
     last_gap_ = clock::now();
 }
 
-class SqliteWriter::Lent final : public PooledTransaction {
+class SqliteWriter::InteractiveTransaction final : public PooledTransaction {
 public:
-    Lent(SqliteWriter& writer, const void* owner, SqliteLimits limits, const End& end)
+    InteractiveTransaction(
+        SqliteWriter& writer, const void* owner, SqliteLimits limits, const SharedDeadline& end)
         : writer_(writer) {
-        Job& job = desk_->job;
-        job.owner = owner;
-        job.writes = job.lends = true;
-        job.limits = limits;
-        job.end = &end;
-        job.work = [&writer, desk = desk_.get()](SqliteConnection& session) {
-            return desk->lend(writer, session);
+        Request& request = handover_->request;
+        request.owner = owner;
+        request.writes = request.interactive = true;
+        request.limits = limits;
+        request.end = &end;
+        request.work = [&writer, handover = handover_.get()](SqliteConnection& session) {
+            return handover->hand_over(writer, session);
         };
-        writer_.post({desk_, &job});
-        job.answered.wait(0);
-        if (job.answered == Job::done) std::rethrow_exception(job.error);
-        writer_.borrower_ = std::this_thread::get_id();
+        writer_.post({handover_, &request});
+        request.state.wait(0);
+        if (request.state == Request::done) std::rethrow_exception(request.error);
+        writer_.holder_ = std::this_thread::get_id();
     }
-    ~Lent() override {
+    ~InteractiveTransaction() override {
         if (!returned_) release(false);
     }
 
-    Connection& session() override { return *desk_->session; }
+    Connection& session() override { return *handover_->session; }
 
     void commit() override {
         release(true);
-        desk_->job.answered.wait(Job::lent);
-        if (desk_->job.error != nullptr) std::rethrow_exception(desk_->job.error);
+        handover_->request.state.wait(Request::checked_out);
+        if (handover_->request.error != nullptr) std::rethrow_exception(handover_->request.error);
     }
 
 private:
-    struct Desk {
-        // Runs on the writer thread and blocks until the borrower returns the connection. A second
-        // call means that SQLite rolled back the whole batch and the borrower's writes are lost.
-        Results lend(SqliteWriter& writer, SqliteConnection& writers) {
+    struct Handover {
+        // Runs on the writer thread and blocks until the holder returns the connection. A second
+        // call means that SQLite rolled back the whole batch and the holder's writes are lost.
+        Results hand_over(SqliteWriter& writer, SqliteConnection& connection) {
             if (session != nullptr) {
                 throw Error(
                     ErrorCode::database,
                     "SQLite rolled back the transaction after a failure in the same group commit",
                     {.retryable = true, .cause = ErrorCause::conflict});
             }
-            session = &writers;
-            session->lend(true);
-            writer.lent_until_ = clock::time_point::max();
-            job.answered = Job::lent;
-            job.answered.notify_one();
-            while (!back.try_acquire_for(between_looks)) writer.answer_while_lent();
-            writer.lent_until_ = clock::now();
-            session->lend(false);
-            if (!keeps)
+            session = &connection;
+            session->set_handler_access(true);
+            writer.checked_out_until_ = clock::time_point::max();
+            request.state = Request::checked_out;
+            request.state.notify_one();
+            while (!returned.try_acquire_for(poll_interval)) writer.fail_overdue_requests();
+            writer.checked_out_until_ = clock::now();
+            session->set_handler_access(false);
+            if (!commits_writes)
                 throw Error(ErrorCode::database, "the transaction was rolled back by its caller");
             return {};
         }
 
-        Job job;
+        Request request;
         SqliteConnection* session = nullptr;
-        bool keeps = false; // commit the writes; set before `back` is released
-        std::binary_semaphore back{0};
+        bool commits_writes = false; // commit the writes; set before `returned` is released
+        std::binary_semaphore returned{0};
     };
 
-    void release(bool keeps) {
+    void release(bool commits_writes) {
         returned_ = true;
-        writer_.borrower_ = std::thread::id{};
-        desk_->keeps = keeps;
-        desk_->back.release();
+        writer_.holder_ = std::thread::id{};
+        handover_->commits_writes = commits_writes;
+        handover_->returned.release();
     }
 
     SqliteWriter& writer_;
     // Shared with the writer thread, which may use the request after this object is destroyed.
-    std::shared_ptr<Desk> desk_ = std::make_shared<Desk>();
+    std::shared_ptr<Handover> handover_ = std::make_shared<Handover>();
     bool returned_ = false;
 };
 
 std::unique_ptr<PooledTransaction> SqliteWriter::lend(
-    const void* owner, SqliteLimits limits, const End& end) {
-    return std::make_unique<Lent>(*this, owner, limits, end);
+    const void* owner, SqliteLimits limits, const SharedDeadline& end) {
+    return std::make_unique<InteractiveTransaction>(*this, owner, limits, end);
 }
 
 } // namespace rowq::detail::db

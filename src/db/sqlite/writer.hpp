@@ -30,16 +30,16 @@ namespace rowq::detail::db {
 // Thread safe.
 class SqliteWriter {
 public:
-    using clock = SqliteWait::clock;
+    using clock = SqliteTimeouts::clock;
     using Work = std::function<Results(SqliteConnection&)>;
-    using End = std::atomic<clock::time_point>; // a deadline; max() means none
+    using SharedDeadline = std::atomic<clock::time_point>; // a deadline; max() means none
 
     // The maximum number of requests per commit, to bound latency.
-    static constexpr std::size_t most_jobs = 256;
+    static constexpr std::size_t max_batch = 256;
 
     // How often to check for cancelled and timed-out requests while another process has the write
-    // lock or the connection is lent.
-    static constexpr std::chrono::milliseconds between_looks{100};
+    // lock or the connection is checked out.
+    static constexpr std::chrono::milliseconds poll_interval{100};
 
     explicit SqliteWriter(std::unique_ptr<SqliteConnection> connection, bool shared_with_processes);
     ~SqliteWriter(); // finishes the queued requests
@@ -58,17 +58,17 @@ public:
         return submit(owner, std::move(work), limits, false);
     }
 
-    // Lends the writer's connection, inside a transaction, to the calling thread. Such a loan can
-    // last arbitrarily long, so a batch commits its ordinary writes first and then its loans
-    // together. During a loan, ordinary writes wait up to their lock timeout, and other lend()
-    // calls until their `end`. `end` may change and must live as long as `owner`.
+    // Checks out the writer's connection, inside a transaction, to the calling thread. Such an
+    // interactive transaction can last arbitrarily long, so a batch commits its ordinary writes
+    // first. Meanwhile, ordinary writes wait up to their lock timeout, and other interactive ones
+    // until their `end`. `end` may change and must live as long as `owner`.
     [[nodiscard]] std::unique_ptr<PooledTransaction> lend(
-        const void* owner, SqliteLimits limits, const End& end);
+        const void* owner, SqliteLimits limits, const SharedDeadline& end);
 
     // Fails the requests of `owner` that have not started with `closed`.
     void cancel(const void* owner) noexcept;
 
-    // Throws `invalid_config` if this thread has the connection from lend(), because waiting for
+    // Throws `invalid_config` if this thread has the connection checked out, because waiting for
     // the writer would deadlock.
     void check_may_wait() const;
 
@@ -76,8 +76,10 @@ public:
     // setting among the writer's users applies.
     void require_synchronous(std::optional<int> level);
 
-    // When the connection was last returned after lend(); max() while it is lent.
-    [[nodiscard]] clock::time_point lent_until() const noexcept { return lent_until_; }
+    // When the connection was last returned by a handler; max() while it is checked out.
+    [[nodiscard]] clock::time_point checked_out_until() const noexcept {
+        return checked_out_until_;
+    }
 
     // The number of requests that have not started.
     [[nodiscard]] std::size_t waiting();
@@ -85,65 +87,65 @@ public:
     [[nodiscard]] std::int64_t commits() const noexcept { return connection_->commits(); }
 
 private:
-    struct Job {
+    struct Request {
         const void* owner = nullptr;
         Work work;
         bool writes = false;
-        bool lends = false;
+        bool interactive = false;
         SqliteLimits limits;
-        clock::time_point give_up;
-        const End* end = nullptr; // for lend(): deadline for waiting behind another loan
-        bool cancelled = false;   // guarded by the writer's mutex
-        Results results;          // kept until the commit
-        std::exception_ptr error; // this request's failure, kept until the commit
-        static constexpr int done = 1, lent = 2;
+        clock::time_point lock_deadline;
+        const SharedDeadline* end = nullptr; // for an interactive request
+        bool cancelled = false;              // guarded by the writer's mutex
+        Results results;                     // kept until the commit
+        std::exception_ptr error;            // this request's failure, kept until the commit
+        static constexpr int done = 1, checked_out = 2;
         // 0 while pending. Once it is `done`, the caller may read `results` and `error`. An int, so
         // that wait() can use a futex directly.
-        std::atomic<int> answered{0};
+        std::atomic<int> state{0};
 
         void finish();                            // reports `results` or `error`
         void fail(const std::exception_ptr& why); // does nothing if already done
     };
-    using JobPtr = std::shared_ptr<Job>;
-    using Batch = std::vector<JobPtr>;
+    using RequestPtr = std::shared_ptr<Request>;
+    using Batch = std::vector<RequestPtr>;
 
-    class Lent;
+    class InteractiveTransaction;
 
-    void post(const JobPtr& job);
+    void post(const RequestPtr& request);
     Results submit(const void* owner, Work work, SqliteLimits limits, bool writes);
     void loop();
-    void wait_for_jobs(Batch& batch);
-    void serve(const Batch& batch);
-    void run_read(Job& job);
-    void commit_together(Batch& batch, bool may_grow);
+    void wait_for_requests(Batch& batch);
+    void run_batch(const Batch& batch);
+    void run_read(Request& request);
+    void group_commit(Batch& batch, bool may_grow);
     [[nodiscard]] bool begin(Batch& batch, bool may_grow);
-    void watch(Batch* batch);
-    void take_more(Batch& batch, bool loans, bool foreign_keys);
+    void set_waiting_batch(Batch* batch);
+    void take_more(Batch& batch, bool interactive, bool foreign_keys);
     template <class Requests, class Predicate>
     [[nodiscard]] Batch extract_if(Requests& from, Predicate matches);
     void drop_cancelled(Batch& batch);
-    [[nodiscard]] bool run_job(Job& job, bool alone);
+    [[nodiscard]] bool run_request(Request& request, bool alone);
     void run_each_alone(const Batch& batch);
     void commit(const Batch& batch);
     void fail_all(const Batch& batch, const std::exception_ptr& why);
     void fail_locked(const Batch& expired);
-    void answer_while_lent();
-    void leave_gap();
+    void fail_overdue_requests();
+    void yield_write_lock();
 
-    // Runs statements only on the writer thread, or on the borrower's thread while lent.
+    // Runs statements only on the writer thread, or on the holder's thread while checked out.
     std::unique_ptr<SqliteConnection> connection_;
     const bool shared_;
-    std::atomic<std::thread::id> borrower_{}; // the thread that has the connection from lend()
-    std::atomic<clock::time_point> lent_until_{clock::time_point::min()};
+    std::atomic<std::thread::id> holder_{}; // the thread that has the connection checked out
+    std::atomic<clock::time_point> checked_out_until_{clock::time_point::min()};
     std::mutex mutex_;
     std::condition_variable arrived_;
-    std::deque<JobPtr> queue_;
-    // The current batch's ordinary writes and lend() requests. Writer thread only; reused to avoid
-    // allocations.
+    std::deque<RequestPtr> queue_;
+    // The current batch's ordinary writes and interactive requests. Writer thread only; reused to
+    // avoid allocations.
     Batch writes_;
-    Batch loans_;
+    Batch interactive_;
     // The batch that is waiting for the write lock. Guarded by mutex_.
-    Batch* beginning_ = nullptr;
+    Batch* waiting_batch_ = nullptr;
     bool stopping_ = false;
     std::atomic<int> synchronous_; // the strictest level requested; written under mutex_
     clock::time_point last_gap_ = clock::now();

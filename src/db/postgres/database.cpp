@@ -3,8 +3,7 @@
 #include "db/postgres/connect.hpp"
 #include "db/postgres/connection.hpp"
 #include "db/postgres/lock_monitor.hpp"
-#include "db/postgres/user_session.hpp"
-#include "db/session_database.hpp"
+#include "db/server_database.hpp"
 
 #include <utility>
 
@@ -12,10 +11,10 @@ namespace rowq::detail::db {
 
 namespace {
 
-class PostgresServerDatabase final : public SessionDatabase {
+class PostgresServerDatabase final : public ServerDatabase {
 public:
     PostgresServerDatabase(std::string_view url, const Options& options)
-        : SessionDatabase(options),
+        : ServerDatabase(options),
           connect_timeout_(options.connect_timeout),
           shared_{
               .url = {url, options.statement_timeout},
@@ -28,10 +27,10 @@ public:
     std::string name() const override { return shared_.url.name(); }
     ConnectedSession connect() override;
     std::unique_ptr<UserSession> borrow(void* handle) override {
-        return borrow_postgres(static_cast<PGconn*>(handle), shared_.dialect.get());
+        return wrap_postgres_connection(handle, shared_.dialect.get());
     }
     void end_waits_at(std::chrono::steady_clock::time_point at) noexcept override {
-        shared_.cutoff.set(at);
+        shared_.shutdown_timer.set(at);
     }
 
 private:

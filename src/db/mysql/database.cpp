@@ -3,8 +3,7 @@
 #include "db/mysql/connect.hpp"
 #include "db/mysql/connection.hpp"
 #include "db/mysql/url.hpp"
-#include "db/mysql/user_session.hpp"
-#include "db/session_database.hpp"
+#include "db/server_database.hpp"
 
 #include <utility>
 
@@ -12,33 +11,33 @@ namespace rowq::detail::db {
 
 namespace {
 
-class MysqlServerDatabase final : public SessionDatabase {
+class MysqlServerDatabase final : public ServerDatabase {
 public:
     MysqlServerDatabase(std::string_view url, const Options& options)
-        : SessionDatabase(options), address_(url), connect_timeout_(options.connect_timeout) {
-        shared_.name = address_.name();
+        : ServerDatabase(options), url_(url), connect_timeout_(options.connect_timeout) {
+        shared_.name = url_.name();
         shared_.statement_timeout = options.statement_timeout;
     }
     ~MysqlServerDatabase() override { close(); }
 
-    Kind kind() const noexcept override { return address_.kind; }
+    Kind kind() const noexcept override { return url_.kind; }
     std::string name() const override { return shared_.name; }
     ConnectedSession connect() override;
     std::unique_ptr<UserSession> borrow(void* handle) override {
-        return borrow_mysql(static_cast<MYSQL*>(handle));
+        return wrap_mysql_connection(handle);
     }
     void end_waits_at(std::chrono::steady_clock::time_point at) noexcept override {
-        shared_.alarms.end_waits_at(at);
+        shared_.watchdog.end_waits_at(at);
     }
 
 private:
-    MysqlUrl address_;
+    MysqlUrl url_;
     std::chrono::milliseconds connect_timeout_;
     MysqlShared shared_;
 };
 
 ConnectedSession MysqlServerDatabase::connect() {
-    auto handle = connect_mysql(address_, connect_timeout_, shared_.alarms);
+    auto handle = connect_mysql(url_, connect_timeout_, shared_.watchdog);
     Server server;
     server.kind = mariadb_connection(handle.get()) != 0 ? Kind::mariadb : Kind::mysql;
     const unsigned long number = mysql_get_server_version(handle.get());

@@ -1,5 +1,5 @@
 // Lock and statement timeouts for SQLite.
-#include "db/sqlite/wait.hpp"
+#include "db/sqlite/timeouts.hpp"
 
 #include "base/backoff.hpp"
 
@@ -10,27 +10,29 @@
 
 namespace rowq::detail::db {
 
-void SqliteWait::attach(sqlite3* db) noexcept {
+void SqliteTimeouts::attach(sqlite3* db) noexcept {
     sqlite3_busy_handler(
         db,
-        [](void* self, int tries) { return static_cast<SqliteWait*>(self)->pause(tries) ? 1 : 0; },
+        [](void* self, int tries) {
+            return static_cast<SqliteTimeouts*>(self)->pause(tries) ? 1 : 0;
+        },
         this);
     // Check the statement timeout every 10,000 VM instructions. That is about once a millisecond,
     // so the cost is negligible.
     sqlite3_progress_handler(
         db, 10'000,
         [](void* self) {
-            return clock::now() >= static_cast<SqliteWait*>(self)->stop_statement_ ? 1 : 0;
+            return clock::now() >= static_cast<SqliteTimeouts*>(self)->statement_deadline_ ? 1 : 0;
         },
         this);
 }
 
-bool SqliteWait::pause(int tries) const noexcept {
+bool SqliteTimeouts::pause(int tries) const noexcept {
     const clock::time_point now = clock::now();
-    if (now >= give_up_lock_) return false;
+    if (now >= lock_deadline_) return false;
     constexpr Backoff backoff{std::chrono::microseconds(64), max_pause};
     const clock::duration delay = backoff.delay(tries + 1, random_jitter());
-    std::this_thread::sleep_for(std::min(delay, give_up_lock_ - now));
+    std::this_thread::sleep_for(std::min(delay, lock_deadline_ - now));
     return true;
 }
 

@@ -7,8 +7,6 @@
 #include "db/sqlite/url.hpp"
 #include "db/sqlite/writer.hpp"
 
-#include <sys/types.h>
-
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -16,7 +14,7 @@
 namespace rowq::detail::db {
 
 // Combines the settings from the connection URL with the timeouts in `options`.
-[[nodiscard]] SqliteLimits sqlite_limits(const SqliteUrl& address, const Options& options);
+[[nodiscard]] SqliteLimits sqlite_limits(const SqliteUrl& url, const Options& options);
 
 // The writer and file locks that all users of a database file in this process share. Files are
 // identified by device and inode, so the spelling of the path does not matter. In-memory databases
@@ -28,7 +26,7 @@ class SqliteFile {
 public:
     // Opens the file, or returns the existing instance. Throws `connect`.
     [[nodiscard]] static std::shared_ptr<SqliteFile> open(
-        const SqliteUrl& address, const Options& options);
+        const SqliteUrl& url, const Options& options);
 
     // Returns the instance for `path`, or null if this process does not have the file open. Throws
     // `connect` if the file is not open and has several hard links.
@@ -46,11 +44,11 @@ public:
     // Empty for an in-memory database.
     [[nodiscard]] const std::string& path() const noexcept { return path_; }
     [[nodiscard]] SqliteWriter& writer() noexcept { return writer_; }
-    [[nodiscard]] OfdFileLocks& file_locks() noexcept { return holds_; }
+    [[nodiscard]] OfdFileLocks& file_locks() noexcept { return locks_; }
 
 private:
     const std::string path_;
-    OfdFileLocks holds_;
+    OfdFileLocks locks_;
     SqliteWriter writer_;
 };
 

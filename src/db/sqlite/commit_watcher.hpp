@@ -13,12 +13,12 @@ namespace rowq::detail::db {
 // SQLite makes the commit visible in shared memory. any() therefore takes the write lock, which
 // waits for the other transaction to end, and reads the writer's `data_version`, which only other
 // connections' commits change.
-class SqliteChanges final : public Changes {
+class SqliteCommitWatcher final : public Changes {
 public:
     // `log` is the path of the write-ahead log. Throws `listen` if it cannot be watched, for
     // example because of an inotify limit.
-    SqliteChanges(Database& database, const std::string& log);
-    ~SqliteChanges() override;
+    SqliteCommitWatcher(Database& database, const std::string& log);
+    ~SqliteCommitWatcher() override;
 
     [[nodiscard]] int descriptor() const noexcept override { return notifications_; }
     [[nodiscard]] bool any() noexcept override;
@@ -28,7 +28,7 @@ private:
 
     Database& database_;
     int notifications_ = -1;
-    bool unsure_ = true; // the log may have changed since `data_version` was last read
+    bool maybe_changed_ = true; // the log may have changed since `data_version` was last read
     std::int64_t version_ = -1;
 };
 

@@ -1,5 +1,5 @@
 // Implements rowq_is_id(), needed because SQLite enforces neither column types nor text encoding.
-#include "db/sqlite/functions.hpp"
+#include "db/sqlite/sql_functions.hpp"
 
 #include "base/value_conversions.hpp"
 

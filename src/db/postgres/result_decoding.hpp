@@ -22,6 +22,6 @@ namespace rowq::detail::db {
 [[nodiscard]] Value read_text(Oid type, std::string_view content);
 
 // Decodes all rows and the affected row count into `result`.
-void read_result(PGresult* answer, Result& result);
+void read_result(PGresult* response, Result& result);
 
 } // namespace rowq::detail::db

@@ -11,34 +11,34 @@ namespace rowq::detail::db {
 
 // The library's own timeouts are whole seconds and are fixed at connection time. Instead, a
 // watchdog thread shuts the socket down at the deadline, which fails the blocked call. Thread safe.
-class SocketAlarms {
+class SocketWatchdog {
 public:
     using Time = std::chrono::steady_clock::time_point;
 
-    SocketAlarms() : thread_([this] { run(); }) {}
-    ~SocketAlarms();
-    SocketAlarms(const SocketAlarms&) = delete;
-    SocketAlarms& operator=(const SocketAlarms&) = delete;
+    SocketWatchdog() : thread_([this] { run(); }) {}
+    ~SocketWatchdog();
+    SocketWatchdog(const SocketWatchdog&) = delete;
+    SocketWatchdog& operator=(const SocketWatchdog&) = delete;
 
     // Enforces a deadline during its lifetime. The socket must stay open until it is destroyed.
-    class Alarm {
+    class Timeout {
     public:
-        Alarm(SocketAlarms& alarms, int socket, Time at);
-        ~Alarm();
-        Alarm(const Alarm&) = delete;
-        Alarm& operator=(const Alarm&) = delete;
+        Timeout(SocketWatchdog& watchdog, int socket, Time at);
+        ~Timeout();
+        Timeout(const Timeout&) = delete;
+        Timeout& operator=(const Timeout&) = delete;
 
-        [[nodiscard]] bool rang() const;
+        [[nodiscard]] bool expired() const;
 
     private:
-        friend class SocketAlarms;
-        SocketAlarms& alarms_;
+        friend class SocketWatchdog;
+        SocketWatchdog& watchdog_;
         const int socket_;
         const Time at_;
-        bool rang_ = false;
+        bool expired_ = false;
     };
 
-    // Caps the deadline of all current and future alarms at `at`.
+    // Caps the deadline of all current and future timeouts at `at`.
     void end_waits_at(Time at) noexcept;
 
 private:
@@ -46,9 +46,9 @@ private:
 
     mutable std::mutex mutex_;
     std::condition_variable changed_;
-    std::vector<Alarm*> set_;
+    std::vector<Timeout*> timeouts_;
     Time end_ = Time::max();
-    // When the thread next wakes up. Only an earlier alarm has to notify it, which is rare.
+    // When the thread next wakes up. Only an earlier timeout has to notify it, which is rare.
     Time next_ = Time::max();
     bool stopping_ = false;
     std::jthread thread_; // declared last, because it uses the other members

@@ -1,5 +1,5 @@
 // Detects transaction pooling by comparing backend process ids.
-#include "db/postgres/pooling.hpp"
+#include "db/postgres/pooler_detection.hpp"
 
 #include "db/postgres/simple_query.hpp"
 
@@ -11,13 +11,13 @@ namespace rowq::detail::db {
 
 namespace {
 
-constexpr int looks = 3;
+constexpr int pooler_probes = 3;
 
 // Timeout for the second client's queries. A session pooler may have no server connection left.
 constexpr std::chrono::seconds max_wait{1};
 
-std::string process_of(PGconn* session, Deadline deadline) {
-    return ask_simply(session, "VALUES (pg_backend_pid())", deadline).value;
+std::string backend_pid_of(PGconn* session, Deadline deadline) {
+    return run_simple_query(session, "VALUES (pg_backend_pid())", deadline).value;
 }
 
 } // namespace
@@ -25,22 +25,23 @@ std::string process_of(PGconn* session, Deadline deadline) {
 // A proxy announces a made-up process id, which differs from pg_backend_pid(). Behind a proxy, the
 // session is dedicated if its backend never changes and never serves a second client. If the second
 // client gets no response in time, transaction pooling is the safe assumption.
-Pooling pooling_of(
+Pooling detect_pooling(
     PGconn* session, const std::function<PgHandle()>& connect_another, Deadline deadline) {
-    const std::string ours = process_of(session, deadline);
+    const std::string ours = backend_pid_of(session, deadline);
     if (ours.empty()) return Pooling::unknown;
     if (ours == std::to_string(PQbackendPID(session))) return Pooling::none;
     const PgHandle other = connect_another();
     if (!other) return Pooling::transactions;
     Deadline soon = deadline;
     soon.at = std::min(soon.at, std::chrono::steady_clock::now() + max_wait);
-    for (int look = 0; look < looks; ++look) {
+    for (int probe = 0; probe < pooler_probes; ++probe) {
         // Without an extra query, round robin over two backends would always give us the same one.
-        if (look == 1) static_cast<void>(process_of(other.get(), soon));
-        const auto theirs = ask_simply(other.get(), "BEGIN; VALUES (pg_backend_pid())", soon).value;
+        if (probe == 1) static_cast<void>(backend_pid_of(other.get(), soon));
+        const auto theirs =
+            run_simple_query(other.get(), "BEGIN; VALUES (pg_backend_pid())", soon).value;
         if (theirs.empty() || theirs == ours) return Pooling::transactions;
-        static_cast<void>(ask_simply(other.get(), "COMMIT", soon));
-        if (process_of(session, deadline) != ours) return Pooling::transactions;
+        static_cast<void>(run_simple_query(other.get(), "COMMIT", soon));
+        if (backend_pid_of(session, deadline) != ours) return Pooling::transactions;
     }
     return Pooling::none;
 }

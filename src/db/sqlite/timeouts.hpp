@@ -10,7 +10,7 @@ namespace rowq::detail::db {
 // The busy handler and progress handler of one connection. SQLite's write lock has no wait queue,
 // so waiters poll it with jitter at least once a millisecond. A busy SqliteWriter periodically
 // pauses for longer than that to let them in. Not thread safe.
-class SqliteWait {
+class SqliteTimeouts {
 public:
     using clock = std::chrono::steady_clock;
 
@@ -22,10 +22,10 @@ public:
 
     // Sets the deadlines. An omitted one never passes.
     void set(
-        clock::time_point give_up_lock = clock::time_point::max(),
-        clock::time_point stop_statement = clock::time_point::max()) noexcept {
-        give_up_lock_ = give_up_lock;
-        stop_statement_ = stop_statement;
+        clock::time_point lock_deadline = clock::time_point::max(),
+        clock::time_point statement_deadline = clock::time_point::max()) noexcept {
+        lock_deadline_ = lock_deadline;
+        statement_deadline_ = statement_deadline;
     }
 
     // Sleeps before the next lock attempt, or returns false if the lock deadline has passed. Call
@@ -33,8 +33,8 @@ public:
     [[nodiscard]] bool pause(int tries) const noexcept;
 
 private:
-    clock::time_point give_up_lock_ = clock::time_point::max();
-    clock::time_point stop_statement_ = clock::time_point::max();
+    clock::time_point lock_deadline_ = clock::time_point::max();
+    clock::time_point statement_deadline_ = clock::time_point::max();
 };
 
 } // namespace rowq::detail::db

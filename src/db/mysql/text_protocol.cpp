@@ -1,5 +1,5 @@
 // Scans MySQL statements, substitutes their parameters and decodes text results.
-#include "db/mysql/text.hpp"
+#include "db/mysql/text_protocol.hpp"
 
 #include "base/value_conversions.hpp"
 #include "db/errors.hpp"
@@ -47,7 +47,7 @@ std::string_view quoted_token(std::string_view rest, bool backslash_escapes) {
 
 // Returns the quoted name, string literal or comment at the start of `rest`, or an empty view. A
 // question mark inside these is not a placeholder.
-std::string_view opaque(std::string_view rest, bool backslash_escapes = false) {
+std::string_view quoted_or_comment(std::string_view rest, bool backslash_escapes = false) {
     const auto until = [&](std::string_view end, std::size_t from) {
         const auto place = rest.find(end, from);
         return rest.substr(0, place == std::string_view::npos ? place : place + end.size());
@@ -69,13 +69,14 @@ std::string_view opaque(std::string_view rest, bool backslash_escapes = false) {
 // Splits a statement, calling `on_text(sql)` and `on_parameter(zero-based index, list suffix)`. A
 // question mark without a number refers to the parameter after the previous one.
 template <class OnText, class OnParameter>
-void each_part(
+void scan_placeholders(
     std::string_view statement, OnText on_text, OnParameter on_parameter,
     bool backslash_escapes = false) {
     std::size_t begin = 0;
     std::size_t last = 0;
     for (std::size_t i = 0; i < statement.size(); ++i) {
-        if (const auto skipped = opaque(statement.substr(i), backslash_escapes); !skipped.empty()) {
+        if (const auto skipped = quoted_or_comment(statement.substr(i), backslash_escapes);
+            !skipped.empty()) {
             i += skipped.size() - 1;
             continue;
         }
@@ -105,7 +106,7 @@ void each_part(
 
 void append_list(std::string& text, std::string_view list, std::string_view mark) {
     while (mark.starts_with('u') && !list.empty()) {
-        const auto token = list.substr(0, std::max<std::size_t>(opaque(list).size(), 1));
+        const auto token = list.substr(0, std::max<std::size_t>(quoted_or_comment(list).size(), 1));
         list.remove_prefix(token.size());
         const bool digits = token.size() > 2 && token.front() == '\'' &&
                             token.find_first_not_of("0123456789", 1) == token.size() - 1;
@@ -134,7 +135,7 @@ struct Append {
     }
 };
 
-constexpr unsigned binary_characters = 63; // the character set id of binary columns
+constexpr unsigned binary_charset = 63; // the character set id of binary columns
 
 template <class Number>
 Value read_number(std::string_view content) {
@@ -176,7 +177,7 @@ Value read_field(const MYSQL_FIELD& field, std::string_view content) {
     case MYSQL_TYPE_BLOB:
     case MYSQL_TYPE_VAR_STRING:
     case MYSQL_TYPE_STRING:
-        if (field.charsetnr == binary_characters) return copy_bytes(content);
+        if (field.charsetnr == binary_charset) return copy_bytes(content);
         return std::string(content);
     default: return std::string(content); // DECIMAL (kept exact), JSON, DATE, TIME
     }
@@ -184,7 +185,7 @@ Value read_field(const MYSQL_FIELD& field, std::string_view content) {
 
 void append_statement(std::string& text, std::string_view statement, const Parameters& parameters) {
     std::size_t expected = 0;
-    each_part(
+    scan_placeholders(
         statement, [&](std::string_view part) { text += part; },
         [&](std::size_t number, std::string_view mark) {
             expected = std::max(expected, number + 1);
@@ -201,7 +202,7 @@ void append_statement(std::string& text, std::string_view statement, const Param
 
 std::string to_prepare(std::string_view statement) {
     std::string text;
-    each_part(
+    scan_placeholders(
         statement, [&](std::string_view part) { text += part; },
         [&](std::size_t, std::string_view mark) { text += mark.ends_with(')') ? "(?, ?)" : "?"; });
     return text;
@@ -214,7 +215,7 @@ bool needs_binding(const Call& call) {
             call.parameters, [](const Value& value) { return size_of(value) <= max_inline_bytes; }))
         return false;
     bool has_list = false;
-    each_part(
+    scan_placeholders(
         call.query->text(), [](std::string_view) {},
         [&](std::size_t, std::string_view mark) { has_list |= !mark.empty(); });
     return !has_list;
@@ -223,7 +224,7 @@ bool needs_binding(const Call& call) {
 PositionalStatement to_positional(
     std::string_view statement, std::size_t values, bool backslash_escapes) {
     PositionalStatement positional;
-    each_part(
+    scan_placeholders(
         statement, [&](std::string_view part) { positional.text += part; },
         [&](std::size_t number, std::string_view mark) {
             positional.text.append("?").append(mark);
@@ -244,7 +245,7 @@ PositionalStatement to_positional(
 std::string_view take_token(std::string_view& rest) {
     while (!rest.empty()) {
         const char first = rest.front();
-        std::size_t length = opaque(rest).size();
+        std::size_t length = quoted_or_comment(rest).size();
         // The server executes the content of /*! */ and /*M! */, so these count as tokens.
         const bool comment = length > 0 && (first == '#' || first == '-' || first == '/') &&
                              !rest.starts_with("/*!") && !rest.starts_with("/*M!");

@@ -1,5 +1,5 @@
 // The values of rowq's PostgreSQL session settings.
-#include "db/postgres/settings.hpp"
+#include "db/postgres/session_settings.hpp"
 
 #include <fmt/format.h>
 
@@ -16,7 +16,7 @@ struct Setting {
 };
 
 // Settings for the text format of values. Poolers track these for each client.
-constexpr std::array carried{
+constexpr std::array pooler_tracked{
     Setting{"TimeZone", "UTC"}, Setting{"DateStyle", "ISO"},
     Setting{"standard_conforming_strings", "on"}};
 
@@ -24,7 +24,7 @@ constexpr std::array carried{
 // parameter. A generic plan is often made while the table is empty or has no statistics, so the
 // planner is restricted to what queue statements always need: ordered index scans and nested loops.
 // Without an index, all plans get the same cost penalty, which would trigger JIT compilation.
-constexpr std::array by_transaction{
+constexpr std::array per_transaction{
     Setting{"bytea_output", "hex"},
     Setting{"enable_seqscan", "off"},
     Setting{"enable_sort", "off"},
@@ -34,12 +34,12 @@ constexpr std::array by_transaction{
     Setting{"plan_cache_mode", "force_generic_plan"}};
 
 // PostgreSQL's planner defaults, restored for a handler's statements.
-constexpr std::array as_usual{
+constexpr std::array planner_defaults{
     Setting{"enable_seqscan", "on"}, Setting{"enable_sort", "on"}, Setting{"enable_hashjoin", "on"},
     Setting{"enable_mergejoin", "on"}, Setting{"plan_cache_mode", "auto"}};
 
 // Settings that are omitted behind a transaction pooler.
-constexpr std::array by_session{
+constexpr std::array per_session{
     Setting{transaction_marker, marker_outside},
     Setting{"default_transaction_isolation", "read committed"},
     Setting{"tcp_keepalives_idle", "15"}, Setting{"tcp_keepalives_interval", "5"},
@@ -55,17 +55,17 @@ std::string set_statements(std::span<const Setting> settings) {
 
 std::string session_settings(bool checked) {
     std::string text =
-        carried_settings() + set_statements(by_transaction) + set_statements(by_session);
+        pooler_tracked_settings() + set_statements(per_transaction) + set_statements(per_session);
     if (checked) text += "SET client_connection_check_interval = '5s'";
     return text;
 }
 
-std::string carried_settings() { return set_statements(carried); }
+std::string pooler_tracked_settings() { return set_statements(pooler_tracked); }
 
 const std::string& transaction_settings() {
     static const std::string text = [] {
         std::string all = "VALUES (";
-        for (const auto& [name, value] : by_transaction) {
+        for (const auto& [name, value] : per_transaction) {
             if (all.back() != '(') all += ", ";
             all += fmt::format("set_config('{}', '{}', true)", name, value);
         }
@@ -74,9 +74,9 @@ const std::string& transaction_settings() {
     return text;
 }
 
-std::vector<Query> usual_planner() {
+std::vector<Query> planner_reset_queries() {
     std::vector<Query> queries;
-    for (const auto& [name, value] : as_usual)
+    for (const auto& [name, value] : planner_defaults)
         queries.emplace_back(fmt::format("SET LOCAL {} = '{}'", name, value));
     queries.emplace_back(fmt::format("SET LOCAL {} = 'open'", transaction_marker));
     return queries;
@@ -84,8 +84,8 @@ std::vector<Query> usual_planner() {
 
 std::vector<std::string_view> unpooled_setting_names() {
     std::vector<std::string_view> names{"client_connection_check_interval"};
-    for (const auto& setting : by_transaction) names.push_back(setting.name);
-    for (const auto& setting : by_session) names.push_back(setting.name);
+    for (const auto& setting : per_transaction) names.push_back(setting.name);
+    for (const auto& setting : per_session) names.push_back(setting.name);
     return names;
 }
 

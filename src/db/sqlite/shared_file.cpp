@@ -1,10 +1,9 @@
 // Process-wide shared state of an SQLite database file.
-#include "db/sqlite/file.hpp"
+#include "db/sqlite/shared_file.hpp"
 
 #include "db/fork.hpp"
 #include "db/sqlite/error.hpp"
 
-#include <fmt/format.h>
 #include <sys/stat.h>
 
 #include <map>
@@ -26,7 +25,7 @@ struct Registry {
 
 Registry& registry() { return process_local<Registry>(); }
 
-std::optional<struct stat> look_at(const std::string& path) {
+std::optional<struct stat> stat_file(const std::string& path) {
     struct stat status {};
     if (::stat(path.c_str(), &status) != 0) return std::nullopt;
     return status;
@@ -34,7 +33,7 @@ std::optional<struct stat> look_at(const std::string& path) {
 
 // Rejects a file with several hard links. SQLite names the write-ahead log after the path, so
 // processes that use different links would have separate logs and corrupt the database.
-void refuse_second_name(const std::string& path, const struct stat& status) {
+void reject_hard_links(const std::string& path, const struct stat& status) {
     if (status.st_nlink > 1)
         throw cannot_open(
             path,
@@ -44,50 +43,50 @@ void refuse_second_name(const std::string& path, const struct stat& status) {
 
 } // namespace
 
-SqliteLimits sqlite_limits(const SqliteUrl& address, const Options& options) {
+SqliteLimits sqlite_limits(const SqliteUrl& url, const Options& options) {
     return {
-        address.busy_timeout.value_or(options.statement_timeout), options.statement_timeout,
-        address.foreign_keys};
+        url.busy_timeout.value_or(options.statement_timeout), options.statement_timeout,
+        url.foreign_keys};
 }
 
 std::shared_ptr<SqliteFile> SqliteFile::find(const std::string& path) {
-    const std::optional<struct stat> status = look_at(path);
+    const std::optional<struct stat> status = stat_file(path);
     if (!status) return nullptr;
     {
         Registry& all = registry();
         const std::lock_guard lock(all.mutex);
         const auto place = all.files.find({status->st_dev, status->st_ino});
         if (place != all.files.end()) {
-            if (std::shared_ptr<SqliteFile> open_one = place->second.lock()) return open_one;
+            if (std::shared_ptr<SqliteFile> existing = place->second.lock()) return existing;
         }
     }
-    if (S_ISREG(status->st_mode)) refuse_second_name(path, *status);
+    if (S_ISREG(status->st_mode)) reject_hard_links(path, *status);
     return nullptr;
 }
 
-std::shared_ptr<SqliteFile> SqliteFile::open(const SqliteUrl& address, const Options& options) {
-    const SqliteLimits limits = sqlite_limits(address, options);
+std::shared_ptr<SqliteFile> SqliteFile::open(const SqliteUrl& url, const Options& options) {
+    const SqliteLimits limits = sqlite_limits(url, options);
     const auto connect = [&] {
-        return std::make_unique<SqliteConnection>(address, SqliteConnection::Use::writer, limits);
+        return std::make_unique<SqliteConnection>(url, SqliteConnection::Use::writer, limits);
     };
-    if (address.in_memory()) return std::make_shared<SqliteFile>(connect(), "");
+    if (url.in_memory()) return std::make_shared<SqliteFile>(connect(), "");
 
-    std::shared_ptr<SqliteFile> file = find(address.path);
+    std::shared_ptr<SqliteFile> file = find(url.path);
     if (file == nullptr) {
         // Connect outside the registry lock, because this can wait for other processes. If another
         // thread registers the file first, use its instance and discard this one.
         std::unique_ptr<SqliteConnection> connection = connect();
         const std::string path = connection->file();
-        const std::optional<struct stat> status = look_at(path);
+        const std::optional<struct stat> status = stat_file(path);
         if (!status) throw cannot_open(path, "it was removed while it was being opened");
-        auto mine = std::make_shared<SqliteFile>(std::move(connection), path);
+        auto created = std::make_shared<SqliteFile>(std::move(connection), path);
         Registry& all = registry();
         const std::lock_guard lock(all.mutex);
         std::weak_ptr<SqliteFile>& entry = all.files[{status->st_dev, status->st_ino}];
         file = entry.lock();
-        if (file == nullptr) entry = file = mine;
+        if (file == nullptr) entry = file = created;
     }
-    file->writer().require_synchronous(address.synchronous);
+    file->writer().require_synchronous(url.synchronous);
     return file;
 }
 
@@ -98,7 +97,7 @@ std::size_t SqliteFile::count() {
 }
 
 SqliteFile::SqliteFile(std::unique_ptr<SqliteConnection> connection, std::string path)
-    : path_(std::move(path)), holds_(path_), writer_(std::move(connection), !path_.empty()) {}
+    : path_(std::move(path)), locks_(path_), writer_(std::move(connection), !path_.empty()) {}
 
 // Unregisters the file before the members are destroyed. A concurrent open() finds an expired entry
 // or none, and creates a new SqliteFile.

@@ -14,7 +14,7 @@ enum class Pooling : std::uint8_t { unknown, none, transactions };
 
 // `session` must be new, idle and not in pipeline mode. `connect_another` opens a second connection
 // to the same host, or returns null. Takes one round trip if there is no proxy.
-[[nodiscard]] Pooling pooling_of(
+[[nodiscard]] Pooling detect_pooling(
     PGconn* session, const std::function<PgHandle()>& connect_another, Deadline deadline);
 
 } // namespace rowq::detail::db

@@ -1,9 +1,9 @@
 // Decodes column values from PostgreSQL's binary and text formats.
-#include "db/postgres/values.hpp"
+#include "db/postgres/result_decoding.hpp"
 
 #include "base/unique_handle.hpp"
 #include "base/value_conversions.hpp"
-#include "db/postgres/types.hpp"
+#include "db/postgres/type_oids.hpp"
 
 #include <rowq/error.hpp>
 
@@ -18,7 +18,7 @@ namespace rowq::detail::db {
 
 namespace {
 
-[[noreturn]] void unreadable(Oid type) {
+[[noreturn]] void throw_invalid_value(Oid type) {
     throw Error(
         ErrorCode::schema, fmt::format("the server sent an invalid value for type OID {}", type));
 }
@@ -30,7 +30,7 @@ public:
 
     template <class Unsigned>
     Unsigned take() {
-        if (rest_.size() < sizeof(Unsigned)) unreadable(type_);
+        if (rest_.size() < sizeof(Unsigned)) throw_invalid_value(type_);
         std::uint64_t number = 0;
         for (std::size_t i = 0; i < sizeof(Unsigned); ++i)
             number = number << 8U | static_cast<unsigned char>(rest_[i]);
@@ -42,7 +42,7 @@ public:
     template <class Unsigned>
     Unsigned only() {
         const auto number = take<Unsigned>();
-        if (!rest_.empty()) unreadable(type_);
+        if (!rest_.empty()) throw_invalid_value(type_);
         return number;
     }
 
@@ -69,7 +69,7 @@ Timestamp from_server_days(std::int32_t days) {
 }
 
 std::string uuid_text(std::string_view content) {
-    if (content.size() != 16) unreadable(pg::uuid);
+    if (content.size() != 16) throw_invalid_value(pg::uuid);
     std::string text;
     for (std::size_t i = 0; i < 16; ++i) {
         if (i == 4 || i == 6 || i == 8 || i == 10) text += '-';
@@ -109,7 +109,7 @@ std::string numeric_text(std::string_view content) {
 template <class Number>
 Number number_of(Oid type, std::string_view content) {
     if (const auto number = parse_number<Number>(content)) return *number;
-    unreadable(type);
+    throw_invalid_value(type);
 }
 
 // Parses an ISO date or timestamp in UTC. Years after 9999, BC dates and infinities, which
@@ -127,7 +127,7 @@ Bytes bytes_of_text(std::string_view content) {
     const std::string text(content); // libpq needs a NUL terminator
     const UniqueHandle<unsigned char, PQfreemem> bytes(
         PQunescapeBytea(reinterpret_cast<const unsigned char*>(text.c_str()), &size));
-    if (!bytes) unreadable(pg::bytea);
+    if (!bytes) throw_invalid_value(pg::bytea);
     return copy_bytes({reinterpret_cast<const char*>(bytes.get()), size});
 }
 
@@ -160,7 +160,7 @@ Value read_binary(Oid type, std::string_view content) {
     case pg::numeric: return numeric_text(content);
     case pg::uuid: return uuid_text(content);
     case pg::jsonb:
-        if (reader.take<std::uint8_t>() != 1) unreadable(type); // format version
+        if (reader.take<std::uint8_t>() != 1) throw_invalid_value(type); // format version
         return std::string(content.substr(1));
     default: return std::string(content);
     }
@@ -183,25 +183,25 @@ Value read_text(Oid type, std::string_view content) {
     }
 }
 
-void read_result(PGresult* answer, Result& result) {
-    result.affected = parse_number<std::int64_t>(PQcmdTuples(answer)).value_or(0);
-    const int columns = PQnfields(answer);
-    const int rows = PQntuples(answer);
+void read_result(PGresult* response, Result& result) {
+    result.affected = parse_number<std::int64_t>(PQcmdTuples(response)).value_or(0);
+    const int columns = PQnfields(response);
+    const int rows = PQntuples(response);
     result.columns = static_cast<std::size_t>(columns);
     result.values.reserve(static_cast<std::size_t>(rows) * result.columns);
     for (int row = 0; row < rows; ++row) {
         for (int column = 0; column < columns; ++column) {
-            if (PQgetisnull(answer, row, column) != 0) {
+            if (PQgetisnull(response, row, column) != 0) {
                 result.values.emplace_back();
                 continue;
             }
             const std::string_view content(
-                PQgetvalue(answer, row, column),
-                static_cast<std::size_t>(PQgetlength(answer, row, column)));
-            const Oid type = PQftype(answer, column);
+                PQgetvalue(response, row, column),
+                static_cast<std::size_t>(PQgetlength(response, row, column)));
+            const Oid type = PQftype(response, column);
             result.values.push_back(
-                PQfformat(answer, column) == 1 ? read_binary(type, content)
-                                               : read_text(type, content));
+                PQfformat(response, column) == 1 ? read_binary(type, content)
+                                                 : read_text(type, content));
         }
     }
 }

@@ -14,10 +14,10 @@ struct ConnectedSession {
     Server server;
 };
 
-// A derived class must call close() in its destructor, because the connections refer to its members.
-class SessionDatabase : public Database {
+// A derived class must call close() in its destructor: the connections refer to its members.
+class ServerDatabase : public Database {
 public:
-    explicit SessionDatabase(const Options& options);
+    explicit ServerDatabase(const Options& options);
 
     [[nodiscard]] Server server() override;
     Results read(std::span<const Call> calls, Limits limits) override {

@@ -22,7 +22,8 @@ void append_statement(std::string& text, std::string_view statement, const Param
 [[nodiscard]] std::string to_prepare(std::string_view statement);
 
 // Whether the call has a value so large that a hexadecimal literal might exceed max_allowed_packet.
-// Always false for a statement with a list, which cannot be bound. A user's values are always bound.
+// Always false for a statement with a list, which cannot be bound. A user's values are always
+// bound.
 [[nodiscard]] bool needs_binding(const Call& call);
 
 // A statement with the server's own placeholders.

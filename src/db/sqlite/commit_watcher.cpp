@@ -1,5 +1,5 @@
 // Detects external commits to an SQLite file with inotify.
-#include "db/sqlite/changes.hpp"
+#include "db/sqlite/commit_watcher.hpp"
 
 #include "base/value_conversions.hpp"
 
@@ -25,7 +25,7 @@ constexpr std::chrono::milliseconds max_wait{250};
 
 } // namespace
 
-SqliteChanges::SqliteChanges(Database& database, const std::string& log)
+SqliteCommitWatcher::SqliteCommitWatcher(Database& database, const std::string& log)
     : database_(database), notifications_(inotify_init1(IN_NONBLOCK | IN_CLOEXEC)) {
     if (notifications_ >= 0 && inotify_add_watch(notifications_, log.c_str(), IN_MODIFY) >= 0)
         return;
@@ -39,17 +39,17 @@ SqliteChanges::SqliteChanges(Database& database, const std::string& log)
             log, why));
 }
 
-SqliteChanges::~SqliteChanges() { close(notifications_); }
+SqliteCommitWatcher::~SqliteCommitWatcher() { close(notifications_); }
 
-bool SqliteChanges::any() noexcept {
-    unsure_ |= written();
-    if (!unsure_) return false;
+bool SqliteCommitWatcher::any() noexcept {
+    maybe_changed_ |= written();
+    if (!maybe_changed_) return false;
     try {
         static const Query data_version{"PRAGMA data_version"};
         const std::array calls{Call{&data_version, {}}};
         const auto answer = database_.write(calls, {.answer = max_wait});
         const std::int64_t version = as_integer(answer.front().at(0, 0)).value();
-        unsure_ = false;
+        maybe_changed_ = false;
         return std::exchange(version_, version) != version;
     } catch (...) {
         return false; // the write lock was unavailable; the next call checks again
@@ -58,7 +58,7 @@ bool SqliteChanges::any() noexcept {
 
 // Drains the inotify events and returns whether there were any. There are few, because the kernel
 // coalesces identical events.
-bool SqliteChanges::written() const noexcept {
+bool SqliteCommitWatcher::written() const noexcept {
     alignas(inotify_event) std::array<char, 1024> events;
     bool any = false;
     while (read(notifications_, events.data(), events.size()) > 0) any = true;

@@ -14,21 +14,21 @@ namespace rowq::detail::db {
 // PostgreSQL 14 and is not available on every platform.
 [[nodiscard]] std::string session_settings(bool checked);
 
-// Configure a session behind a transaction pooler. carried_settings() has the few settings that the
-// pooler tracks for each client. transaction_settings() runs at the start of each transaction and
-// is local to it, so other clients are not affected.
-[[nodiscard]] std::string carried_settings();
+// Configure a session behind a transaction pooler. pooler_tracked_settings() has the few settings
+// that the pooler tracks for each client. transaction_settings() runs at the start of each
+// transaction and is local to it, so other clients are not affected.
+[[nodiscard]] std::string pooler_tracked_settings();
 [[nodiscard]] const std::string& transaction_settings();
 
 // Statements that restore the planner defaults for the rest of the transaction. They take no
 // snapshot, so the handler can still set the isolation level.
-[[nodiscard]] std::vector<Query> usual_planner();
+[[nodiscard]] std::vector<Query> planner_reset_queries();
 
-// The settings that session_settings() has in addition to carried_settings().
+// The settings that session_settings() has in addition to pooler_tracked_settings().
 [[nodiscard]] std::vector<std::string_view> unpooled_setting_names();
 
-// A custom setting that usual_planner() overrides with SET LOCAL. If it has its session value
-// again, the handler has ended the transaction, even if it has since begun another.
+// A custom setting that planner_reset_queries() overrides with SET LOCAL. If it has its session
+// value again, the handler has ended the transaction, even if it has since begun another.
 inline constexpr std::string_view transaction_marker = "rowq.transaction";
 inline constexpr std::string_view marker_outside = "none";
 

@@ -1,5 +1,5 @@
 // The Database implementation for PostgreSQL, MySQL and MariaDB.
-#include "db/session_database.hpp"
+#include "db/server_database.hpp"
 
 #include <rowq/error.hpp>
 
@@ -9,9 +9,9 @@ namespace rowq::detail::db {
 
 namespace {
 
-class SessionTransaction final : public PooledTransaction {
+class ServerTransaction final : public PooledTransaction {
 public:
-    SessionTransaction(PooledConnection connection, Limits limits)
+    ServerTransaction(PooledConnection connection, Limits limits)
         : connection_(std::move(connection)) {
         static_cast<void>(connection_->run({}, {.begin = true, .limits = limits}));
     }
@@ -27,17 +27,17 @@ private:
 
 } // namespace
 
-SessionDatabase::SessionDatabase(const Options& options)
+ServerDatabase::ServerDatabase(const Options& options)
     : pool_([this] { return connect_for_pool(); }, options.pool_size, options.acquire_timeout) {}
 
-std::unique_ptr<Connection> SessionDatabase::connect_for_pool() {
+std::unique_ptr<Connection> ServerDatabase::connect_for_pool() {
     auto [connection, server] = connect();
     const std::lock_guard lock(mutex_);
     server_ = std::move(server);
     return std::move(connection);
 }
 
-Server SessionDatabase::server() {
+Server ServerDatabase::server() {
     {
         const std::lock_guard lock(mutex_);
         if (server_) return *server_;
@@ -47,7 +47,7 @@ Server SessionDatabase::server() {
     return server_.value();
 }
 
-Results SessionDatabase::transact(const Work& work, Limits limits) {
+Results ServerDatabase::transact(const Work& work, Limits limits) {
     for (bool again = false;; again = true) {
         try {
             const auto connection = pool_.acquire({}, limits.spare);
@@ -63,11 +63,11 @@ Results SessionDatabase::transact(const Work& work, Limits limits) {
     }
 }
 
-std::unique_ptr<PooledTransaction> SessionDatabase::lend(Limits limits) {
-    return std::make_unique<SessionTransaction>(pool_.acquire({}, true), limits);
+std::unique_ptr<PooledTransaction> ServerDatabase::lend(Limits limits) {
+    return std::make_unique<ServerTransaction>(pool_.acquire({}, true), limits);
 }
 
-void SessionDatabase::prepare(std::span<const Query> queries) {
+void ServerDatabase::prepare(std::span<const Query> queries) {
     auto connection = pool_.acquire();
     for (const Query& query : queries) connection->prepare(query);
 }

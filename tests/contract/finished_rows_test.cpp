@@ -4,11 +4,74 @@
 #include "support/matrix.hpp"
 #include "support/sqlite_steps.hpp"
 
+#include <algorithm>
 #include <array>
 #include <string>
 #include <vector>
 
 namespace rowq::test { namespace {
+
+struct Search {
+    detail::sql::Statement statement;
+    bool walks_groups = false;
+    bool lists_groups = false;
+};
+
+// The statements of a plan that search the table, in an order in which they can run.
+std::vector<Search> searches_of(const detail::sql::QueuePlan& plan, bool idle) {
+    using namespace detail::sql;
+    std::vector<Search> all;
+    const auto add = [&](const std::optional<Statement>& statement) {
+        if (statement) all.push_back({*statement});
+    };
+    const auto add_groups = [&](const GroupScan& scan) {
+        if (const auto* paged = std::get_if<PagedGroupScan>(&scan)) {
+            all.push_back({paged->page, true});
+            all.push_back({paged->last_of_page, true});
+        } else {
+            all.push_back({std::get<RecursiveGroupScan>(scan).from_first, true});
+        }
+    };
+    const auto add_claim = [&](const ClaimQuery& claim) {
+        std::ranges::for_each(claim.setup, add);
+        add(claim.from_head);
+        add(claim.after_cursor);
+    };
+    const auto add_candidates = [&](const CandidateScan& scan) {
+        add(scan.from_head);
+        add(scan.after_cursor);
+        add(scan.next_priority);
+    };
+    if (const auto* lease = std::get_if<LeasePlan>(&plan.claim)) {
+        if (lease->groups) add_groups(*lease->groups);
+        if (const auto* m = std::get_if<LeasePlan::UpdateReturning>(&lease->method))
+            add_claim(m->claim);
+        if (const auto* m = std::get_if<LeasePlan::SelectUpdate>(&lease->method))
+            std::ranges::for_each(m->setup, add);
+        if (const auto* m = std::get_if<LeasePlan::SelectUpdateRead>(&lease->method)) {
+            if (m->lock_heads) all.push_back({*m->lock_heads, true, true});
+            std::ranges::for_each(m->setup, add);
+        }
+        if (lease->candidates) add_candidates(*lease->candidates);
+    } else if (const auto* rows = std::get_if<RowLockPlan>(&plan.claim)) {
+        if (const auto* m = std::get_if<RowLockPlan::GroupThenHead>(&rows->method))
+            add_groups(m->groups);
+        if (const auto* m = std::get_if<RowLockPlan::GroupWithHead>(&rows->method))
+            add_groups(m->groups);
+        add_claim(rows->claim);
+    } else if (const auto* keys = std::get_if<AdvisoryPlan>(&plan.claim)) {
+        add_claim(keys->claim);
+        if (const auto* m = std::get_if<AdvisoryPlan::FilterFreeKeys>(&keys->method))
+            add(m->count_candidates);
+    } else {
+        const auto& files = std::get<FileLockPlan>(plan.claim);
+        if (files.groups) add_groups(*files.groups);
+        add_candidates(files.candidates);
+    }
+    if (idle) all.push_back({plan.inspection.due_queues, false, true});
+    add(plan.inspection.unfinished);
+    return all;
+}
 
 class FinishedRows : public QueueTest {
 protected:
@@ -77,24 +140,14 @@ private:
         auto inputs = queue.inputs();
         inputs.cursor = &start;
         inputs.locks = queue.dialect.list_of({});
-        const auto& s = queue.statements;
-        std::vector searches{&s.free_groups, &s.last_group, &s.due_heads};
-        for (const auto& statement : s.before_claim) searches.push_back(&statement);
-        for (const auto* statement :
-             {&s.claim, &s.claim_behind, &s.candidates, &s.candidates_behind, &s.next_priority,
-              &s.passed_over, &s.due_groups, &s.unfinished})
-            searches.push_back(statement);
         const auto transaction = driver_->lend({});
-        for (const auto* search : searches) {
-            if (search->empty() || (search == &s.due_groups && !idle)) continue;
-            const bool lists_groups = search == &s.due_groups || search == &s.due_heads;
-            const bool walks_groups =
-                search == &s.free_groups || search == &s.last_group || search == &s.due_heads;
+        for (const auto& [search, walks_groups, lists_groups] : searches_of(queue.plan, idle)) {
             inputs.queue = walks_groups ? Value{} : Value{std::string("q")};
             inputs.ids = queue.dialect.list_of(std::vector<Id>(lists_groups ? 1 : 0, "q"));
             const auto before = reads(transaction->session());
-            static_cast<void>(transaction->session().run(std::array{search->call(inputs)}));
-            EXPECT_LT(reads(transaction->session()) - before, max_reads) << search->query().text();
+            static_cast<void>(
+                transaction->session().run(std::array{detail::query::bind(search, inputs)}));
+            EXPECT_LT(reads(transaction->session()) - before, max_reads) << search.text();
         }
     }
 

@@ -2,9 +2,9 @@
 MAKEFLAGS += --no-print-directory
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
-.PHONY: build setup demo test test-all test-rest test-slow torture fuzz matrix bench bench-counts \
-	bench-build check check-static check-files check-asan check-tsan check-asan-slow \
-	check-tsan-slow docs format clean help
+.PHONY: build setup demo test test-all test-rest test-slow torture fuzz matrix bench bench-long \
+	bench-counts bench-build check check-static check-files check-asan check-tsan \
+	check-asan-slow check-tsan-slow docs format clean help
 
 # Runs the tier $(2) of the preset $(1) against private servers. ONLY=regex narrows it.
 export ONLY
@@ -58,9 +58,13 @@ matrix:  ## run the contract tests on every available server version, and write 
 	@tools/build dev
 	@tools/matrix
 
-bench: bench-build  ## measure rowq against baselines, and write bench/RESULTS.md with a plot
+bench: bench-build  ## write bench/RESULTS.md in about 15 minutes; ONLY=W7 prints one section
 	@tools/setup bench
-	@bench/run
+	@bench/run short "$$ONLY"
+
+bench-long: bench-build  ## the full benchmarks, which take hours; writes bench/RESULTS-long.md
+	@tools/setup bench
+	@bench/run long "$$ONLY"
 
 bench-counts:  ## check the number of instructions per job
 	@tools/setup bench-counts

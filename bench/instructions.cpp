@@ -6,10 +6,10 @@
 // Subtracting a run of N jobs from a run of 2N jobs cancels out startup and shutdown. Exits with
 // status 1 if a count exceeds its limit. Each limit is an earlier measurement plus 10 % for CPUs
 // that copy memory with different instructions. Lower the limit when the count improves.
-#include "options.hpp"
-#include "shell.hpp"
+#include "harness/consumers.hpp"
+#include "harness/options.hpp"
+#include "harness/shell.hpp"
 #include "support/paths.hpp"
-#include "ways.hpp"
 
 #include <fmt/format.h>
 
@@ -28,7 +28,7 @@ struct Limit {
     Server server;
     ClaimStrategy strategy;
     long long rows; // enough jobs for claim and commit batches to reach their usual size
-    long at_most;
+    long max_instructions;
 };
 
 constexpr std::array limits{
@@ -64,11 +64,11 @@ bool measure(const Limit& limit) {
     create_table(*database);
     const auto few = instructions(*database, limit.strategy, limit.rows);
     const auto many = instructions(*database, limit.strategy, 2 * limit.rows);
-    const auto a_row = (many - few) / limit.rows;
+    const auto per_job = (many - few) / limit.rows;
     fmt::print(
-        "| {:<20} | {:>9} | {:>7} |\n", queue_of(limit.server, limit.strategy), a_row,
-        limit.at_most);
-    return a_row <= limit.at_most;
+        "| {:<20} | {:>9} | {:>7} |\n", case_name(limit.server, limit.strategy), per_job,
+        limit.max_instructions);
+    return per_job <= limit.max_instructions;
 }
 
 } // namespace
@@ -82,11 +82,11 @@ int main(int argc, char** argv) try {
     fmt::print("CPU instructions per job in rowq and the client library, with one worker.\n\n"
                "|                      |   per job |   limit |\n"
                "| ---                  |      ---: |    ---: |\n");
-    bool all_hold = true;
+    bool within_limits = true;
     for (const Limit& limit : limits)
-        if (queue_of(limit.server, limit.strategy).starts_with(options->only))
-            all_hold = measure(limit) && all_hold;
-    return all_hold ? 0 : 1;
+        if (case_name(limit.server, limit.strategy).starts_with(options->only))
+            within_limits = measure(limit) && within_limits;
+    return within_limits ? 0 : 1;
 } catch (const std::exception& error) {
     fmt::print(stderr, "instructions: {}\n", error.what());
     return 1;

@@ -1,8 +1,9 @@
 // Measures single-job latency on an idle queue: from push to handler, and from handler to commit.
 //
-//   latency [ROWS]
+//   latency [--rows N]
 //   Defaults: 1,000 jobs per case, one every 2 ms
-#include "peers.hpp"
+#include "harness/options.hpp"
+#include "harness/peers.hpp"
 #include "support/databases.hpp"
 #include "support/job_table.hpp"
 
@@ -43,9 +44,9 @@ struct Times {
 };
 
 // The source of a job: a publisher of the same broker, or another connection that sends NOTIFY.
-enum class From { here, elsewhere };
+enum class Source { same_broker, external };
 
-Times measure(Server server, ClaimStrategy strategy, int rows, From from) {
+Times measure(Server server, ClaimStrategy strategy, int rows, Source from) {
     const auto database = make_database(server);
     create_table(*database);
     const auto settled = std::make_shared<Settled>();
@@ -62,7 +63,7 @@ Times measure(Server server, ClaimStrategy strategy, int rows, From from) {
     for (int row = 0; row < rows; ++row) {
         std::this_thread::sleep_for(2ms);
         const auto pushed = Clock::now();
-        if (from == From::here)
+        if (from == Source::same_broker)
             publisher.push("work");
         else
             database->session().run(
@@ -86,9 +87,9 @@ std::string summary(std::vector<double> values) {
     return at(0.5) + ", " + at(0.99);
 }
 
-void show(Server server, std::string name, int rows, From from = From::here) {
+void show(Server server, std::string name, int rows, Source from = Source::same_broker) {
     if (missing(server)) return;
-    if (from == From::elsewhere) name = "ext: " + name;
+    if (from == Source::external) name = "ext: " + name;
     for (const auto strategy :
          {ClaimStrategy::row_lock, ClaimStrategy::lease, ClaimStrategy::advisory}) {
         const auto times = measure(server, strategy, rows, from);
@@ -101,7 +102,13 @@ void show(Server server, std::string name, int rows, From from = From::here) {
 } // namespace
 
 int main(int argc, char** argv) try {
-    const int rows = argc > 1 ? std::stoi(argv[1]) : 1'000;
+    const auto options =
+        rowq::bench::read_options({argv + 1, argv + argc}, {.workers = {8}, .rows = 1'000});
+    if (!options || !options->only.empty()) {
+        std::fprintf(stderr, "usage: latency [--rows N]\n");
+        return 2;
+    }
+    const auto rows = static_cast<int>(options->rows);
     std::printf(
         "Latency in microseconds (p50, p99) of %d jobs, each pushed to an empty queue. In the "
         "'ext' cases an external connection inserts the job and sends NOTIFY, as with "
@@ -110,7 +117,7 @@ int main(int argc, char** argv) try {
         "| ---                       |                 ---: |                 ---: |\n",
         rows);
     show(Server::postgres, "postgresql", rows);
-    show(Server::postgres, "postgresql", rows, From::elsewhere);
+    show(Server::postgres, "postgresql", rows, Source::external);
     if (rowq::bench::has_peers() && !missing(Server::postgres)) {
         const auto times =
             rowq::bench::graphile_latency(make_database(Server::postgres)->url(), rows);

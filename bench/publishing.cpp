@@ -2,8 +2,8 @@
 //
 //   publishing [--only DATABASE] [--rows N] [--rounds N]
 //   Defaults: 100,000 rows, 5 rounds
-#include "options.hpp"
-#include "results.hpp"
+#include "harness/options.hpp"
+#include "harness/results.hpp"
 
 #include <rowq/broker.hpp>
 #include <rowq/publisher.hpp>
@@ -27,7 +27,7 @@ using namespace rowq::test;
 namespace {
 
 const std::string payload = R"({"user": 4711, "template": "welcome"})";
-constexpr long long rows_an_insert = 1'000;
+constexpr long long rows_per_insert = 1'000;
 
 void copy(Session& session, long long rows) {
 #if ROWQ_WITH_POSTGRES
@@ -49,9 +49,9 @@ void copy(Session& session, long long rows) {
 
 void insert(Session& session, long long rows) {
     session.run("BEGIN");
-    for (long long row = 0; row < rows; row += rows_an_insert) {
+    for (long long row = 0; row < rows; row += rows_per_insert) {
         std::string text = "INSERT INTO jobs(queue, payload) VALUES ";
-        for (long long i = 0; i < std::min(rows_an_insert, rows - row); ++i)
+        for (long long i = 0; i < std::min(rows_per_insert, rows - row); ++i)
             text += (i == 0 ? "('q', '" : ", ('q', '") + payload + "')";
         session.run(text);
     }
@@ -68,10 +68,10 @@ double seconds(const std::function<void()>& work) {
 std::pair<double, double> round(Server server, long long rows) {
     const auto count = static_cast<double>(rows);
     std::pair<double, double> rates;
-    for (const bool bare : {false, true}) {
+    for (const bool baseline : {false, true}) {
         const auto database = make_database(server);
         create_table(*database);
-        if (bare) {
+        if (baseline) {
             const auto write = database->postgres() ? copy : insert;
             rates.second = count / seconds([&] { write(database->session(), rows); });
         } else {
@@ -93,14 +93,14 @@ std::pair<double, double> round(Server server, long long rows) {
 void measure(Server server, const Options& options) {
     std::vector<double> rowqs, others, ratios;
     for (int i = 0; i < options.rounds; ++i) {
-        const auto [ours, bare] = round(server, options.rows);
+        const auto [ours, baseline] = round(server, options.rows);
         rowqs.push_back(ours);
-        others.push_back(bare);
-        ratios.push_back(ours / bare);
+        others.push_back(baseline);
+        ratios.push_back(ours / baseline);
     }
     fmt::print(
-        "| {:<10} | {:>26} | {:>26} | {:>19} |\n", to_string(server), shown(rowqs, 0),
-        shown(others, 0), shown(ratios, 2));
+        "| {:<10} | {:>26} | {:>26} | {:>19} |\n", to_string(server), median_and_range(rowqs, 0),
+        median_and_range(others, 0), median_and_range(ratios, 2));
 }
 
 } // namespace

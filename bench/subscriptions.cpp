@@ -6,8 +6,8 @@
 //
 // The cases are interleaved. With many queues, consecutive jobs of a queue lie far apart in the
 // table. For fairness, priorities give the single subscription an equally scattered order.
-#include "options.hpp"
-#include "results.hpp"
+#include "harness/options.hpp"
+#include "harness/results.hpp"
 
 #include <rowq/broker.hpp>
 
@@ -33,21 +33,20 @@ double rate(Server server, std::size_t subscriptions, long long rows) {
         "UPDATE jobs SET priority = id % 1000, queue = 'q' || (id % " +
         std::to_string(subscriptions) + ")");
     if (database->postgres()) database->session().run("VACUUM FULL ANALYZE jobs");
-    Stopwatch watch(rows, std::chrono::minutes(1));
-    const auto errors = std::make_shared<Errors>();
+    Stopwatch watch({.jobs = rows, .duration = std::chrono::minutes(1)});
+    const auto errors = std::make_shared<ErrorCounter>();
     rowq::Broker broker(url_of(*database), rowq::BrokerOptions().observer(errors));
     for (std::size_t i = 0; i < subscriptions; ++i)
         broker
             .subscribe(
                 describe(ClaimStrategy::lease), "q" + std::to_string(i),
                 [&](const std::string&) {
-                    if (!watch.row()) broker.request_stop();
+                    if (!watch.handle()) broker.request_stop();
                 })
             .workers(8);
     broker.run();
-    if (errors->count > 0)
-        throw std::runtime_error("the measurement is invalid because the broker reported errors");
-    return watch.rows_a_second();
+    errors->require_none();
+    return watch.jobs_per_second();
 }
 
 void measure(Server server, const Options& options) {
@@ -55,7 +54,7 @@ void measure(Server server, const Options& options) {
     for (int round = 0; round < options.rounds; ++round)
         for (std::size_t i = 0; i < counts.size(); ++i)
             rates.at(i).push_back(rate(server, counts.at(i), options.rows));
-    fmt::print("| {:<16} |", queue_of(server, ClaimStrategy::lease));
+    fmt::print("| {:<16} |", case_name(server, ClaimStrategy::lease));
     for (const auto& some : rates)
         fmt::print(" {:>13.0f} ({:.2f}) |", median(some), median(some) / median(rates.front()));
     fmt::print("\n");
@@ -76,7 +75,7 @@ int main(int argc, char** argv) try {
         "| ---              |               ---: |                ---: |                ---: |\n",
         options->rows, options->rounds);
     for (const auto server : all_servers())
-        if (!missing(server) && queue_of(server, ClaimStrategy::lease).starts_with(options->only))
+        if (!missing(server) && case_name(server, ClaimStrategy::lease).starts_with(options->only))
             measure(server, *options);
 } catch (const std::exception& error) {
     fmt::print(stderr, "subscriptions: {}\n", error.what());

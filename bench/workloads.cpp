@@ -1,156 +1,96 @@
-// Production-like workloads, each compared with a reference run without the adverse condition.
+// Production-like workloads, each compared with a reference that is measured in the same round.
 //
-//   workloads [--only TEXT] [--rounds N]
+//   workloads [--only WORKLOAD[/DATABASE[/STRATEGY]]] [--rounds N] [--seconds N] [--rows N]
 //
-// --only selects the cases whose name contains TEXT, such as W1, postgresql or W2/mysql/lease.
-// Prints a Markdown table with the median and range of the rounds.
-#include "options.hpp"
-#include "results.hpp"
+// For example, --only W2/mysql/lease. --seconds is the length of one measurement; bench/run has
+// suitable values for each workload. --rows is the number of finished rows in W9. The exit status
+// is 1 if a case could not be measured; a missed target is only reported.
+#include "workloads/workloads.hpp"
 
-#include <rowq/broker.hpp>
-#include <rowq/publisher.hpp>
+#include "workloads/comparison.hpp"
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <cstdio>
-#include <mutex>
-#include <stdexcept>
-#include <thread>
 
 using namespace rowq::bench;
 using namespace rowq::test;
-using namespace std::chrono_literals;
 
 namespace {
 
-using SteadyClock = std::chrono::steady_clock;
-
-struct Backlog {
-    std::size_t workers = 8;
-    long long jobs = 50'000;
-    std::chrono::milliseconds job_length{0};
-    int max_attempts = 0; // 0: no cap
-    int retry_every = 0;  // 0: every job is on its first attempt
-    int retry_attempt = 2;
-};
-
-// Returns jobs per second.
-double work_off(TestDatabase& database, ClaimStrategy strategy, const Backlog& backlog) {
-    insert_range(database.session(), 1, backlog.jobs);
-    if (backlog.retry_every > 0)
-        database.session().run(fmt::format(
-            "UPDATE jobs SET attempt = {} WHERE id % {} = 0", backlog.retry_attempt,
-            backlog.retry_every));
-    database.session().run(database.of("VACUUM ANALYZE jobs", "ANALYZE", "ANALYZE TABLE jobs"));
-
-    Stopwatch watch(backlog.jobs);
-    const auto errors = std::make_shared<Errors>();
-    rowq::Broker broker(url_of(database), rowq::BrokerOptions().observer(errors));
-    auto subscription = broker.subscribe(describe(strategy), "q", [&](const std::string&) {
-        std::this_thread::sleep_for(backlog.job_length);
-        if (!watch.row()) broker.request_stop();
-    });
-    subscription.workers(backlog.workers);
-    if (backlog.max_attempts > 0)
-        subscription.max_attempts(backlog.max_attempts).dead_letter("failed");
-    broker.run();
-    if (errors->count > 0) throw std::runtime_error("the broker reported errors");
-    return watch.rows_a_second();
-}
-
-double some_second_attempts(TestDatabase& database, ClaimStrategy strategy, bool adverse) {
-    return work_off(database, strategy, {.max_attempts = 25, .retry_every = adverse ? 100 : 0});
-}
-
-double retries_at_startup(TestDatabase& database, ClaimStrategy strategy, bool adverse) {
-    return work_off(
-        database, strategy,
-        {.workers = 64,
-         .jobs = 7'000,
-         .job_length = 20ms,
-         .max_attempts = 5,
-         .retry_every = adverse ? 10 : 0,
-         .retry_attempt = 3});
-}
-
-double low_cap(TestDatabase& database, ClaimStrategy strategy, bool adverse) {
-    return work_off(database, strategy, {.max_attempts = adverse ? 2 : 0});
-}
-
-// Pushes 1,000 jobs per second and returns the p99 wait of first attempts in milliseconds. The
-// backoff is a tenth of the default, so that failing jobs reach all five attempts early in the run.
-double steady_failures(TestDatabase& database, ClaimStrategy strategy, bool adverse) {
-    constexpr std::size_t total = 5'000, per_push = 10;
-    std::mutex mutex;
-    std::vector<double> waits;
-    rowq::Broker broker(
-        url_of(database), rowq::BrokerOptions().observer(std::make_shared<Errors>()));
-    const auto handler = [&](const std::string& pushed_at, const rowq::Delivery& delivery) {
-        if (delivery.attempt() == 1) {
-            const auto wait = SteadyClock::now().time_since_epoch() -
-                              SteadyClock::duration(std::stoll(pushed_at));
-            const std::lock_guard lock(mutex);
-            waits.push_back(std::chrono::duration<double, std::milli>(wait).count());
-            if (waits.size() == total) broker.request_stop();
-        }
-        std::this_thread::sleep_for(20ms);
-        if (adverse && std::get<std::int64_t>(delivery.id()) % 20 == 0)
-            throw std::runtime_error("always fails");
-    };
-    broker.subscribe(describe(strategy), "q", handler)
-        .workers(64)
-        .max_attempts(5)
-        .dead_letter("failed")
-        .backoff(100ms, 30s);
-    rowq::Publisher<std::string> publisher(broker, describe(strategy), "q");
-    const std::jthread producer([&] {
-        auto next = SteadyClock::now() + 200ms;
-        for (std::size_t pushed = 0; pushed < total; pushed += per_push) {
-            std::this_thread::sleep_until(next += 10ms);
-            const auto now = std::to_string(SteadyClock::now().time_since_epoch().count());
-            publisher.push_many(std::vector<std::string>(per_push, now));
-        }
-    });
-    broker.run();
-    std::ranges::sort(waits);
-    return waits[waits.size() * 99 / 100];
-}
-
 struct Workload {
     std::string_view name;
-    ClaimStrategy strategy;
+    void (*measure)(const WorkloadCase&);
     std::string_view description;
-    std::string_view target; // bound on the ratio of the adverse run to the reference run
-    double (*measure)(TestDatabase&, ClaimStrategy, bool adverse);
+    std::vector<Server> servers = all_servers();
+    std::vector<ClaimStrategy> strategies = {ClaimStrategy::lease};
 };
 
-constexpr Workload workloads[] = {
-    {"W1", ClaimStrategy::lease, "1 % of jobs on attempt 2 (jobs/s)", ">= 0.85",
-     some_second_attempts},
-    {"W2", ClaimStrategy::lease, "10 % on attempt 3 of 5 at startup (jobs/s)", ">= 0.9",
-     retries_at_startup},
-    {"W2", ClaimStrategy::advisory, "10 % on attempt 3 of 5 at startup (jobs/s)", ">= 0.9",
-     retries_at_startup},
-    {"W3", ClaimStrategy::lease, "5 % always fail (p99 wait, ms)", "<= 3", steady_failures},
-    {"W4", ClaimStrategy::lease, "max_attempts 2 (jobs/s)", ">= 0.8", low_cap}};
+std::vector<Workload> all_workloads() {
+    using enum ClaimStrategy;
+    auto networked = all_servers();
+    std::erase(networked, Server::sqlite);
+    return {
+        {"W1", few_retries, "8 workers, max_attempts 25; every 100th job is on attempt 2."},
+        {"W2",
+         retries_at_startup,
+         "A new broker with 64 workers, a 20 ms handler and max_attempts 5; every 10th job is on "
+         "attempt 3.",
+         all_servers(),
+         {lease, advisory}},
+        {"W3", steady_failures,
+         "1,000 jobs/s arrive from startup, for 64 workers with a 20 ms handler and max_attempts "
+         "5; 5 % fail every time. The target is defined over 120 s. Runs under 60 s use a tenth "
+         "of the default backoff, so that failing jobs still reach their last attempt."},
+        {"W4", low_max_attempts, "8 workers, max_attempts 2, no failures."},
+        {"W5",
+         steady_batches,
+         "10,000 jobs/s arrive in batches of 200, for 8 workers in the publishing process. Waits "
+         "include the push, and are measured after 1 s of warm-up.",
+         {Server::postgres}},
+        {"W6",
+         open_snapshot,
+         "The load of W5 while another connection holds a snapshot. The reference runs for a tenth "
+         "of the time. The targets are defined over 600 s; a shorter run can only show a miss.",
+         {Server::postgres}},
+        {"W7",
+         network_delay,
+         "A relay adds 2 ms to each round trip; 64 workers, 20 ms handler. The baseline loops have "
+         "64 connections. Throughput excludes 1.5 s for connecting (0.5 s with leases); "
+         "round trips include connecting.",
+         networked,
+         {row_lock, lease, advisory}},
+        {"W8", slow_handlers,
+         "4 processes with 8 workers each share a backlog; 1 % of the jobs take 2 s, the rest "
+         "1 ms. The figure is the mean number of busy workers until the given jobs have started."},
+        {"W9", finished_rows,
+         "8 workers on a table that keeps finished rows (processed_at) and has the documented "
+         "claim index."}};
+}
 
-void report(const std::string& name, const Workload& workload, Server server, int rounds) {
-    const auto measure = [&](bool adverse) {
-        const auto database = make_database(server);
-        create_table(*database);
-        return workload.measure(*database, workload.strategy, adverse);
-    };
-    std::vector<double> reference, adverse, ratios;
-    for (int round = 0; round < rounds; ++round) {
-        reference.push_back(measure(false));
-        adverse.push_back(measure(true));
-        ratios.push_back(adverse.back() / reference.back());
+std::vector<WorkloadCase> selected_cases(const Workload& workload, const Options& options) {
+    std::vector<WorkloadCase> cases;
+    for (const Server server : workload.servers) {
+        for (const ClaimStrategy strategy : workload.strategies) {
+            const auto name = fmt::format("{}/{}", workload.name, case_name(server, strategy));
+            if (!name.starts_with(options.only)) continue;
+            if (const auto reason = missing(server))
+                fmt::print(stderr, "skipped {}: {}\n", name, *reason);
+            else
+                cases.push_back({server, strategy, options});
+        }
     }
-    fmt::print(
-        "| {} | {} | {:.0f} | {:.0f} | {} | {} |\n", name, workload.description, median(reference),
-        median(adverse), shown(ratios, 2), workload.target);
-    std::fflush(stdout);
+    return cases;
+}
+
+// Returns false if the case failed.
+bool try_measure(const Workload& workload, const WorkloadCase& run) try {
+    workload.measure(run);
+    return true;
+} catch (const std::exception& error) {
+    fmt::print("| {:<19} | failed |\n", run.name());
+    fmt::print(stderr, "{}/{}: {}\n", workload.name, run.name(), error.what());
+    return false;
 }
 
 } // namespace
@@ -158,20 +98,26 @@ void report(const std::string& name, const Workload& workload, Server server, in
 int main(int argc, char** argv) try {
     const auto options = read_options({argv + 1, argv + argc}, {.workers = {1}});
     if (!options) {
-        fmt::print(stderr, "usage: workloads [--only TEXT] [--rounds N]\n");
+        fmt::print(
+            stderr, "usage: workloads [--only WORKLOAD[/DATABASE[/STRATEGY]]] [--rounds N] "
+                    "[--seconds N] [--rows N]\n");
         return 2;
     }
-    fmt::print("{}. Median of {} rounds.\n\n", settings(), options->rounds);
-    fmt::print(
-        "| case | condition | without | with | ratio | target |\n|---|---|--:|--:|--:|--:|\n");
-    for (const Workload& workload : workloads) {
-        for (const Server server : all_servers()) {
-            const auto name =
-                fmt::format("{}/{}", workload.name, queue_of(server, workload.strategy));
-            if (name.find(options->only) != std::string::npos && !missing(server))
-                report(name, workload, server, options->rounds);
-        }
+    std::setvbuf(stdout, nullptr, _IOLBF, 0);
+    int tables = 0;
+    bool succeeded = true;
+    for (const Workload& workload : all_workloads()) {
+        const auto cases = selected_cases(workload, *options);
+        if (cases.empty()) continue;
+        fmt::print(
+            "{}{}: {}\nRounds: {}, with runs of {:g} s or until the jobs run out.\n\n",
+            tables++ > 0 ? "\n" : "", workload.name, workload.description, options->rounds,
+            options->duration.count());
+        Comparison::print_header();
+        for (const WorkloadCase& run : cases) succeeded = try_measure(workload, run) && succeeded;
     }
+    if (tables == 0) throw std::runtime_error("no available case starts with " + options->only);
+    return succeeded ? 0 : 1;
 } catch (const std::exception& error) {
     fmt::print(stderr, "workloads: {}\n", error.what());
     return 1;

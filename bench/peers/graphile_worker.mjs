@@ -1,9 +1,11 @@
-// graphile_worker.mjs URL WORKERS JOBS: prints the number of handled jobs and the elapsed seconds.
+// graphile_worker.mjs URL WORKERS JOBS SECONDS HANDLER_MS [retries]
+// Prints the number of handled jobs and the elapsed seconds.
 // Uses graphile-worker's fastest settings: a local queue and batched completions.
 import { makeWorkerUtils, run, Logger } from "graphile-worker";
-import { Watch } from "./watch.mjs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Stopwatch } from "./stopwatch.mjs";
 
-const [connectionString, workers, jobs] = process.argv.slice(2);
+const [connectionString, workers, jobs, seconds, handlerMs, mode] = process.argv.slice(2);
 const logger = new Logger(() => () => {});
 const utils = await makeWorkerUtils({ connectionString, logger });
 await utils.migrate();
@@ -12,10 +14,15 @@ await utils.withPgClient(async (client) => {
         `SELECT count(*) FROM graphile_worker.add_jobs(ARRAY(SELECT json_populate_record(NULL::graphile_worker.job_spec,
          json_build_object('identifier', 'work', 'payload', json_build_object('n', n))) FROM generate_series(1, $1::int) AS n))`,
         [jobs]);
+    if (mode === "retries")
+        await client.query(
+            "UPDATE graphile_worker._private_jobs SET attempts = 2, max_attempts = 5 WHERE id % 10 = 0");
     await client.query("VACUUM ANALYZE graphile_worker._private_jobs");
 });
 
-const watch = new Watch(Number(jobs));
+const watch = new Stopwatch(Number(jobs), Number(seconds));
+const count = () => void watch.jobs(1);
+const work = Number(handlerMs) > 0 ? () => sleep(Number(handlerMs)).then(count) : count;
 await run({
     connectionString,
     logger,
@@ -23,6 +30,6 @@ await run({
     maxPoolSize: Number(workers) + 2,
     noHandleSignals: true,
     preset: { worker: { localQueue: { size: 2000 }, completeJobBatchDelay: 0, failJobBatchDelay: 0 } },
-    taskList: { work: () => void watch.jobs(1) },
+    taskList: { work },
 });
 await watch.report();

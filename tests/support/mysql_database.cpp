@@ -22,10 +22,11 @@ public:
         const detail::db::MysqlUrl address(url);
         MYSQL* const handle = connection_.get();
         mysql_options(handle, MYSQL_SET_CHARSET_NAME, "utf8mb4");
+        const bool tcp = address.socket.empty();
         if (mysql_real_connect(
-                handle, nullptr, address.user.c_str(), address.password.c_str(),
-                address.database.c_str(), 0, address.socket.c_str(),
-                CLIENT_MULTI_STATEMENTS) == nullptr)
+                handle, tcp ? address.host.c_str() : nullptr, address.user.c_str(),
+                address.password.c_str(), address.database.c_str(), tcp ? address.port : 0,
+                tcp ? nullptr : address.socket.c_str(), CLIENT_MULTI_STATEMENTS) == nullptr)
             throw std::runtime_error(mysql_error(handle));
         run("SET SESSION time_zone = '+00:00', sql_mode = "
             "'ANSI_QUOTES,PIPES_AS_CONCAT,NO_BACKSLASH_ESCAPES,STRICT_ALL_TABLES'");

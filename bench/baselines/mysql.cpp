@@ -1,6 +1,6 @@
 // Baseline loops for MariaDB and MySQL, using libmariadb and multi-statement queries.
-#include "loops.hpp"
-#include "raw.hpp"
+#include "baselines/baselines.hpp"
+#include "baselines/helpers.hpp"
 
 #if ROWQ_WITH_MYSQL
 
@@ -21,7 +21,7 @@ namespace {
 using test::Rows;
 
 std::string instant_in(std::chrono::seconds seconds) {
-    return "'" + text_of(std::chrono::system_clock::now() + seconds) + "'";
+    return "'" + format_utc(std::chrono::system_clock::now() + seconds) + "'";
 }
 
 std::unique_ptr<test::Session> connect(const std::string& url) {
@@ -49,7 +49,7 @@ void row_lock(const std::string& url, Stopwatch& watch, int trips) {
         if (trips == 4) session->run(std::exchange(begin, ""));
         const Rows claimed = session->rows(
             begin + select_due("id, COALESCE(attempt, 1), headers, payload", due_now(), 1));
-        if (claimed.empty() || !watch.row()) return;
+        if (claimed.empty() || !watch.handle()) return;
         settle = "DELETE FROM jobs WHERE id = " + claimed.front().front() + "; ";
         if (trips == 4) session->run(std::exchange(settle, ""));
         settle += "COMMIT; ";
@@ -64,20 +64,20 @@ std::string list_of(const Rows& rows) {
 }
 
 // Each claim takes two round trips: one finds and locks the rows, the other sets their leases.
-void lease(const std::string& url, Stopwatch& watch, int at_once) {
+void lease(const std::string& url, Stopwatch& watch, int batch_size) {
     const auto session = connect(url);
     for (;;) {
         const std::string due =
             due_now() + " AND (locked_until IS NULL OR locked_until <= " + instant_in({}) + ")";
         const std::string ids =
-            list_of(session->rows("START TRANSACTION; " + select_due("id", due, at_once)));
+            list_of(session->rows("START TRANSACTION; " + select_due("id", due, batch_size)));
         if (ids.empty()) return;
         const std::string token = instant_in(std::chrono::seconds(30));
         session->run(
             "UPDATE jobs SET locked_until = " + token +
             ", attempt = COALESCE(attempt, 1) + 1 WHERE id IN (" + ids +
             "); COMMIT; SELECT id, attempt, headers, payload FROM jobs WHERE id IN (" + ids + ")");
-        if (!watch.row(at_once)) return;
+        if (!watch.handle(batch_size)) return;
         session->run("DELETE FROM jobs WHERE id IN (" + ids + ") AND locked_until = " + token);
     }
 }
@@ -103,7 +103,7 @@ void advisory(const std::string& url, Stopwatch& watch) {
                 return;
             continue;
         }
-        if (!watch.row()) return;
+        if (!watch.handle()) return;
         session->run(
             "DELETE FROM jobs WHERE id = " + claimed.front().at(0) + "; DO RELEASE_LOCK('" +
             claimed.front().at(1) + "')");
@@ -114,21 +114,21 @@ void advisory(const std::string& url, Stopwatch& watch) {
 
 template <int trips>
 void mysql_row_lock(const std::string& url, std::size_t workers, Stopwatch& watch) {
-    on_threads(workers, [&] { row_lock(url, watch, trips); });
+    run_on_threads(workers, [&] { row_lock(url, watch, trips); });
 }
 template void mysql_row_lock<4>(const std::string&, std::size_t, Stopwatch&);
 template void mysql_row_lock<1>(const std::string&, std::size_t, Stopwatch&);
 
-void mysql_lease_one_by_one(const std::string& url, std::size_t workers, Stopwatch& watch) {
-    on_threads(workers, [&] { lease(url, watch, 1); });
+void mysql_lease_batch_1(const std::string& url, std::size_t workers, Stopwatch& watch) {
+    run_on_threads(workers, [&] { lease(url, watch, 1); });
 }
 
-void mysql_lease_500_at_a_time(const std::string& url, std::size_t, Stopwatch& watch) {
+void mysql_lease_batch_500(const std::string& url, std::size_t, Stopwatch& watch) {
     lease(url, watch, 500);
 }
 
 void mysql_advisory(const std::string& url, std::size_t workers, Stopwatch& watch) {
-    on_threads(workers, [&] { advisory(url, watch); });
+    run_on_threads(workers, [&] { advisory(url, watch); });
 }
 
 } // namespace rowq::bench

@@ -1,5 +1,5 @@
 // Draws the SVG throughput plot: a panel per database and claim strategy, a line per consumer.
-#include "results.hpp"
+#include "harness/results.hpp"
 
 #include <fmt/format.h>
 
@@ -13,13 +13,13 @@ namespace {
 
 constexpr int columns = 3;
 constexpr double width = 300;
-constexpr double height = 250;
+constexpr double height = 270;
 constexpr double left = 60; // this and the next three values bound the plot area in a panel
 constexpr double right = 280;
-constexpr double top = 90;
-constexpr double bottom = 215;
+constexpr double top = 110;
+constexpr double bottom = 235;
 
-constexpr std::array colors{"#c2410c", "#64748b", "#0f766e", "#7c3aed"};
+constexpr std::array colors{"#c2410c", "#64748b", "#0f766e", "#7c3aed", "#0284c7"};
 
 std::string text_at(
     double x, double y, std::string_view text, std::string_view anchor = "start",
@@ -30,16 +30,16 @@ std::string text_at(
         x, y, anchor, color, text);
 }
 
-std::string panel(const Queue& queue, const std::vector<std::size_t>& workers) {
+std::string panel(const CaseResults& results, const std::vector<std::size_t>& workers) {
     double highest = 0;
-    for (const Measured& each : queue.ways)
+    for (const Series& each : results.series)
         for (const std::size_t count : workers)
             highest = std::max(highest, median(each.rates(count)));
     const double step =
         (right - left) / static_cast<double>(std::max<std::size_t>(workers.size(), 2) - 1);
     const auto height_of = [&](double rate) { return bottom - (bottom - top) * rate / highest; };
 
-    std::string svg = text_at(left, 20, queue.name);
+    std::string svg = text_at(left, 20, results.name);
     for (const double rate : {0.0, highest / 2, highest}) {
         const double y = height_of(rate);
         svg += fmt::format(
@@ -52,39 +52,41 @@ std::string panel(const Queue& queue, const std::vector<std::size_t>& workers) {
         svg += text_at(
             left + step * static_cast<double>(i), bottom + 18, fmt::format("{}", workers[i]),
             "middle");
-    for (std::size_t way = 0; way < queue.ways.size(); ++way) {
-        const auto* const color = colors.at(way % colors.size());
+    for (std::size_t consumer = 0; consumer < results.series.size(); ++consumer) {
+        const auto* const color = colors.at(consumer);
         std::string points;
         for (std::size_t i = 0; i < workers.size(); ++i)
             points += fmt::format(
                 "{:.0f},{:.0f} ", left + step * static_cast<double>(i),
-                height_of(median(queue.ways[way].rates(workers[i]))));
+                height_of(median(results.series[consumer].rates(workers[i]))));
         svg += fmt::format(
             R"(<polyline points="{}" fill="none" stroke="{}" stroke-width="{}"/>)"
             "\n",
-            points, color, way == 0 ? 3 : 1.5);
+            points, color, consumer == 0 ? 3 : 1.5);
         svg += text_at(
-            left, 36 + 15 * static_cast<double>(way), queue.ways[way].way.name, "start", color);
+            left, 36 + 15 * static_cast<double>(consumer), results.series[consumer].consumer.name,
+            "start", color);
     }
     return svg;
 }
 
 } // namespace
 
-std::string plot_of(const std::vector<Queue>& queues, const std::vector<std::size_t>& workers) {
-    const auto rows = (queues.size() + columns - 1) / columns;
+std::string throughput_plot(
+    const std::vector<CaseResults>& cases, const std::vector<std::size_t>& workers) {
+    const auto rows = (cases.size() + columns - 1) / columns;
     const double total = height * static_cast<double>(rows) + 20;
     std::string svg = fmt::format(
         R"(<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {0} {1}" width="{0}" height="{1}" )"
         R"(font-family="sans-serif" font-size="12"><rect width="100%" height="100%" fill="white"/>)"
         "\n",
         width * columns, total);
-    for (std::size_t i = 0; i < queues.size(); ++i) {
+    for (std::size_t i = 0; i < cases.size(); ++i) {
         const std::size_t column = i % columns;
         const std::size_t row = i / columns;
         svg += fmt::format(
             "<g transform=\"translate({},{})\">\n{}</g>\n", width * static_cast<double>(column),
-            height * static_cast<double>(row), panel(queues[i], workers));
+            height * static_cast<double>(row), panel(cases[i], workers));
     }
     return svg + text_at(left, total - 8, "jobs per second by worker count") + "</svg>\n";
 }

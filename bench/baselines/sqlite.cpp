@@ -1,6 +1,6 @@
 // Baseline loops for SQLite, using its C API.
-#include "loops.hpp"
-#include "raw.hpp"
+#include "baselines/baselines.hpp"
+#include "baselines/helpers.hpp"
 
 #if ROWQ_WITH_SQLITE
 
@@ -59,7 +59,7 @@ private:
     std::unique_ptr<sqlite3_stmt, Close> statement_;
 };
 
-void work_off(const std::string& url, Stopwatch& watch, std::int64_t at_once) {
+void consume(const std::string& url, Stopwatch& watch, std::int64_t batch_size) {
     const std::size_t path = url.find(':') + 1;
     const std::size_t options = url.find('?');
     sqlite3* opened = nullptr;
@@ -88,23 +88,23 @@ void work_off(const std::string& url, Stopwatch& watch, std::int64_t at_once) {
         for (const auto id : ids) ack.bind(1, id).bind(2, token).step();
         ids.clear();
         const auto instant = std::chrono::system_clock::now();
-        const std::string now = text_of(instant);
-        token = text_of(instant + std::chrono::seconds(30));
-        due.bind(1, queue).bind(2, now).bind(3, now).bind(4, at_once);
+        const std::string now = format_utc(instant);
+        token = format_utc(instant + std::chrono::seconds(30));
+        due.bind(1, queue).bind(2, now).bind(3, now).bind(4, batch_size);
         while (due.step()) ids.push_back(due.number(0));
         for (const auto id : ids) take.bind(1, token).bind(2, id).step();
         commit.step();
-    } while (!ids.empty() && watch.row(at_once));
+    } while (!ids.empty() && watch.handle(batch_size));
 }
 
 } // namespace
 
-void sqlite_1_a_commit(const std::string& url, std::size_t, Stopwatch& watch) {
-    work_off(url, watch, 1);
+void sqlite_batch_1(const std::string& url, std::size_t, Stopwatch& watch) {
+    consume(url, watch, 1);
 }
 
-void sqlite_8_a_commit(const std::string& url, std::size_t, Stopwatch& watch) {
-    work_off(url, watch, 8);
+void sqlite_batch_8(const std::string& url, std::size_t, Stopwatch& watch) {
+    consume(url, watch, 8);
 }
 
 } // namespace rowq::bench

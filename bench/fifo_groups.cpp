@@ -1,11 +1,10 @@
 // Measures how long jobs in many FIFO groups wait for a handler, with and without one stuck group.
 // Then compares the throughput of FIFO groups with that of unordered jobs.
 //
-//   groups [--only DATABASE[_STRATEGY]] [--rows N] [--workers N] [--rounds N]
+//   fifo_groups [--only DATABASE[/STRATEGY]] [--rows N] [--workers N] [--rounds N] [--seconds N]
 //   Defaults: 6,000 jobs at 200 per second, 8 workers, 3 rounds
-#include "options.hpp"
-#include "results.hpp"
-#include "support/matrix.hpp"
+#include "harness/options.hpp"
+#include "harness/results.hpp"
 
 #include <rowq/broker.hpp>
 #include <rowq/publisher.hpp>
@@ -60,7 +59,7 @@ std::string measure(Server server, ClaimStrategy strategy, const Options& option
     create_table(*database);
     if (strategy == ClaimStrategy::lease)
         database->session().run("CREATE INDEX jobs_in_flight ON jobs(queue, locked_until)");
-    const auto errors = std::make_shared<Errors>();
+    const auto errors = std::make_shared<ErrorCounter>();
     rowq::Broker broker(
         server == Server::sqlite ? url_of(*database) : database->url(),
         rowq::BrokerOptions().observer(errors));
@@ -90,31 +89,31 @@ std::string measure(Server server, ClaimStrategy strategy, const Options& option
     over = true;
     over.notify_all();
     broker.stop();
-    if (errors->count > 0)
-        throw std::runtime_error("the measurement is invalid because the broker reported errors");
+    errors->require_none();
     return waits.summary();
 }
 
-constexpr long long rows_at_once = 20'000;
+constexpr long long backlog_jobs = 20'000;
 
 // Returns jobs per second.
-double rate(Server server, ClaimStrategy strategy, std::size_t workers, bool in_order) {
+double rate(Server server, ClaimStrategy strategy, const Options& options, bool in_order) {
+    const std::size_t workers = options.workers.front();
     const auto database = make_database(server);
     create_table(*database);
     auto& session = database->session();
-    insert_range(session, 1, rows_at_once);
+    insert_range(session, 1, backlog_jobs);
     session.run(fmt::format(
         "UPDATE jobs SET queue = {}",
         database->of("'g' || (id % 1000)", "'g' || (id % 1000)", "concat('g', id % 1000)")));
     if (strategy == ClaimStrategy::lease && in_order)
         session.run("CREATE INDEX jobs_in_flight ON jobs(queue, locked_until)");
     if (!in_order) session.run("CREATE INDEX jobs_all ON jobs(priority, retry_after, id)");
-    session.run(database->of("VACUUM ANALYZE jobs", "ANALYZE", "ANALYZE TABLE jobs"));
-    Stopwatch watch(rows_at_once);
-    const auto errors = std::make_shared<Errors>();
+    analyze(*database);
+    Stopwatch watch({.jobs = backlog_jobs, .duration = options.duration});
+    const auto errors = std::make_shared<ErrorCounter>();
     rowq::Broker broker(url_of(*database), rowq::BrokerOptions().observer(errors));
     const auto handler = [&](const std::string&) {
-        if (!watch.row()) broker.request_stop();
+        if (!watch.handle()) broker.request_stop();
     };
     if (in_order)
         broker.subscribe(describe(strategy, {.fifo = true}), rowq::fifo_all, handler)
@@ -122,16 +121,15 @@ double rate(Server server, ClaimStrategy strategy, std::size_t workers, bool in_
     else
         broker.subscribe(describe(strategy, {.queue = false}), handler).workers(workers);
     broker.run();
-    if (errors->count > 0)
-        throw std::runtime_error("the measurement is invalid because the broker reported errors");
-    return watch.rows_a_second();
+    errors->require_none();
+    return watch.jobs_per_second();
 }
 
 template <class Show>
-void for_each_queue(const Options& options, Show show) {
+void for_each_case(const Options& options, Show show) {
     for (const auto server : all_servers()) {
         for (const auto strategy : {ClaimStrategy::row_lock, ClaimStrategy::lease}) {
-            const std::string name = to_string(Case{server, strategy});
+            const std::string name = case_name(server, strategy);
             if (missing(server) || !name.starts_with(options.only)) continue;
             show(server, strategy, name);
             std::fflush(stdout);
@@ -145,12 +143,12 @@ void show_rates(const Options& options) {
         "unordered jobs.\n\n"
         "| {:<20} | {:>13} | {:>20} |\n"
         "| ---                  |          ---: |                 ---: |\n",
-        rows_at_once, options.rounds, "", "unordered", "FIFO groups");
-    for_each_queue(options, [&](Server server, ClaimStrategy strategy, const std::string& name) {
+        backlog_jobs, options.rounds, "", "unordered", "FIFO groups");
+    for_each_case(options, [&](Server server, ClaimStrategy strategy, const std::string& name) {
         std::vector<double> free, ordered, ratios;
         for (int round = 0; round < options.rounds; ++round) {
-            free.push_back(rate(server, strategy, options.workers.front(), false));
-            ordered.push_back(rate(server, strategy, options.workers.front(), true));
+            free.push_back(rate(server, strategy, options, false));
+            ordered.push_back(rate(server, strategy, options, true));
             ratios.push_back(ordered.back() / free.back());
         }
         fmt::print(
@@ -166,7 +164,7 @@ int main(int argc, char** argv) try {
     if (!options) {
         fmt::print(
             stderr,
-            "usage: groups [--only DATABASE[_STRATEGY]] [--rows N] [--workers N] [--rounds N]\n");
+            "usage: fifo_groups [--only DATABASE[/STRATEGY]] [--rows N] [--workers N] [--rounds N] [--seconds N]\n");
         return 2;
     }
     fmt::print(
@@ -177,14 +175,14 @@ int main(int argc, char** argv) try {
         "| ---                  |                   ---: |                   ---: |\n",
         options->rows, groups, interval.count(), options->workers.front(), "", "no group stuck",
         "one group stuck");
-    for_each_queue(*options, [&](Server server, ClaimStrategy strategy, const std::string& name) {
-        const auto well = measure(server, strategy, *options, false);
+    for_each_case(*options, [&](Server server, ClaimStrategy strategy, const std::string& name) {
+        const auto none_stuck = measure(server, strategy, *options, false);
         fmt::print(
-            "| {:<20} | {:>22} | {:>22} |\n", name, well,
+            "| {:<20} | {:>22} | {:>22} |\n", name, none_stuck,
             measure(server, strategy, *options, true));
     });
     show_rates(*options);
 } catch (const std::exception& error) {
-    fmt::print(stderr, "groups: {}\n", error.what());
+    fmt::print(stderr, "fifo_groups: {}\n", error.what());
     return 1;
 }

@@ -1,8 +1,8 @@
-// Lists the benchmarked consumers and runs them with empty handlers.
-#include "ways.hpp"
+// Lists the benchmarked consumers and runs them.
+#include "harness/consumers.hpp"
 
-#include "peers.hpp"
-#include "raw.hpp"
+#include "baselines/baselines.hpp"
+#include "harness/peers.hpp"
 
 #include <rowq/broker.hpp>
 
@@ -28,22 +28,21 @@ bool sqlite_syncs() {
 
 // Consumes jobs with rowq. The first `stuck` jobs each block an extra worker until the run ends.
 template <ClaimStrategy strategy, std::size_t stuck = 0>
-void rowq_loop(const std::string& url, std::size_t workers, Stopwatch& watch) {
-    const auto errors = std::make_shared<Errors>();
+void run_rowq(const std::string& url, std::size_t workers, Stopwatch& watch) {
+    const auto errors = std::make_shared<ErrorCounter>();
     std::atomic<std::size_t> started{0};
     std::atomic<bool> over{false};
     rowq::Broker broker(url, rowq::BrokerOptions().observer(errors));
     const auto handler = [&](const std::string&) {
         if (stuck > 0 && started++ < stuck) return over.wait(false);
-        if (watch.row()) return;
+        if (watch.handle()) return;
         broker.request_stop();
         over = true;
         over.notify_all();
     };
     broker.subscribe(describe(strategy), "q", handler).workers(workers + stuck);
     broker.run();
-    if (errors->count > 0)
-        throw std::runtime_error("the measurement is invalid because the broker reported errors");
+    errors->require_none();
 }
 
 } // namespace
@@ -53,75 +52,75 @@ std::string url_of(const TestDatabase& database) {
     return database.url() + (relaxed ? "?synchronous=off" : "");
 }
 
-std::string queue_of(Server server, ClaimStrategy strategy) {
+std::string case_name(Server server, ClaimStrategy strategy) {
     const auto name = server == Server::postgres ? "postgresql" : to_string(server);
     return std::string(name).append("/").append(to_string(strategy));
 }
 
-long long usual_rows(Server server, ClaimStrategy strategy) noexcept {
+long long default_rows(Server server, ClaimStrategy strategy) noexcept {
     if (strategy != ClaimStrategy::lease) return 20'000;
     return server == Server::sqlite ? 100'000 : 50'000;
 }
 
-std::vector<Way> every_way() {
-    std::vector<Way> ways;
+std::vector<Consumer> all_consumers() {
+    std::vector<Consumer> consumers;
 #if ROWQ_WITH_POSTGRES
     constexpr auto pg = Server::postgres;
-    ways.insert(
-        ways.end(),
-        {{pg, ClaimStrategy::row_lock, "rowq", true, rowq_loop<ClaimStrategy::row_lock>},
+    consumers.insert(
+        consumers.end(),
+        {{pg, ClaimStrategy::row_lock, "rowq", true, run_rowq<ClaimStrategy::row_lock>},
          {pg, ClaimStrategy::row_lock, "baseline, 4 trips", true, postgres_row_lock<4>},
          {pg, ClaimStrategy::row_lock, "baseline, 1 trip", true, postgres_row_lock<1>},
-         {pg, ClaimStrategy::lease, "rowq", true, rowq_loop<ClaimStrategy::lease>},
-         {pg, ClaimStrategy::lease, "baseline, batch 1", true, postgres_lease_one_by_one},
-         {pg, ClaimStrategy::lease, "baseline, batch 500", false, postgres_lease_500_at_a_time},
-         {pg, ClaimStrategy::advisory, "rowq", true, rowq_loop<ClaimStrategy::advisory>},
+         {pg, ClaimStrategy::lease, "rowq", true, run_rowq<ClaimStrategy::lease>},
+         {pg, ClaimStrategy::lease, "baseline, batch 1", true, postgres_lease_batch_1},
+         {pg, ClaimStrategy::lease, "baseline, batch 500", false, postgres_lease_batch_500},
+         {pg, ClaimStrategy::advisory, "rowq", true, run_rowq<ClaimStrategy::advisory>},
          {pg, ClaimStrategy::advisory, "baseline", true, postgres_advisory}});
     if (has_peers()) {
-        const auto advisory = ways.end() - 2;
-        ways.insert(
+        const auto advisory = consumers.end() - 2;
+        consumers.insert(
             advisory, {{pg, ClaimStrategy::lease, "graphile-worker", true, graphile_worker},
                        {pg, ClaimStrategy::lease, "pg-boss", true, pg_boss}});
     }
 #endif
 #if ROWQ_WITH_MYSQL
     for (const auto server : {Server::mariadb, Server::mysql}) {
-        ways.insert(
-            ways.end(),
-            {{server, ClaimStrategy::row_lock, "rowq", true, rowq_loop<ClaimStrategy::row_lock>},
+        consumers.insert(
+            consumers.end(),
+            {{server, ClaimStrategy::row_lock, "rowq", true, run_rowq<ClaimStrategy::row_lock>},
              {server, ClaimStrategy::row_lock, "baseline, 4 trips", true, mysql_row_lock<4>},
              {server, ClaimStrategy::row_lock, "baseline, 1 trip", true, mysql_row_lock<1>},
-             {server, ClaimStrategy::lease, "rowq", true, rowq_loop<ClaimStrategy::lease>},
-             {server, ClaimStrategy::lease, "baseline, batch 1", true, mysql_lease_one_by_one},
-             {server, ClaimStrategy::lease, "baseline, batch 500", false,
-              mysql_lease_500_at_a_time},
-             {server, ClaimStrategy::advisory, "rowq", true, rowq_loop<ClaimStrategy::advisory>},
+             {server, ClaimStrategy::lease, "rowq", true, run_rowq<ClaimStrategy::lease>},
+             {server, ClaimStrategy::lease, "baseline, batch 1", true, mysql_lease_batch_1},
+             {server, ClaimStrategy::lease, "baseline, batch 500", false, mysql_lease_batch_500},
+             {server, ClaimStrategy::advisory, "rowq", true, run_rowq<ClaimStrategy::advisory>},
              {server, ClaimStrategy::advisory, "baseline", true, mysql_advisory}});
     }
 #endif
 #if ROWQ_WITH_SQLITE
     constexpr auto lite = Server::sqlite;
     const auto add = [&](ClaimStrategy strategy, auto run) {
-        ways.push_back({lite, strategy, "rowq", true, run});
-        ways.push_back({lite, strategy, "baseline, batch 1", false, sqlite_1_a_commit});
-        ways.push_back({lite, strategy, "baseline, batch 8", false, sqlite_8_a_commit});
+        consumers.push_back({lite, strategy, "rowq", true, run});
+        consumers.push_back({lite, strategy, "baseline, batch 1", false, sqlite_batch_1});
+        consumers.push_back({lite, strategy, "baseline, batch 8", false, sqlite_batch_8});
     };
-    add(ClaimStrategy::row_lock, rowq_loop<ClaimStrategy::row_lock>);
-    add(ClaimStrategy::lease, rowq_loop<ClaimStrategy::lease>);
-    add(ClaimStrategy::advisory, rowq_loop<ClaimStrategy::advisory>);
+    add(ClaimStrategy::row_lock, run_rowq<ClaimStrategy::row_lock>);
+    add(ClaimStrategy::lease, run_rowq<ClaimStrategy::lease>);
+    add(ClaimStrategy::advisory, run_rowq<ClaimStrategy::advisory>);
 #endif
-    return ways;
+    return consumers;
 }
 
-Way behind_own_rows(Way way) noexcept {
-    constexpr std::size_t stuck = own_rows;
-    way.run = way.strategy == ClaimStrategy::row_lock ? rowq_loop<ClaimStrategy::row_lock, stuck>
-              : way.strategy == ClaimStrategy::lease  ? rowq_loop<ClaimStrategy::lease, stuck>
-                                                      : rowq_loop<ClaimStrategy::advisory, stuck>;
-    return way;
+Consumer with_stuck_jobs(Consumer consumer) noexcept {
+    constexpr std::size_t stuck = stuck_jobs;
+    consumer.run =
+        consumer.strategy == ClaimStrategy::row_lock ? run_rowq<ClaimStrategy::row_lock, stuck>
+        : consumer.strategy == ClaimStrategy::lease  ? run_rowq<ClaimStrategy::lease, stuck>
+                                                     : run_rowq<ClaimStrategy::advisory, stuck>;
+    return consumer;
 }
 
-std::string settings() {
+std::string database_settings() {
     std::string text;
     if (!missing(Server::postgres)) {
         const auto database = make_database(Server::postgres);
@@ -143,13 +142,29 @@ std::string settings() {
            ", write-ahead log, synchronous " + (sqlite_syncs() ? "full" : "off");
 }
 
-Speed speed_of(TestDatabase& database, const Way& way, std::size_t workers, long long rows) {
-    ProcessorTime processors(database);
-    Stopwatch watch(rows);
-    way.run(url_of(database), workers, watch);
-    const Processor spent = processors.spent();
+Throughput measure_throughput(
+    TestDatabase& database, const Consumer& consumer, std::size_t workers,
+    const Stopwatch::Settings& settings) {
+    CpuTimer cpu_timer(database);
+    Stopwatch watch(settings);
+    consumer.run(url_of(database), workers, watch);
+    const CpuTime elapsed = cpu_timer.elapsed();
     const auto done = static_cast<double>(watch.done());
-    return {watch.rows_a_second(), {spent.client / done, spent.server / done}};
+    return {watch.jobs_per_second(), {elapsed.client / done, elapsed.server / done}};
+}
+
+void analyze(TestDatabase& database) {
+    database.session().run(database.of("VACUUM ANALYZE jobs", "ANALYZE", "ANALYZE TABLE jobs"));
+}
+
+std::unique_ptr<TestDatabase> database_with_jobs(Server server, long long jobs) {
+    auto database = make_database(server);
+    create_table(*database);
+    if (jobs > 0) {
+        insert_range(database->session(), 1, jobs);
+        analyze(*database);
+    }
+    return database;
 }
 
 } // namespace rowq::bench

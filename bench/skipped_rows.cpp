@@ -1,14 +1,15 @@
 // Measures the throughput cost of rows that claims must skip, and the memory use of large jobs.
 //
-//   burdens [--only DATABASE[/STRATEGY]] [--workers N[,N..]] [--rows N] [--rounds N]
+//   skipped_rows [--only DATABASE[/STRATEGY]] [--workers N[,N..]] [--rows N] [--rounds N]
+//                [--seconds N]
 //   Defaults: 8 workers, 3 rounds
 //
 // Each round also measures a clean table for reference. Held jobs appear to rowq as claimed by
 // another process. An extra SQLite case has the measured broker hold them itself.
 #include "claim/file_lock/file_lock_claims.hpp"
 #include "db/ofd_file_locks.hpp"
-#include "options.hpp"
-#include "results.hpp"
+#include "harness/options.hpp"
+#include "harness/results.hpp"
 
 #include <fmt/format.h>
 #include <malloc.h>
@@ -63,31 +64,31 @@ Holder hold_in_sqlite(const TestDatabase& database, ClaimStrategy strategy) {
     return held;
 }
 
-enum class Burden { none, held, own, delayed, large };
-constexpr std::array all_burdens{
-    Burden::none, Burden::held, Burden::own, Burden::delayed, Burden::large};
+enum class Scenario { none, held, running, delayed, large };
+constexpr std::array all_scenarios{
+    Scenario::none, Scenario::held, Scenario::running, Scenario::delayed, Scenario::large};
 
 // Inserts `rows` due jobs. The rows to skip precede them in both claim order and id order.
-Holder fill(TestDatabase& database, ClaimStrategy strategy, Burden burden, long long rows) {
+Holder fill(TestDatabase& database, ClaimStrategy strategy, Scenario scenario, long long rows) {
     Session& session = database.session();
-    const long long others = burden == Burden::held      ? held_rows
-                             : burden == Burden::own     ? own_rows
-                             : burden == Burden::delayed ? delayed_rows
-                                                         : 0;
+    const long long others = scenario == Scenario::held      ? held_rows
+                             : scenario == Scenario::running ? stuck_jobs
+                             : scenario == Scenario::delayed ? delayed_rows
+                                                             : 0;
     insert_range(session, 1, others + rows);
     const std::string change = "UPDATE jobs SET ";
-    const std::string whose = " WHERE id <= " + std::to_string(others);
+    const std::string where = " WHERE id <= " + std::to_string(others);
     const std::string later = "'2100-01-01 00:00:00.000000'";
-    if (burden == Burden::delayed)
-        session.run(change + "priority = -1, retry_after = " + later + whose);
-    if (burden == Burden::held && strategy == ClaimStrategy::lease)
-        session.run(change + "locked_until = " + later + whose);
-    if (burden == Burden::large)
+    if (scenario == Scenario::delayed)
+        session.run(change + "priority = -1, retry_after = " + later + where);
+    if (scenario == Scenario::held && strategy == ClaimStrategy::lease)
+        session.run(change + "locked_until = " + later + where);
+    if (scenario == Scenario::large)
         session.run(
             change + "payload = " +
             (database.postgres() ? "repeat('x', 1000000)" : "hex(zeroblob(500000))"));
     if (database.postgres()) session.run("VACUUM ANALYZE jobs");
-    if (burden != Burden::held || strategy == ClaimStrategy::lease) return nullptr;
+    if (scenario != Scenario::held || strategy == ClaimStrategy::lease) return nullptr;
     return database.postgres() ? hold_in_postgres(database, strategy)
                                : hold_in_sqlite(database, strategy);
 }
@@ -103,60 +104,65 @@ long peak_memory() {
     return kilobytes / 1000;
 }
 
-struct Measured {
+struct ScenarioResults {
     std::vector<double> rates = {};
     long megabytes = 0;
 };
 
 void measure(
-    Measured& measured, const Way& way, std::size_t workers, Burden burden,
+    ScenarioResults& results, const Consumer& consumer, std::size_t workers, Scenario scenario,
     const Options& options) {
-    const bool own = burden == Burden::own;
-    if (own && way.server != Server::sqlite) return;
-    const long long rows = burden == Burden::large ? large_rows
-                           : options.rows > 0      ? options.rows
-                                                   : usual_rows(way.server, way.strategy);
-    const auto database = make_database(way.server);
+    const bool running = scenario == Scenario::running;
+    if (running && consumer.server != Server::sqlite) return;
+    const long long rows = scenario == Scenario::large ? large_rows
+                           : options.rows > 0          ? options.rows
+                                              : default_rows(consumer.server, consumer.strategy);
+    const auto database = make_database(consumer.server);
     create_table(*database);
-    const Holder holder = fill(*database, way.strategy, burden, rows);
+    const Holder holder = fill(*database, consumer.strategy, scenario, rows);
     static_cast<void>(peak_memory());
-    measured.rates.push_back(
-        speed_of(*database, own ? behind_own_rows(way) : way, workers, rows).rows_a_second);
-    measured.megabytes = std::max(measured.megabytes, peak_memory());
+    results.rates.push_back(measure_throughput(
+                                *database, running ? with_stuck_jobs(consumer) : consumer, workers,
+                                {.jobs = rows, .duration = options.duration})
+                                .jobs_per_second);
+    results.megabytes = std::max(results.megabytes, peak_memory());
 }
 
-struct Line {
-    Way way;
+struct ReportRow {
+    Consumer consumer;
     std::size_t workers;
-    std::array<Measured, all_burdens.size()> measured = {}; // indexed by Burden
+    std::array<ScenarioResults, all_scenarios.size()> results = {}; // indexed by Scenario
 };
 
-void print(const Line& line) {
-    const auto rate = [&](Burden burden) {
-        return median(line.measured.at(static_cast<std::size_t>(burden)).rates);
+void print(const ReportRow& row) {
+    const auto rate = [&](Scenario scenario) {
+        return median(row.results.at(static_cast<std::size_t>(scenario)).rates);
     };
-    const auto beside = [&](Burden burden) {
-        if (line.measured.at(static_cast<std::size_t>(burden)).rates.empty())
+    const auto with_ratio = [&](Scenario scenario) {
+        if (row.results.at(static_cast<std::size_t>(scenario)).rates.empty())
             return std::string("-");
-        return fmt::format("{:.0f} ({:.3f})", rate(burden), rate(burden) / rate(Burden::none));
+        return fmt::format(
+            "{:.0f} ({:.3f})", rate(scenario), rate(scenario) / rate(Scenario::none));
     };
     fmt::print(
         "| {:<30} | {:>11.0f} | {:>16} | {:>15} | {:>19} | {:>14} |\n",
-        fmt::format("{}, {} workers", queue_of(line.way.server, line.way.strategy), line.workers),
-        rate(Burden::none), beside(Burden::held), beside(Burden::own), beside(Burden::delayed),
-        fmt::format("{:.0f}, {} MB", rate(Burden::large), line.measured.back().megabytes));
+        fmt::format(
+            "{}, {} workers", case_name(row.consumer.server, row.consumer.strategy), row.workers),
+        rate(Scenario::none), with_ratio(Scenario::held), with_ratio(Scenario::running),
+        with_ratio(Scenario::delayed),
+        fmt::format("{:.0f}, {} MB", rate(Scenario::large), row.results.back().megabytes));
 }
 
-std::vector<Line> chosen(const Options& options) {
-    std::vector<Line> lines;
-    for (const Way& way : every_way()) {
-        const bool known = way.server == Server::postgres || way.server == Server::sqlite;
-        if (!known || way.name != "rowq" || missing(way.server) ||
-            !queue_of(way.server, way.strategy).starts_with(options.only))
+std::vector<ReportRow> selected_cases(const Options& options) {
+    std::vector<ReportRow> report;
+    for (const Consumer& consumer : all_consumers()) {
+        const bool known = consumer.server == Server::postgres || consumer.server == Server::sqlite;
+        if (!known || consumer.name != "rowq" || missing(consumer.server) ||
+            !case_name(consumer.server, consumer.strategy).starts_with(options.only))
             continue;
-        for (const std::size_t workers : options.workers) lines.push_back({way, workers});
+        for (const std::size_t workers : options.workers) report.push_back({consumer, workers});
     }
-    return lines;
+    return report;
 }
 
 } // namespace
@@ -166,15 +172,17 @@ int main(int argc, char** argv) try {
     if (!options) {
         fmt::print(
             stderr,
-            "usage: burdens [--only DATABASE[/STRATEGY]] [--workers N[,N..]] [--rows N] [--rounds N]\n");
+            "usage: skipped_rows [--only DATABASE[/STRATEGY]] [--workers N[,N..]] [--rows N] [--rounds N] "
+            "[--seconds N]\n");
         return 2;
     }
-    auto lines = chosen(*options);
+    auto report = selected_cases(*options);
     for (int round = 0; round < options->rounds; ++round)
-        for (Line& line : lines)
-            for (std::size_t i = 0; i < all_burdens.size(); ++i)
-                measure(line.measured.at(i), line.way, line.workers, all_burdens.at(i), *options);
-    fmt::print("{}\n", settings());
+        for (ReportRow& row : report)
+            for (std::size_t i = 0; i < all_scenarios.size(); ++i)
+                measure(
+                    row.results.at(i), row.consumer, row.workers, all_scenarios.at(i), *options);
+    fmt::print("{}\n", database_settings());
     fmt::print(
         "Jobs per second, median of {} rounds. In parentheses: the ratio to a clean table. Held "
         "jobs are claimed by another process, running jobs by the same broker. The last column "
@@ -184,8 +192,8 @@ int main(int argc, char** argv) try {
         "| {:<30} | clean table | 10,000 jobs held | 3,000 running   | 100,000 not yet due | 500 of 1 MB    |\n"
         "| ---                            |        ---: |             ---: |            ---: |                ---: |           ---: |\n",
         "");
-    for (const Line& line : lines) print(line);
+    for (const ReportRow& row : report) print(row);
 } catch (const std::exception& error) {
-    fmt::print(stderr, "burdens: {}\n", error.what());
+    fmt::print(stderr, "skipped_rows: {}\n", error.what());
     return 1;
 }

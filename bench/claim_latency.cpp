@@ -1,11 +1,11 @@
 // Measures how other rows in the table affect the latency of a single-job claim on PostgreSQL.
 //
-//   claims [--rows N]
+//   claim_latency [--rows N]
 //   Defaults: 10,000,000 rows in the large tables, which takes some minutes
 //
 // Each job is settled before the next claim. Only the claims are timed.
-#include "options.hpp"
-#include "results.hpp"
+#include "harness/options.hpp"
+#include "harness/results.hpp"
 #include "support/claiming.hpp"
 
 #include <fmt/format.h>
@@ -42,7 +42,7 @@ void fill(Session& session, long long first, long long last, const std::string& 
 
 Holder nothing(TestDatabase&, long long) { return nullptr; }
 
-Holder rows_in_work(TestDatabase& database, long long) {
+Holder running_rows(TestDatabase& database, long long) {
     fill(database.session(), 1, 10'000);
     auto holder = database.connect();
     holder->run("BEGIN; SELECT id FROM jobs FOR UPDATE;"
@@ -74,7 +74,7 @@ struct Table {
     Holder (*prepare)(TestDatabase&, long long many);
 };
 constexpr std::array tables{
-    Table{"5,000 due", nothing}, Table{"behind 10,000 running", rows_in_work},
+    Table{"5,000 due", nothing}, Table{"behind 10,000 running", running_rows},
     Table{"100,000 dead tuples", dead_rows}, Table{"many finished", finished_rows},
     Table{"many due", many_rows}};
 
@@ -126,7 +126,7 @@ int main(int argc, char** argv) try {
     const auto options =
         read_options({argv + 1, argv + argc}, {.workers = {1}, .rows = 10'000'000});
     if (!options) {
-        fmt::print(stderr, "usage: claims [--rows N]\n");
+        fmt::print(stderr, "usage: claim_latency [--rows N]\n");
         return 2;
     }
     fmt::print(
@@ -150,6 +150,6 @@ int main(int argc, char** argv) try {
         std::fflush(stdout);
     }
 } catch (const std::exception& error) {
-    fmt::print(stderr, "claims: {}\n", error.what());
+    fmt::print(stderr, "claim_latency: {}\n", error.what());
     return 1;
 }

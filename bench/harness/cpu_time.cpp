@@ -1,6 +1,6 @@
 // Reads CPU time from the kernel. PostgreSQL's time is that of the postmaster's children, which the
 // kernel reports only after they exit. MariaDB and MySQL each run as a single process.
-#include "processor.hpp"
+#include "harness/cpu_time.hpp"
 
 #include "support/eventually.hpp"
 
@@ -52,7 +52,7 @@ long long sessions_of(test::TestDatabase& database) {
 
 } // namespace
 
-ProcessorTime::ProcessorTime(test::TestDatabase& database) : database_(database) {
+CpuTimer::CpuTimer(test::TestDatabase& database) : database_(database) {
     if (database.postgres()) {
         try {
             server_ = database.session().one(
@@ -67,7 +67,7 @@ ProcessorTime::ProcessorTime(test::TestDatabase& database) : database_(database)
     before_ = {time_of_process(), time_of_server(server_)};
 }
 
-Processor ProcessorTime::spent() {
+CpuTime CpuTimer::elapsed() {
     const double client = time_of_process() - before_.client;
     if (server_.empty()) return {client, 0};
     if (!database_.postgres()) return {client, time_of_server(server_) - before_.server};

@@ -2,7 +2,7 @@
 // their directory. `bench/run` installs them and sets that variable.
 #pragma once
 
-#include "stopwatch.hpp"
+#include "harness/stopwatch.hpp"
 
 #include <cstddef>
 #include <string>
@@ -14,6 +14,18 @@ namespace rowq::bench {
 
 void graphile_worker(const std::string& url, std::size_t workers, Stopwatch& watch);
 void pg_boss(const std::string& url, std::size_t workers, Stopwatch& watch);
+
+// Like graphile_worker(), but every 10th job is on attempt 3 of 5.
+void graphile_with_retries(const std::string& url, std::size_t workers, Stopwatch& watch);
+
+struct SteadyLoadSummary {
+    double p50_wait = 0; // milliseconds
+    double p99_wait = 0;
+    double pushed_per_second = 0;
+};
+
+// Adds 200 jobs every 20 ms, for one second of warm-up and then for `duration`.
+[[nodiscard]] SteadyLoadSummary graphile_steady_load(const std::string& url, Seconds duration);
 
 // Adds jobs one at a time and returns each job's push-to-handler latency in microseconds.
 [[nodiscard]] std::vector<double> graphile_latency(const std::string& url, int jobs);

@@ -4,7 +4,7 @@
 // Database errors are thrown as std::runtime_error.
 #pragma once
 
-#include "stopwatch.hpp"
+#include "harness/stopwatch.hpp"
 
 #include <cstddef>
 #include <string>
@@ -17,8 +17,8 @@ void postgres_row_lock(const std::string& url, std::size_t workers, Stopwatch& w
 
 // Claim and ack jobs singly or in batches of 500. The batched loop ignores `workers` and uses one
 // connection.
-void postgres_lease_one_by_one(const std::string& url, std::size_t workers, Stopwatch& watch);
-void postgres_lease_500_at_a_time(const std::string& url, std::size_t workers, Stopwatch& watch);
+void postgres_lease_batch_1(const std::string& url, std::size_t workers, Stopwatch& watch);
+void postgres_lease_batch_500(const std::string& url, std::size_t workers, Stopwatch& watch);
 
 // Locks the key and claims the job in one round trip, then acks, commits and unlocks in a second.
 void postgres_advisory(const std::string& url, std::size_t workers, Stopwatch& watch);
@@ -26,14 +26,14 @@ void postgres_advisory(const std::string& url, std::size_t workers, Stopwatch& w
 // The equivalent loops for MariaDB and MySQL, where a lease claim needs one more round trip.
 template <int trips>
 void mysql_row_lock(const std::string& url, std::size_t workers, Stopwatch& watch);
-void mysql_lease_one_by_one(const std::string& url, std::size_t workers, Stopwatch& watch);
-void mysql_lease_500_at_a_time(const std::string& url, std::size_t workers, Stopwatch& watch);
+void mysql_lease_batch_1(const std::string& url, std::size_t workers, Stopwatch& watch);
+void mysql_lease_batch_500(const std::string& url, std::size_t workers, Stopwatch& watch);
 void mysql_advisory(const std::string& url, std::size_t workers, Stopwatch& watch);
 
 // SQLite loops, which ignore `workers` and use one thread. Each transaction acks the previous batch
 // and leases the next. `url` is a rowq connection URL; only synchronous=off is supported as an
 // option.
-void sqlite_1_a_commit(const std::string& url, std::size_t workers, Stopwatch& watch);
-void sqlite_8_a_commit(const std::string& url, std::size_t workers, Stopwatch& watch);
+void sqlite_batch_1(const std::string& url, std::size_t workers, Stopwatch& watch);
+void sqlite_batch_8(const std::string& url, std::size_t workers, Stopwatch& watch);
 
 } // namespace rowq::bench

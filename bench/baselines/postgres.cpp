@@ -1,8 +1,8 @@
 // Baseline loops for PostgreSQL, using libpq pipelines of prepared statements with binary
 // parameters and results. LIMIT values are literals: with a parameter, the server replans every
 // claim, which takes longer than executing it.
-#include "loops.hpp"
-#include "raw.hpp"
+#include "baselines/baselines.hpp"
+#include "baselines/helpers.hpp"
 
 #if ROWQ_WITH_POSTGRES
 
@@ -46,9 +46,9 @@ struct Parameter {
     int binary = 0;
 };
 
-class Answer {
+class Result {
 public:
-    explicit Answer(PGresult* result) : result_(result, PQclear) {}
+    explicit Result(PGresult* result) : result_(result, PQclear) {}
 
     [[nodiscard]] int rows() const { return PQntuples(result_.get()); }
     [[nodiscard]] std::int64_t number(int row, int column) const {
@@ -68,7 +68,7 @@ class Session {
 public:
     explicit Session(const std::string& url) : connection_(PQconnectdb(url.c_str()), PQfinish) {
         // Use rowq's session settings so that the server chooses the same plans.
-        const Answer set(PQexec(
+        const Result set(PQexec(
             connection_.get(),
             "SET enable_seqscan = off; SET enable_sort = off; SET jit = off; SET timezone = 'UTC'"));
         check(PQstatus(connection_.get()) == CONNECTION_OK);
@@ -79,7 +79,7 @@ public:
 
     void prepare(const char* name, const std::string& statement) {
         check(PQsendPrepare(connection_.get(), name, statement.c_str(), 0, nullptr));
-        trip();
+        round_trip();
     }
 
     void send(const char* name, std::initializer_list<Parameter> parameters = {}) {
@@ -104,9 +104,9 @@ public:
     }
 
     // Syncs, waits for all results, and returns the last statement's result.
-    Answer trip() {
+    Result round_trip() {
         sync();
-        Answer last(nullptr);
+        Result last(nullptr);
         while (syncs_ > 0) {
             PGresult* result = PQgetResult(connection_.get());
             if (result == nullptr) continue; // marks the end of one statement's results
@@ -116,7 +116,7 @@ public:
                 --syncs_;
                 continue;
             }
-            last = Answer(result);
+            last = Result(result);
             check(status == PGRES_TUPLES_OK || status == PGRES_COMMAND_OK);
         }
         return last;
@@ -140,14 +140,14 @@ void row_lock(const std::string& url, Stopwatch& watch, int trips) {
     session.prepare("ack", "DELETE FROM jobs WHERE id = $1");
     for (;;) {
         session.send("begin");
-        if (trips == 4) session.trip();
+        if (trips == 4) session.round_trip();
         session.send("claim", {"q", now()});
-        const Answer claimed = session.trip();
-        if (claimed.rows() == 0 || !watch.row()) return;
+        const Result claimed = session.round_trip();
+        if (claimed.rows() == 0 || !watch.handle()) return;
         session.send("ack", {claimed.number(0, 0)});
-        if (trips == 4) session.trip();
+        if (trips == 4) session.round_trip();
         session.send("commit");
-        if (trips > 1) session.trip();
+        if (trips > 1) session.round_trip();
     }
 }
 
@@ -161,21 +161,21 @@ std::string lease_claim(int limit) {
            "retry_after AS o1, id AS o2) SELECT c0, c1, c2, c3, c4 FROM taken ORDER BY o0, o1, o2";
 }
 
-Answer claim_leases(Session& session) {
+Result claim_leases(Session& session) {
     const std::int64_t instant = now();
     session.send("claim", {"q", instant, instant, instant + lease});
-    return session.trip();
+    return session.round_trip();
 }
 
-void lease_one_by_one(const std::string& url, Stopwatch& watch) {
+void lease_batch_1(const std::string& url, Stopwatch& watch) {
     Session session(url);
     session.prepare("claim", lease_claim(1));
     session.prepare("ack", "DELETE FROM jobs WHERE id = $1 AND locked_until = $2");
     for (;;) {
-        const Answer claimed = claim_leases(session);
-        if (claimed.rows() == 0 || !watch.row()) return;
+        const Result claimed = claim_leases(session);
+        if (claimed.rows() == 0 || !watch.handle()) return;
         session.send("ack", {claimed.number(0, 0), claimed.number(0, 2)});
-        session.trip();
+        session.round_trip();
     }
 }
 
@@ -183,21 +183,21 @@ constexpr std::int32_t bigint = 20; // type OIDs from pg_type
 constexpr std::int32_t timestamptz = 1184;
 
 // Encodes a result column of 8-byte values as a binary PostgreSQL array.
-std::string array_of(const Answer& answer, int column, std::int32_t type) {
+std::string array_of(const Result& result, int column, std::int32_t type) {
     std::string bytes;
-    for (const std::int32_t each : {1, 0, type, answer.rows(), 1}) append(bytes, each);
-    for (int row = 0; row < answer.rows(); ++row) {
+    for (const std::int32_t each : {1, 0, type, result.rows(), 1}) append(bytes, each);
+    for (int row = 0; row < result.rows(); ++row) {
         append(bytes, std::int32_t{8});
-        append(bytes, answer.number(row, column));
+        append(bytes, result.number(row, column));
     }
     return bytes;
 }
 
-std::string advisory_claim(int looked_at) {
+std::string advisory_claim(int candidates) {
     return "WITH due AS MATERIALIZED (SELECT id AS due_id, hashtextextended('accounts-' || "
            "COALESCE(CAST(account AS text), ''), 0) AS lock FROM jobs WHERE queue = $1 AND retry_after <= $2 "
            "ORDER BY priority, retry_after, id LIMIT " +
-           std::to_string(looked_at) +
+           std::to_string(candidates) +
            "), tried AS MATERIALIZED (SELECT due_id, lock FROM due WHERE "
            "CASE WHEN pg_try_advisory_lock(lock) THEN COALESCE((SELECT true FROM jobs WHERE id = due_id AND "
            "queue = $3 AND retry_after <= $4 AND hashtextextended('accounts-' || COALESCE(CAST(account AS text), "
@@ -211,24 +211,24 @@ std::string advisory_claim(int looked_at) {
 void advisory(const std::string& url, Stopwatch& watch) {
     Session session(url);
     session.prepare("claim", advisory_claim(16));
-    session.prepare("look further", advisory_claim(128));
+    session.prepare("wide claim", advisory_claim(128));
     session.prepare("ack", "DELETE FROM jobs WHERE id = $1");
     session.prepare("unlock", "SELECT pg_advisory_unlock($1)");
     for (const char* claim = "claim";;) {
         const std::int64_t instant = now();
         session.send(claim, {"q", instant, "q", instant});
-        const Answer claimed = session.trip();
+        const Result claimed = session.round_trip();
         if (claimed.null(0, 0)) { // no candidate could be locked
             if (claimed.number(0, 1) == 0) return;
-            claim = "look further";
+            claim = "wide claim";
             continue;
         }
         claim = "claim";
-        if (!watch.row()) return;
+        if (!watch.handle()) return;
         session.send("ack", {claimed.number(0, 2)});
         session.sync();
         session.send("unlock", {claimed.number(0, 0)});
-        session.trip();
+        session.round_trip();
     }
 }
 
@@ -236,16 +236,16 @@ void advisory(const std::string& url, Stopwatch& watch) {
 
 template <int trips>
 void postgres_row_lock(const std::string& url, std::size_t workers, Stopwatch& watch) {
-    on_threads(workers, [&] { row_lock(url, watch, trips); });
+    run_on_threads(workers, [&] { row_lock(url, watch, trips); });
 }
 template void postgres_row_lock<4>(const std::string&, std::size_t, Stopwatch&);
 template void postgres_row_lock<1>(const std::string&, std::size_t, Stopwatch&);
 
-void postgres_lease_one_by_one(const std::string& url, std::size_t workers, Stopwatch& watch) {
-    on_threads(workers, [&] { lease_one_by_one(url, watch); });
+void postgres_lease_batch_1(const std::string& url, std::size_t workers, Stopwatch& watch) {
+    run_on_threads(workers, [&] { lease_batch_1(url, watch); });
 }
 
-void postgres_lease_500_at_a_time(const std::string& url, std::size_t, Stopwatch& watch) {
+void postgres_lease_batch_500(const std::string& url, std::size_t, Stopwatch& watch) {
     Session session(url);
     session.prepare("claim", lease_claim(500));
     session.prepare(
@@ -253,15 +253,15 @@ void postgres_lease_500_at_a_time(const std::string& url, std::size_t, Stopwatch
         "DELETE FROM jobs USING unnest(CAST($1 AS bigint[]), CAST($2 AS timestamptz[])) AS asked(asked_id, token) "
         "WHERE id = asked_id AND locked_until = token RETURNING asked_id, token");
     for (;;) {
-        const Answer claimed = claim_leases(session);
-        if (claimed.rows() == 0 || !watch.row(500)) return;
+        const Result claimed = claim_leases(session);
+        if (claimed.rows() == 0 || !watch.handle(500)) return;
         session.send("ack", {array_of(claimed, 0, bigint), array_of(claimed, 2, timestamptz)});
-        session.trip();
+        session.round_trip();
     }
 }
 
 void postgres_advisory(const std::string& url, std::size_t workers, Stopwatch& watch) {
-    on_threads(workers, [&] { advisory(url, watch); });
+    run_on_threads(workers, [&] { advisory(url, watch); });
 }
 
 } // namespace rowq::bench

@@ -1,0 +1,146 @@
+// W1, W2, W4 and W9: the throughput of a broker that starts on a backlog of due jobs.
+#include "harness/peers.hpp"
+#include "workloads/comparison.hpp"
+#include "workloads/workloads.hpp"
+
+#include <rowq/broker.hpp>
+
+namespace rowq::bench {
+
+using namespace rowq::test;
+
+namespace {
+
+struct Backlog {
+    std::size_t workers = 8;
+    long long jobs = 50'000;
+    std::chrono::milliseconds handler_time{0};
+    int max_attempts = 0; // 0: no cap
+    int retry_every = 0;  // 0: every job is on its first attempt
+    int retry_attempt = 2;
+    bool keep_finished = false;
+    long long first_id = 1;
+};
+
+Stopwatch stopwatch_for(const WorkloadCase& run, const Backlog& backlog) {
+    return Stopwatch(
+        {.jobs = backlog.jobs,
+         .duration = run.options.duration,
+         .handler_time = backlog.handler_time});
+}
+
+// Writes InnoDB's dirty pages now, so that flushing them does not slow the next measurement.
+void flush_innodb(TestDatabase& database) {
+    if (database.server() == Server::mariadb || database.server() == Server::mysql)
+        database.session().run("FLUSH TABLES jobs FOR EXPORT; UNLOCK TABLES");
+}
+
+// Inserts the backlog, consumes it and returns jobs per second.
+double consume_backlog(const WorkloadCase& run, const Backlog& backlog, TestDatabase& database) {
+    insert_range(database.session(), backlog.first_id, backlog.first_id + backlog.jobs - 1);
+    if (backlog.retry_every > 0)
+        database.session().run(fmt::format(
+            "UPDATE jobs SET attempt = {} WHERE id % {} = 0", backlog.retry_attempt,
+            backlog.retry_every));
+    analyze(database);
+    if (backlog.keep_finished) flush_innodb(database);
+
+    auto watch = stopwatch_for(run, backlog);
+    const auto errors = std::make_shared<ErrorCounter>();
+    Broker broker(url_of(database), BrokerOptions().observer(errors));
+    const auto table = describe(run.strategy, {.processed_at = backlog.keep_finished});
+    auto subscription = broker.subscribe(table, "q", [&](const std::string&) {
+        if (!watch.handle()) broker.request_stop();
+    });
+    subscription.workers(backlog.workers);
+    if (backlog.max_attempts > 0)
+        subscription.max_attempts(backlog.max_attempts).dead_letter("failed");
+    broker.run();
+    errors->require_none();
+    return watch.jobs_per_second();
+}
+
+double consume_backlog(const WorkloadCase& run, const Backlog& backlog) {
+    return consume_backlog(run, backlog, *database_with_jobs(run.server, 0));
+}
+
+Comparison compare_backlogs(const WorkloadCase& run, const Backlog& adverse, const Backlog& plain) {
+    Comparison rates;
+    for (int round = 0; round < run.options.rounds; ++round) {
+        const double reference = consume_backlog(run, plain);
+        rates.add_round(consume_backlog(run, adverse), reference);
+    }
+    return rates;
+}
+
+// The finished rows precede all due jobs in claim order. The index is that of docs/tables.md.
+std::unique_ptr<TestDatabase> database_with_finished_rows(Server server, long long rows) {
+    auto database = database_with_jobs(server, 0);
+    drop_claim_index(*database);
+    if (rows > 0)
+        database->session().run(fmt::format(
+            "INSERT INTO jobs(id, retry_after, processed_at, account, payload) WITH RECURSIVE n(i) "
+            "AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {0}) "
+            "SELECT i, '{1}', '{1}', 'a', 'work' FROM n",
+            rows, "2019-01-01 00:00:00.000000"));
+    const char* partial = "(queue, priority, retry_after, id) WHERE processed_at IS NULL";
+    database->session().run(
+        "CREATE INDEX jobs_claim ON jobs" +
+        database->of(partial, partial, "(queue, processed_at, priority, retry_after, id)"));
+    return database;
+}
+
+} // namespace
+
+void few_retries(const WorkloadCase& run) {
+    compare_backlogs(run, {.max_attempts = 25, .retry_every = 100}, {.max_attempts = 25})
+        .print(run.name(), "jobs/s", "no retries", {.at_least = 0.85});
+}
+
+void retries_at_startup(const WorkloadCase& run) {
+    const Backlog plain{
+        .workers = 64,
+        .jobs = 7'000,
+        .handler_time = std::chrono::milliseconds(20),
+        .max_attempts = 5};
+    Backlog retries = plain;
+    retries.retry_every = 10;
+    retries.retry_attempt = 3;
+    const bool with_peer =
+        has_peers() && run.server == Server::postgres && run.strategy == ClaimStrategy::lease;
+    Comparison rates, peer;
+    for (int round = 0; round < run.options.rounds; ++round) {
+        const double reference = consume_backlog(run, plain);
+        const double rate = consume_backlog(run, retries);
+        rates.add_round(rate, reference);
+        if (!with_peer) continue;
+        auto watch = stopwatch_for(run, retries);
+        graphile_with_retries(make_database(run.server)->url(), retries.workers, watch);
+        peer.add_round(rate, watch.jobs_per_second());
+    }
+    rates.print(run.name(), "jobs/s", "no retries", {.at_least = 0.9});
+    peer.print(run.name(), "jobs/s", "graphile-worker");
+}
+
+void low_max_attempts(const WorkloadCase& run) {
+    compare_backlogs(run, {.max_attempts = 2}, {})
+        .print(run.name(), "jobs/s", "no max_attempts", {.at_least = 0.8});
+}
+
+void finished_rows(const WorkloadCase& run) {
+    const long long rows = run.options.rows > 0 ? run.options.rows : 1'000'000;
+    const auto large = database_with_finished_rows(run.server, rows);
+    Backlog backlog{.keep_finished = true, .first_id = rows + 1};
+    Comparison rates;
+    for (int round = 0; round < run.options.rounds; ++round) {
+        flush_innodb(*large);
+        const double reference =
+            consume_backlog(run, backlog, *database_with_finished_rows(run.server, 0));
+        rates.add_round(consume_backlog(run, backlog, *large), reference);
+        backlog.first_id += backlog.jobs; // this round's rows stay in the large table
+    }
+    rates.print(
+        run.name(), fmt::format("jobs/s, {} finished", rows), "clean table", {.at_least = 0.8});
+}
+
+} // namespace rowq::bench

@@ -1,0 +1,30 @@
+// The workloads W1 to W9. Each function measures one case in interleaved rounds and prints its rows
+// of the report. workloads.cpp describes them.
+#pragma once
+
+#include "harness/consumers.hpp"
+#include "harness/options.hpp"
+
+#include <string>
+
+namespace rowq::bench {
+
+struct WorkloadCase {
+    test::Server server;
+    test::ClaimStrategy strategy;
+    Options options;
+
+    [[nodiscard]] std::string name() const { return case_name(server, strategy); }
+};
+
+void few_retries(const WorkloadCase& run);        // W1, backlog.cpp
+void retries_at_startup(const WorkloadCase& run); // W2, backlog.cpp
+void steady_failures(const WorkloadCase& run);    // W3, steady_load.cpp
+void low_max_attempts(const WorkloadCase& run);   // W4, backlog.cpp
+void steady_batches(const WorkloadCase& run);     // W5, steady_load.cpp
+void open_snapshot(const WorkloadCase& run);      // W6, steady_load.cpp
+void network_delay(const WorkloadCase& run);      // W7, network_delay.cpp
+void slow_handlers(const WorkloadCase& run);      // W8, slow_handlers.cpp
+void finished_rows(const WorkloadCase& run);      // W9, backlog.cpp
+
+} // namespace rowq::bench

@@ -5,7 +5,6 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -58,11 +57,10 @@ void copy_permissions(const std::string& database, int file, bool folder) {
     static_cast<void>(::fchmod(file, folder ? mode | (mode & 0444) >> 2 : mode));
 }
 
-bool is_still_at_path(int file, const std::string& path) noexcept {
-    struct stat opened {};
+// An inode number cannot be reused while the file is open, so `opened` stays valid.
+bool is_same_file(const struct stat& opened, const std::string& path) noexcept {
     struct stat named {};
-    return ::fstat(file, &opened) == 0 && opened.st_nlink > 0 &&
-           ::stat(path.c_str(), &named) == 0 && opened.st_dev == named.st_dev &&
+    return ::stat(path.c_str(), &named) == 0 && opened.st_dev == named.st_dev &&
            opened.st_ino == named.st_ino;
 }
 
@@ -122,6 +120,7 @@ const OfdFileLocks::File& OfdFileLocks::file_of(std::uint64_t byte) {
         fail(fmt::format("the lock file {} cannot be opened", file.path), errno);
     if (created) copy_permissions(database_, file.descriptor, false);
     file.close_on_fork.emplace(file.descriptor);
+    ::fstat(file.descriptor, &file.status); // on failure, the file counts as replaced
     return file;
 }
 
@@ -142,7 +141,7 @@ bool OfdFileLocks::lock_byte(std::uint64_t byte) {
         fail(fmt::format("a lock on {} failed", file.path), error);
     }
     // Check for a replaced file after locking, so that no earlier replacement can be missed.
-    if (is_still_at_path(file.descriptor, file.path)) return true;
+    if (is_same_file(file.status, file.path)) return true;
     unlock_byte(byte);
     fail_replaced(path_);
 }

@@ -4,6 +4,8 @@
 #include "db/file_locks.hpp"
 #include "db/fork.hpp"
 
+#include <sys/stat.h>
+
 #include <array>
 #include <cstdint>
 #include <memory_resource>
@@ -40,6 +42,7 @@ private:
     struct File {
         int descriptor = -1; // opened on first use
         std::string path = {};
+        struct stat status = {};
         std::optional<CloseOnFork> close_on_fork;
     };
 

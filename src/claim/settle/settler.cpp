@@ -194,9 +194,7 @@ void Settler::settle_due(std::span<Item> due, Round& round) {
     postpone({closed, due.end()}, round);
     due = {due.begin(), closed};
     const auto kind = [](const Item& item) { return std::pair(item.alone, item.line); };
-    std::stable_sort(due.begin(), due.end(), [&](const Item& a, const Item& b) {
-        return std::less<>()(kind(a), kind(b));
-    });
+    if (!std::ranges::is_sorted(due, {}, kind)) std::ranges::stable_sort(due, {}, kind);
     const auto fresh = static_cast<std::size_t>(
         std::count_if(due.begin(), due.end(), [](const Item& item) { return !item.alone; }));
     const bool several = fresh > 0 && due[0].line != due[fresh - 1].line;

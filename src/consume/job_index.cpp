@@ -36,21 +36,21 @@ void JobIndex::set_state(ScheduledJob& job, JobState state) noexcept {
 
 void JobIndex::add(JobPtr job, Time now) {
     insert(job);
-    if (partitions_.enter(job)) enqueue(only(std::move(job)), now);
+    if (partitions_.add(job)) enqueue(only(std::move(job)), now);
 }
 
 void JobIndex::add_batch(JobList jobs, Time now) {
     if (jobs.empty()) return;
     for (const auto& job : jobs) {
         insert(job);
-        partitions_.join(*job);
+        partitions_.add_unordered(*job);
     }
     enqueue(std::move(jobs), now);
 }
 
 void JobIndex::add_for_release(JobPtr job) {
     insert(job);
-    partitions_.join(*job);
+    partitions_.add_unordered(*job);
     release(std::move(job));
 }
 
@@ -89,7 +89,7 @@ void JobIndex::begin_settling(ScheduledJob& job, bool may_return, Time now) {
 }
 
 void JobIndex::advance_partition(const ScheduledJob& job, bool returned, Time now) {
-    if (auto next = partitions_.leave(job, returned)) enqueue(only(std::move(next)), now);
+    if (auto next = partitions_.advance(job, returned)) enqueue(only(std::move(next)), now);
 }
 
 bool JobIndex::finish(ScheduledJob& job, bool returned, Time now) {
@@ -102,7 +102,7 @@ bool JobIndex::finish(ScheduledJob& job, bool returned, Time now) {
         for (auto& task : std::exchange(redeliveries_, {})) enqueue(std::move(task.jobs), now);
     }
     advance_partition(job, returned, now);
-    auto followers = partitions_.gone(job);
+    auto followers = partitions_.remove(job);
     for (auto& follower : followers) release(std::move(follower));
     return !followers.empty();
 }

@@ -19,36 +19,36 @@ namespace rowq::detail::consume {
 // without a key never wait.
 //
 // Not thread safe.
-template <class Row> // Row must provide partition_key()
+template <class Job> // Job must provide partition_key()
 class PartitionQueues {
 public:
-    using RowPtr = std::shared_ptr<Row>;
-    using Rows = std::list<RowPtr>;
+    using JobHandle = std::shared_ptr<Job>;
+    using Jobs = std::list<JobHandle>;
 
     // Adds a claimed job. Returns false if it must wait for an earlier job with the same key.
-    [[nodiscard]] bool enter(const RowPtr& row) {
-        const auto& key = row->partition_key();
+    [[nodiscard]] bool add(const JobHandle& job) {
+        const auto& key = job->partition_key();
         if (!key) return true;
         Partition& partition = partitions_[*key];
         if (++partition.in_flight == 1) {
-            partition.first = row.get();
+            partition.first = job.get();
             return true;
         }
-        partition.waiting.push_back(row);
+        partition.waiting.push_back(job);
         ++waiting_;
         return false;
     }
 
     // Adds a job without queueing it, because it runs with its batch regardless of keys.
-    void join(const Row& row) {
-        if (row.partition_key()) ++partitions_[*row.partition_key()].in_flight;
+    void add_unordered(const Job& job) {
+        if (job.partition_key()) ++partitions_[*job.partition_key()].in_flight;
     }
 
     // Call when a job is no longer ready or running. Returns the next job of its key, or null. If
     // the job `returns` to its position in the queue, no later job of its key may start.
-    [[nodiscard]] RowPtr leave(const Row& row, bool returns) {
-        Partition* const partition = partition_of(row);
-        if (partition == nullptr || partition->first != &row) return nullptr;
+    [[nodiscard]] JobHandle advance(const Job& job, bool returns) {
+        Partition* const partition = partition_of(job);
+        if (partition == nullptr || partition->first != &job) return nullptr;
         partition->first = nullptr;
         if (returns || partition->waiting.empty()) return nullptr;
         auto next = std::move(partition->waiting.front());
@@ -60,27 +60,27 @@ public:
 
     // Call when a job has been settled or released. If it kept its position in the queue, returns
     // the jobs that waited behind it; the caller must release them too.
-    [[nodiscard]] Rows gone(const Row& row) noexcept {
-        Rows following;
-        Partition* const partition = partition_of(row);
+    [[nodiscard]] Jobs remove(const Job& job) noexcept {
+        Jobs following;
+        Partition* const partition = partition_of(job);
         if (partition == nullptr) return following;
         --partition->in_flight;
         if (partition->first == nullptr && partition->in_flight == partition->waiting.size())
             take(*partition, following);
-        if (partition->in_flight == 0) partitions_.erase(*row.partition_key());
+        if (partition->in_flight == 0) partitions_.erase(*job.partition_key());
         return following;
     }
 
     [[nodiscard]] std::size_t waiting() const noexcept { return waiting_; }
     // Removes and returns the waiting jobs of all keys.
-    [[nodiscard]] Rows take_waiting() {
-        Rows rows;
-        for (auto& [key, partition] : partitions_) take(partition, rows);
-        return rows;
+    [[nodiscard]] Jobs take_waiting() {
+        Jobs jobs;
+        for (auto& [key, partition] : partitions_) take(partition, jobs);
+        return jobs;
     }
 
-    [[nodiscard]] bool has_key_of(const Row& row) const {
-        return row.partition_key() && partitions_.contains(*row.partition_key());
+    [[nodiscard]] bool has_key_of(const Job& job) const {
+        return job.partition_key() && partitions_.contains(*job.partition_key());
     }
     [[nodiscard]] bool empty() const noexcept { return partitions_.empty(); }
     [[nodiscard]] std::vector<Id> keys() const {
@@ -92,20 +92,20 @@ public:
 
 private:
     struct Partition {
-        const Row* first = nullptr; // the job that is ready or running
-        Rows waiting;
+        const Job* first = nullptr; // the job that is ready or running
+        Jobs waiting;
         std::size_t in_flight = 0; // includes jobs that are waiting, settling or being released
     };
 
-    [[nodiscard]] Partition* partition_of(const Row& row) {
-        if (!row.partition_key()) return nullptr;
-        const auto place = partitions_.find(*row.partition_key());
-        return place == partitions_.end() ? nullptr : &place->second;
+    [[nodiscard]] Partition* partition_of(const Job& job) {
+        if (!job.partition_key()) return nullptr;
+        const auto found = partitions_.find(*job.partition_key());
+        return found == partitions_.end() ? nullptr : &found->second;
     }
 
-    void take(Partition& partition, Rows& rows) noexcept {
+    void take(Partition& partition, Jobs& jobs) noexcept {
         waiting_ -= partition.waiting.size();
-        rows.splice(rows.end(), partition.waiting);
+        jobs.splice(jobs.end(), partition.waiting);
     }
 
     std::unordered_map<std::string, Partition> partitions_;

@@ -1,20 +1,11 @@
 // State transitions of the poll pacer.
 #include "consume/poll_pacer.hpp"
 
-#include "consume/retry_policy.hpp"
+#include "base/backoff.hpp"
 
 #include <utility>
 
 namespace rowq::detail::consume {
-
-namespace {
-
-// Shortens a wait by a fraction, so that brokers that start together drift apart.
-PollPacer::Time::duration reduced(std::chrono::duration<double, std::milli> wait, double fraction) {
-    return std::chrono::duration_cast<PollPacer::Time::duration>(wait * (1 - fraction));
-}
-
-} // namespace
 
 PollPacer::Time PollPacer::next_claim(std::size_t pending_claims) const noexcept {
     if (pending_claims >= concurrency_) return Time::max();
@@ -41,7 +32,7 @@ void PollPacer::claim_was_short(
     const bool woken = epoch != epoch_;
     state_ = woken ? State::active : State::idle;
     if (!woken && std::exchange(expects_skew_, false)) wait_ = std::min(interval_, min_wait);
-    const auto next = now + reduced(wait_, jitter / 4);
+    const auto next = now + std::chrono::duration_cast<Time::duration>(wait_ * (1 - jitter / 4));
     next_poll_ = whole_queue ? next : std::min(next_poll_, next);
     if (!woken) wait_ = wait_ < interval_ / 2 ? wait_ * 2 : interval_;
 }
@@ -51,7 +42,7 @@ void PollPacer::claim_failed(Time now, double jitter) noexcept {
     state_ = State::failing;
     full_claims_ = 0;
     concurrency_ = 1;
-    next_poll_ = now + reduced(backoff(++failures_, first_backoff, max_backoff), jitter / 2);
+    next_poll_ = now + Backoff{first_backoff, max_backoff}.delay(++failures_, jitter);
 }
 
 void PollPacer::table_was_locked(Time now, double jitter) noexcept {
@@ -67,7 +58,7 @@ void PollPacer::shorten_backoff() noexcept {
 
 void PollPacer::pause(Time now, double jitter, std::chrono::milliseconds first) noexcept {
     if (now < paused_until_) return; // concurrent failures count once
-    paused_until_ = now + reduced(backoff(++pauses_, first, max_backoff), jitter / 2);
+    paused_until_ = now + Backoff{first, max_backoff}.delay(++pauses_, jitter);
 }
 
 void PollPacer::wake() noexcept {

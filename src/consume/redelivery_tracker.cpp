@@ -1,7 +1,7 @@
 // In-memory backoff and attempt counts of jobs that keep coming back.
 #include "consume/redelivery_tracker.hpp"
 
-#include "consume/retry_policy.hpp"
+#include "base/backoff.hpp"
 
 #include <algorithm>
 
@@ -11,7 +11,7 @@ bool RedeliveryTracker::record_return(
     const Id& id, const std::optional<std::string>& key, Time now) {
     const int delayed_returns = ++history(id, now).returns - undelayed_returns;
     if (delayed_returns < 1) return false;
-    exclude(id, {false, key}, now + backoff(delayed_returns, first_delay, max_delay));
+    exclude(id, {false, key}, now + Backoff{first_delay, max_delay}.delay(delayed_returns));
     return delayed_returns == 1;
 }
 
@@ -46,7 +46,7 @@ bool RedeliveryTracker::take_rejection(const Id& id) {
 
 void RedeliveryTracker::quarantine(const Id& id, const std::optional<std::string>& key, Time now) {
     using namespace std::chrono_literals;
-    exclude(id, {false, key}, now + backoff(history(id, now).returns, 250ms, 1min));
+    exclude(id, {false, key}, now + Backoff{250ms, 1min}.delay(history(id, now).returns));
 }
 
 void RedeliveryTracker::skip(const Id& id, Time until) { exclude(id, {true, std::nullopt}, until); }

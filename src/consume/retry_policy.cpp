@@ -1,23 +1,17 @@
-// Exponential backoff, default outcomes and the attempt limit.
+// Default outcomes and the attempt limit.
 #include "consume/retry_policy.hpp"
 
-#include <algorithm>
+#include "base/backoff.hpp"
 
 namespace rowq::detail::consume {
-
-std::chrono::milliseconds backoff(
-    int attempt, std::chrono::milliseconds first, std::chrono::milliseconds longest) noexcept {
-    auto delay = first;
-    for (int i = 1; i < attempt && delay.count() > 0 && delay < longest; ++i) delay *= 2;
-    return std::min(delay, longest);
-}
 
 Outcome after_failure(
     const Table& table, const SubscriptionOptions& options, int attempt, double jitter) noexcept {
     if (!table.has(Role::retry_after)) return retry();
-    const std::chrono::duration<double, std::milli> delay(
-        backoff(attempt, options.first_backoff, options.max_backoff));
-    return retry_after(delay * (1 - jitter / 2));
+    // retry_after() clamps the bounds, which could otherwise overflow as microseconds.
+    const Backoff backoff{
+        retry_after(options.first_backoff).delay(), retry_after(options.max_backoff).delay()};
+    return retry_after(backoff.delay(attempt, jitter));
 }
 
 std::optional<Outcome> decode_error_outcome(

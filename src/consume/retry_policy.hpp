@@ -11,11 +11,6 @@
 
 namespace rowq::detail::consume {
 
-// Exponential backoff: `first`, doubled for each further attempt and capped at `longest`. Attempts
-// below 1 count as 1.
-[[nodiscard]] std::chrono::milliseconds backoff(
-    int attempt, std::chrono::milliseconds first, std::chrono::milliseconds longest) noexcept;
-
 // The default outcome after a handler throws. `jitter`, in [0, 1), cuts the delay by up to half.
 [[nodiscard]] Outcome after_failure(
     const Table& table, const SubscriptionOptions& options, int attempt, double jitter) noexcept;

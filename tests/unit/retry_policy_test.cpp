@@ -1,4 +1,5 @@
 // Delays and defaults after failures.
+#include "base/backoff.hpp"
 #include "claim/file_lock/file_lock_claims.hpp"
 #include "consume/retry_policy.hpp"
 
@@ -18,18 +19,18 @@ const Table with_delay{
 const Table without_delay{Access::description(rowq::table("t").id("id").payload("p"))};
 
 TEST(Backoff, NeverFallsIsCappedAndFiniteForAnyAttempt) {
-    auto last = 0ms;
+    auto last = 0us;
     for (int attempt = -3; attempt <= 100'000; ++attempt) {
-        const auto delay = backoff(attempt, 1s, 300s);
+        const auto delay = (rowq::detail::Backoff{1s, 300s}.delay(attempt));
         ASSERT_GE(delay, last) << attempt;
         ASSERT_LE(delay, 300s) << attempt;
         last = delay;
     }
-    EXPECT_EQ(backoff(1, 1s, 300s), 1s);
-    EXPECT_EQ(backoff(2, 1s, 300s), 2s);
-    EXPECT_EQ(backoff(9, 1s, 300s), 256s);
+    EXPECT_EQ((rowq::detail::Backoff{1s, 300s}.delay(1)), 1s);
+    EXPECT_EQ((rowq::detail::Backoff{1s, 300s}.delay(2)), 2s);
+    EXPECT_EQ((rowq::detail::Backoff{1s, 300s}.delay(9)), 256s);
     EXPECT_EQ(last, 300s);
-    EXPECT_EQ(backoff(100'000, 0ms, 300s), 0ms);
+    EXPECT_EQ((rowq::detail::Backoff{0ms, 300s}.delay(100'000)), 0ms);
 }
 
 TEST(AfterFailure, BacksOffWithJitterIfTheTableHasRetryAfter) {

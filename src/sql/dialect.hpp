@@ -230,6 +230,8 @@ public:
     [[nodiscard]] virtual ListSyntax not_listed() const noexcept = 0;
     // Like not_listed(), for a list that has the type of the id column.
     [[nodiscard]] virtual ListSyntax id_not_listed() const noexcept { return not_listed(); }
+    // Whether such a condition costs a lookup per row even if the list is NULL.
+    [[nodiscard]] virtual bool probes_empty_lists() const noexcept { return false; }
 
     // What directly follows the placeholder of a list that is compared with a column of this type.
     [[nodiscard]] virtual std::string_view list_suffix(std::string_view) const noexcept {

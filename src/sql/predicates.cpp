@@ -11,7 +11,9 @@ Sql not_in_list(const Sql& value, ListSyntax words, const Sql& list) {
 }
 
 Sql id_not_in(const TableSql& t, Parameter list) {
-    return not_in_list(t.id, t.dialect.id_not_listed(), list + t.list_suffix(Role::id));
+    Sql condition = not_in_list(t.id, t.dialect.id_not_listed(), list + t.list_suffix(Role::id));
+    if (!t.dialect.probes_empty_lists()) return condition;
+    return Sql("(") + list + " IS NULL OR " + condition + ")";
 }
 
 Sql queue_value(std::string_view group) {

@@ -43,6 +43,7 @@ public:
         return {" IN (SELECT value FROM json_each(", Parameter::ids, "))", "", ""};
     }
 
+    bool probes_empty_lists() const noexcept override { return true; }
     ListSyntax not_listed() const noexcept override {
         return {" NOT IN (SELECT value FROM json_each(", "))"};
     }

@@ -23,6 +23,7 @@ void ClaimCursor::found(const Start& start, Position row, Time now) {
     streak_ = now - start.at > slow ? min_streak : std::min(streak_ + 1, min_streak);
     row_ = std::move(row);
     row_rescan_ = start.rescan;
+    last_found_ = now;
 }
 
 void ClaimCursor::ended(const Start& start, Time now) {
@@ -32,10 +33,21 @@ void ClaimCursor::ended(const Start& start, Time now) {
     streak_ = 0;
 }
 
+std::optional<ClaimCursor::Time> ClaimCursor::caught_up(const Start& start, Cursor last, Time now) {
+    const bool jobs_arrive = last || (start.after && now < last_found_ + interval);
+    if (slow_scans_ < min_slow_scans || !jobs_arrive) {
+        ended(start, now);
+        return std::nullopt;
+    }
+    if (last) found(start, std::move(*last), now);
+    return last_found_ + interval;
+}
+
 void ClaimCursor::finish_rescan(const Start& start, Time now) noexcept {
+    const auto took = now - start.at;
+    if (!start.after) slow_scans_ = took > interval ? std::min(slow_scans_ + 1, min_slow_scans) : 0;
     if (!start.is_rescan) return;
     rescanning_ = false;
-    const auto took = now - start.at;
     next_rescan_ = now + std::max<Time::duration>(4 * took, interval);
     no_rescan_until_ = took > interval ? next_rescan_ : now;
 }

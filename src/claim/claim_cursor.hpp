@@ -18,7 +18,7 @@ namespace rowq::detail::claim {
 // have found rows, all start at the head: in a short queue the cursor would only cost an extra
 // query.
 //
-// Not thread safe. Claims may overlap; each begin() must be followed by found() or ended().
+// Not thread safe. Claims may overlap; follow each begin() with found(), caught_up() or ended().
 class ClaimCursor {
 public:
     using Time = std::chrono::steady_clock::time_point;
@@ -31,6 +31,9 @@ public:
 
     // A claim slower than this enables the cursor immediately, even in a short queue.
     static constexpr std::chrono::milliseconds slow{5};
+
+    // This many consecutive scans from the head that exceed `interval` are not just a stall.
+    static constexpr int min_slow_scans = 3;
 
     struct Start {
         Cursor after; // start after this position; empty: at the head
@@ -46,6 +49,12 @@ public:
     // Records that the claim reached the end of the queue or failed. Resets the cursor.
     void ended(const Start& start, Time now);
 
+    // Like ended(), for a successful claim whose last row was `last`. If scans from the head are
+    // persistently slow, as when an old snapshot keeps dead rows there, the cursor is kept while new
+    // jobs arrive. The result is then the time by which the caller must claim again, so that jobs
+    // before the cursor are found once arrivals pause.
+    [[nodiscard]] std::optional<Time> caught_up(const Start& start, Cursor last, Time now);
+
     // Requests a rescan, because a job may have been added or released anywhere in the queue.
     void request_rescan() noexcept { rescan_requested_ = true; }
 
@@ -58,6 +67,8 @@ private:
     std::uint64_t rescans_ = 0;
     bool rescanning_ = false;
     bool rescan_requested_ = false;
+    int slow_scans_ = 0;
+    Time last_found_{};
     Time next_rescan_{};
     Time no_rescan_until_{};
 };

@@ -58,6 +58,8 @@ struct Claimed {
     bool full = false;                          // more jobs may be due, so claim again
     bool everywhere = true; // false: only the FIFO groups passed to wake() were searched
     bool blocked = false;   // jobs were skipped for locks that our in-flight jobs may hold
+    // Set if the head of the queue was not searched: claim again by this time.
+    std::optional<std::chrono::steady_clock::time_point> rescan_at = {};
 };
 
 // The outcome to apply to a job's row.

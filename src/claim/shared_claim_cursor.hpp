@@ -36,6 +36,13 @@ public:
             if (std::exchange(recorded_, true)) return;
             cursor_.with([&](ClaimCursor& s) { s.ended(start_, Time::clock::now()); });
         }
+        [[nodiscard]] std::optional<Time> caught_up(Cursor last) {
+            recorded_ = true;
+            if (cursor_.always_at_head_) return std::nullopt;
+            return cursor_.with([&](ClaimCursor& s) {
+                return s.caught_up(start_, std::move(last), Time::clock::now());
+            });
+        }
         // Records the last row that the claim found, and when the scan reached it.
         void found(Position row, Time reached = Time::clock::now()) {
             recorded_ = true;

@@ -186,7 +186,10 @@ Consumer::ClaimReply Consumer::send_claim(
                        : claims_->claim({claim.limit, shutdown_.get_token(), threshold});
     if (!claimed) return Scheduler::ClaimFailure::not_sent;
     Scheduler::ClaimResult result{
-        .full = claimed->full, .whole_queue = claimed->everywhere, .blocked = claimed->blocked};
+        .full = claimed->full,
+        .whole_queue = claimed->everywhere,
+        .blocked = claimed->blocked,
+        .rescan_at = claimed->rescan_at};
     for (auto& held : claimed->rows) {
         result.bytes += size_in_bytes(held->content);
         result.jobs.push_back(
@@ -216,7 +219,7 @@ void Consumer::finish_claim(Lock& lock, const Scheduler::Claim& claim, ClaimRepl
     const bool found_jobs = !result->jobs.empty();
     scheduler_.claim_succeeded(claim, std::move(*result), now);
     scheduler_.pacer().poll_by(redeliveries_.next_expiry());
-    if (found_jobs || scheduler_.stopping()) return;
+    if (found_jobs || scheduler_.rescan_pending() || scheduler_.stopping()) return;
 
     const bool idle = scheduler_.idle();
     const auto epoch = scheduler_.pacer().epoch();
@@ -333,7 +336,8 @@ bool Consumer::drained() const {
 
 std::optional<Consumer::WakeEpoch> Consumer::quiet_epoch() const {
     const std::lock_guard lock(mutex_);
-    if (!scheduler_.idle() || !scheduler_.pacer().is_idle() || redeliveries_.has_delayed())
+    if (!scheduler_.idle() || !scheduler_.pacer().is_idle() || scheduler_.rescan_pending() ||
+        redeliveries_.has_delayed())
         return std::nullopt;
     return scheduler_.pacer().epoch();
 }

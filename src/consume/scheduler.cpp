@@ -169,6 +169,8 @@ void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now
         pacer_.claim_was_full();
     else
         pacer_.claim_was_short(now, claim.epoch, jitter(), result.whole_queue);
+    rescan_pending_ = result.rescan_at.has_value();
+    if (result.rescan_at) pacer_.poll_by(*result.rescan_at);
 }
 
 // Returns how many of the claimed jobs may stay, and begins or ends isolation. Jobs behind a suspect
@@ -268,6 +270,7 @@ void Scheduler::wake() noexcept {
 // The shared poller works in ticks, so the next poll is scheduled as early as jitter allows.
 void Scheduler::poll_found_nothing(WakeEpoch epoch, Time now) noexcept {
     pacer_.claim_was_short(now, epoch, 1);
+    if (epoch == pacer_.epoch()) rescan_pending_ = false;
 }
 
 bool Scheduler::mark_drained(WakeEpoch epoch) noexcept {

@@ -71,11 +71,12 @@ public:
     using Action = std::variant<Run, Claim, Release, Wait, Exit>;
 
     struct ClaimResult {
-        JobList jobs = {};       // in claim order
-        std::size_t bytes = 0;   // total size of the jobs
-        bool full = false;       // more jobs may be due
-        bool whole_queue = true; // false: only notified FIFO groups were searched
-        bool blocked = false;    // skipped jobs whose keys this subscription may hold
+        JobList jobs = {};                  // in claim order
+        std::size_t bytes = 0;              // total size of the jobs
+        bool full = false;                  // more jobs may be due
+        bool whole_queue = true;            // false: only notified FIFO groups were searched
+        bool blocked = false;               // skipped jobs whose keys this subscription may hold
+        std::optional<Time> rescan_at = {}; // the claim skipped the head; repeat it by this time
     };
     enum class ClaimFailure : std::uint8_t { error, read_only, table_locked, not_sent };
 
@@ -139,6 +140,7 @@ public:
         return jobs_.empty() && busy_workers_ <= chained_claims_;
     }
     [[nodiscard]] bool idle() const noexcept { return has_no_work() && pending_claims() == 0; }
+    [[nodiscard]] bool rescan_pending() const noexcept { return rescan_pending_; }
 
 private:
     [[nodiscard]] bool prefetches() const noexcept { return config_.max_prefetch > 0; }
@@ -173,6 +175,7 @@ private:
     Time last_settlement_{};         // when the latest one began
     bool claimed_since_run_ = false; // a job runs between any two claims that only prefetch
     bool wake_when_job_done_ = false;
+    bool rescan_pending_ = false;
     bool drained_ = false;
     bool stopping_ = false;
 };

@@ -38,6 +38,27 @@ TEST(ClaimCursor, StartsAtTheHeadThenResumesAfterTheLastRow) {
     EXPECT_EQ(after(cursor.begin(begun)), 8);
 }
 
+TEST(ClaimCursor, FollowsArrivalsWhileScansFromTheHeadAreSlow) {
+    ClaimCursor cursor;
+    auto now = begun;
+    int head_scans = 0;
+    std::optional<ClaimCursor::Time> rescan_at;
+    for (int id = 1; id <= 900; ++id) {
+        cursor.request_rescan();
+        const auto start = cursor.begin(now);
+        head_scans += start.after ? 0 : 1;
+        now += start.after ? 20ms : 1s;
+        rescan_at = cursor.caught_up(start, row(id), now);
+        ASSERT_EQ(rescan_at.has_value(), id > ClaimCursor::min_slow_scans);
+    }
+    EXPECT_EQ(head_scans, 5 + 4) << "five at first, then one per 4 s of arrivals";
+
+    EXPECT_EQ(rescan_at, now + ClaimCursor::interval);
+    EXPECT_EQ(cursor.caught_up(cursor.begin(now), {}, now + 1ms), rescan_at);
+    EXPECT_FALSE(cursor.caught_up(cursor.begin(*rescan_at), {}, *rescan_at));
+    EXPECT_EQ(after(cursor.begin(*rescan_at)), 0) << "arrivals have paused";
+}
+
 TEST(ClaimCursor, RescansTheHeadOncePerInterval) {
     auto cursor = after_finding(7);
     EXPECT_EQ(after(cursor.begin(begun + ClaimCursor::interval - 1us)), 7);

@@ -65,6 +65,13 @@ private:
     std::deque<Content> rows_;
 };
 
+TEST_F(SchedulerTest, claims_again_when_a_postponed_rescan_is_due) {
+    start(5);
+    const auto request = std::get<Scheduler::Claim>(scheduler->next(now));
+    scheduler->claim_succeeded(request, {.rescan_at = now + 10ms}, now);
+    EXPECT_EQ(std::get<Scheduler::Wait>(scheduler->next(now)).until, now + 10ms);
+}
+
 TEST_F(SchedulerTest, prefetches_ordinary_retries) {
     start(5);
     EXPECT_GT(claim({{1}, {2}, {3}, {4}, {4}}).limit, 4U);

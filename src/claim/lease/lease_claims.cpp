@@ -302,7 +302,7 @@ void LeaseClaims::release_unread(const std::vector<ClaimedRow>& rows) noexcept t
 }
 
 // A short claim that started at the cursor may have missed rows at the head. It is therefore
-// reported as full, or repeated from the head if it found nothing.
+// reported as full, or repeated from the head if it found nothing, unless the cursor postpones that.
 Claimed LeaseClaims::claim(const ClaimRequest& request) {
     std::size_t n = request.limit;
     if (unclaimable_heads_) {
@@ -324,11 +324,17 @@ Claimed LeaseClaims::claim(const ClaimRequest& request) {
                 });
         });
         const bool full = rows.size() >= n;
+        std::optional<ClaimCursor::Time> rescan_at;
         if (full)
             scan.found(position_of(rows.back()));
         else
-            scan.ended();
+            rescan_at = scan.caught_up(rows.empty() ? Cursor() : position_of(rows.back()));
         lock.unlock();
+        if (rescan_at) {
+            auto result = to_jobs(std::move(rows), false);
+            result.rescan_at = rescan_at;
+            return result;
+        }
         if (!rows.empty() || !scan.after()) return to_jobs(std::move(rows), full || scan.after());
     }
 }

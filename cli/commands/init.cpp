@@ -29,7 +29,7 @@ detail::sql::InitOptions init_options(const GlobalOptions& globals, const InitCo
     if (!command.key.empty() && options.strategy != detail::ClaimStrategy::advisory)
         throw UsageError("--key: only the advisory strategy has a lock key; add --claim advisory");
     options.lock_key = command.key.empty() ? "{id}" : command.key;
-    options.announces = command.trigger;
+    options.notify_trigger = command.trigger;
     return options;
 }
 
@@ -67,7 +67,7 @@ void run(const GlobalOptions& globals, const InitCommand& command) {
     const auto options = init_options(globals, command);
     const auto database = detail::db::open_database(globals.db, {});
     const auto& dialect = detail::sql::dialect_for(database->kind());
-    if (command.trigger && !dialect.announce())
+    if (command.trigger && !dialect.notify())
         throw UsageError(fmt::format(
             "--trigger: {} has nothing like PostgreSQL's NOTIFY; leave --trigger out, and workers find new jobs by polling",
             dialect.name()));

@@ -99,10 +99,10 @@ Outcome ShellHandler::run(const Command& command, std::span<const Delivery> deli
         throw std::runtime_error("interrupted by shutdown");
     return outcome_of(end);
 } catch (const std::system_error& error) {
-    if (is_host_failure(error.code())) throw detail::NotBegun(error.what());
+    if (is_host_failure(error.code())) throw detail::HandlerNotStarted(error.what());
     throw;
 } catch (const std::bad_alloc&) {
-    throw detail::NotBegun("a command cannot be started: out of memory");
+    throw detail::HandlerNotStarted("a command cannot be started: out of memory");
 }
 
 Outcome ShellHandler::outcome_of(const CommandResult& end) const {

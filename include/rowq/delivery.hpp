@@ -127,7 +127,7 @@ private:
     [[nodiscard]] detail::DeliveryState& state() const noexcept { return *state_; }
 
     void release_if_unsettled() noexcept {
-        if (state_) state_->give_up();
+        if (state_) state_->release_unsettled();
         state_.reset();
     }
 

@@ -110,13 +110,13 @@ public:
     [[nodiscard]] std::vector<HandlerCall> calls(std::string_view subscription) const;
 
 private:
-    class AheadClock;
+    class OffsetClock;
     class Recorder;
     TestBroker(
-        const TestDatabase& database, BrokerOptions options, std::shared_ptr<AheadClock> clock,
+        const TestDatabase& database, BrokerOptions options, std::shared_ptr<OffsetClock> clock,
         std::shared_ptr<Recorder> recorder);
 
-    std::shared_ptr<AheadClock> clock_;
+    std::shared_ptr<OffsetClock> clock_;
     std::shared_ptr<Recorder> recorder_;
 };
 

@@ -4,7 +4,7 @@
 
 #include "admin/inspect.hpp"
 #include "base/value_conversions.hpp"
-#include "db/retrying.hpp"
+#include "db/conflict_retry.hpp"
 #include "query/bind.hpp"
 #include "sql/dialect.hpp"
 #include "sql/text.hpp"
@@ -84,7 +84,7 @@ private:
     void change_all(std::span<const Id> ids) {
         while (!ids.empty()) {
             const auto batch = ids.first(std::min(rows_per_transaction, ids.size()));
-            changed_ += db::retrying(database_, [&] { return change(batch); });
+            changed_ += db::retry_on_conflict(database_, [&] { return change(batch); });
             progress_(changed_);
             ids = ids.subspan(batch.size());
         }
@@ -127,7 +127,7 @@ private:
             }
         };
         const auto& dialect = sql::dialect_for(database_.kind());
-        if (dialect.bulk_words().rows == sql::Parameter::ids) {
+        if (dialect.bulk_syntax().rows == sql::Parameter::ids) {
             inputs_.ids = dialect.list_of(ids);
             if (!ids.empty()) add();
         } else {

@@ -230,7 +230,7 @@ void BrokerCore::stop_and_wait() {
     for (const auto& consumer : consumers_) consumer->stop_scheduling();
     options_.observer->on({.kind = Event::Kind::stopping});
     const auto deadline = std::chrono::steady_clock::now() + std::min(options_.grace, max_grace);
-    database_->end_waits_at(deadline + release_timeout);
+    database_->set_shutdown_deadline(deadline + release_timeout);
     for (const auto& consumer : consumers_) consumer->interrupt_handlers();
     for (const auto& consumer : consumers_) consumer->release_unstarted();
     std::size_t released = 0;
@@ -243,7 +243,7 @@ void BrokerCore::stop_and_wait() {
         claims_pending |= !consumer->wait_for_claims(deadline + release_timeout);
     for (const auto& consumer : consumers_)
         consumer->wait_for_settlements(deadline + release_timeout);
-    if (claims_pending) database_->end_waits_at(std::chrono::steady_clock::now());
+    if (claims_pending) database_->set_shutdown_deadline(std::chrono::steady_clock::now());
     router_->stop();
     notifier_->finish();
     database_->close();

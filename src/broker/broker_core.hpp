@@ -74,7 +74,7 @@ private:
     std::unique_ptr<claim::LeaseRenewer> renewer_;
     ThreadPool threads_;
     std::atomic<std::size_t> idle_workers_ = 0;
-    std::map<std::string, std::shared_ptr<claim::TableGate>> gates_;
+    std::map<std::string, std::shared_ptr<claim::TableLockGate>> gates_;
     std::once_flag stopper_started_;
     std::thread stopper_;   // performs a stop() that a callback asked for
     std::mutex stop_mutex_; // makes a concurrent stop() wait until shutdown is complete

@@ -18,7 +18,7 @@ bool FailoverProbe::poll(Time now) {
     if (const auto connection = pool_->try_acquire_idle()) {
         const std::array calls{query::bind(read_only_.value(), {})};
         // Errors are ignored: the next claim or poll reports them.
-        const auto answer = connection->try_run({calls, {.limits = {.answer = probe_timeout}}});
+        const auto answer = connection->try_run({calls, {.limits = {.response = probe_timeout}}});
         if (!answer.error && answer.results.front().rows() > 0) pool_->report_read_only();
     }
     return pool_->last_read_only() >= std::exchange(last_probe_, now);

@@ -29,7 +29,7 @@ constexpr auto table_lock_timeout = 100ms;
 } // namespace
 
 IdlePoller::IdlePoller(
-    db::Database& database, const Consumers& consumers, std::unique_ptr<db::Changes> changes)
+    db::Database& database, const Consumers& consumers, std::unique_ptr<db::CommitWatcher> changes)
     : database_(database),
       consumers_(consumers),
       changes_(std::move(changes)),
@@ -43,7 +43,7 @@ void IdlePoller::run(const std::stop_token& stop) {
     for (;;) {
         const bool notified = stopped_.wait(descriptor, next_tick);
         if (stop.stop_requested()) return;
-        if (changes_ && changes_->any()) poll_tables(true);
+        if (changes_ && changes_->poll()) poll_tables(true);
         const auto now = EventFd::Time::clock::now();
         if (now >= next_tick) {
             for (const auto& consumer : consumers_) consumer->release_stale();
@@ -94,7 +94,7 @@ void IdlePoller::poll_table(const std::vector<Request>& requests) {
         inputs.oldest_lease = Timestamp::max(); // this poll also serves other subscriptions
         const auto results = claim::retry_on_schema_change(queue, [&] {
             const std::array calls{query::bind(queue.plan.inspection.due_queues, inputs)};
-            return queue.gate->pass(
+            return queue.gate->run(
                 [&] { return database_.read(calls, {.lock = table_lock_timeout}); });
         });
         for (const Value& index : results.front().values)

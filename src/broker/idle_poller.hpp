@@ -3,7 +3,7 @@
 
 #include "base/event_fd.hpp"
 #include "consume/consumer.hpp"
-#include "db/changes.hpp"
+#include "db/commit_watcher.hpp"
 
 #include <memory>
 #include <stop_token>
@@ -21,7 +21,8 @@ public:
     // `consumers` must outlive this object and not change. `changes` signals writes by other
     // processes, and may be null.
     IdlePoller(
-        db::Database& database, const Consumers& consumers, std::unique_ptr<db::Changes> changes);
+        db::Database& database, const Consumers& consumers,
+        std::unique_ptr<db::CommitWatcher> changes);
 
 private:
     struct Request {
@@ -35,7 +36,7 @@ private:
 
     db::Database& database_;
     const Consumers& consumers_;
-    std::unique_ptr<db::Changes> changes_;
+    std::unique_ptr<db::CommitWatcher> changes_;
     EventFd stopped_;
     std::jthread thread_; // declared last, because it uses the other members
 };

@@ -42,7 +42,7 @@ void WakeRouter::listen() {
         const std::lock_guard lock(active.mutex);
         active.routers.push_back(this);
     }
-    if (!sql::dialect_for(database_.kind()).announce()) return watch_changes();
+    if (!sql::dialect_for(database_.kind()).notify()) return watch_changes();
     if (database_.server().shares_sessions) return fall_back_to_polling(notify::poll_only_warning);
     if (!database_.server().notifies) return fall_back_to_polling({});
     std::set<std::string> channels;
@@ -63,7 +63,7 @@ void WakeRouter::listen() {
 }
 
 void WakeRouter::watch_changes() try {
-    changes_ = database_.changes();
+    changes_ = database_.watch_commits();
     if (!changes_) fall_back_to_polling({});
 } catch (const Error& error) {
     fall_back_to_polling(error.what());

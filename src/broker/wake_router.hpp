@@ -35,7 +35,7 @@ private:
     const Consumers& consumers_;
     // The consumers by table and queue name.
     std::map<std::pair<std::string_view, std::string_view>, consume::Consumer*> queues_;
-    std::unique_ptr<db::Changes> changes_; // moved to poller_ by start_polling()
+    std::unique_ptr<db::CommitWatcher> changes_; // moved to poller_ by start_polling()
     std::unique_ptr<IdlePoller> poller_;
     std::unique_ptr<notify::Listener> listener_;
 };

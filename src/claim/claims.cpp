@@ -15,12 +15,12 @@
 
 namespace rowq::detail::claim {
 
-std::optional<Claimed> Claims::settle_and_claim(Finished finished, std::stop_token) {
+std::optional<ClaimResult> Claims::settle_and_claim(FinishedJob finished, std::stop_token) {
     settle(std::move(finished), true);
     return std::nullopt;
 }
 
-void Claims::settle_batch(std::vector<Finished> batch, bool flush_now) {
+void Claims::settle_batch(std::vector<FinishedJob> batch, bool flush_now) {
     for (auto& finished : batch) settle(std::move(finished), flush_now);
 }
 
@@ -32,7 +32,7 @@ public:
     QueueClaims(const Queue& queue, std::unique_ptr<Claims> claims, ErrorCallback report)
         : queue_(queue), claims_(std::move(claims)), report_(std::move(report)) {}
 
-    Claimed claim(const ClaimRequest& request) override {
+    ClaimResult claim(const ClaimRequest& request) override {
         queue_.schema->poll_missing_indexes(queue_);
         auto claimed = retry_on_schema_change(queue_, [&] { return claims_->claim(request); });
         fetch_or_release(claimed);
@@ -40,9 +40,10 @@ public:
     }
 
     // An exception comes from the claim: the settlement reports to its owner.
-    std::optional<Claimed> settle_and_claim(Finished finished, std::stop_token stop) override {
+    std::optional<ClaimResult> settle_and_claim(
+        FinishedJob finished, std::stop_token stop) override {
         queue_.schema->poll_missing_indexes(queue_);
-        std::optional<Claimed> claimed;
+        std::optional<ClaimResult> claimed;
         try {
             claimed = claims_->settle_and_claim(std::move(finished), stop);
         } catch (const Error& error) {
@@ -54,19 +55,19 @@ public:
     }
 
     std::size_t max_prefetch() const noexcept override { return claims_->max_prefetch(); }
-    void settle(Finished finished, bool flush_now) override {
+    void settle(FinishedJob finished, bool flush_now) override {
         claims_->settle(std::move(finished), flush_now);
     }
-    void settle_batch(std::vector<Finished> batch, bool flush_now) override {
+    void settle_batch(std::vector<FinishedJob> batch, bool flush_now) override {
         claims_->settle_batch(std::move(batch), flush_now);
     }
-    void release(Held& held, bool unstarted) override { claims_->release(held, unstarted); }
+    void release(ClaimedJob& held, bool unstarted) override { claims_->release(held, unstarted); }
     void wake(std::string_view group) override { claims_->wake(group); }
     void poll_all_groups() override { claims_->poll_all_groups(); }
     void abandon() noexcept override { claims_->abandon(); }
 
 private:
-    void fetch_or_release(Claimed& claimed) try {
+    void fetch_or_release(ClaimResult& claimed) try {
         if (queue_.plan.custom.fetch && !claimed.rows.empty())
             run_custom_fetch(queue_, claimed.rows, report_);
     } catch (...) {
@@ -83,20 +84,20 @@ private:
 
 std::unique_ptr<Claims> make_claims(
     const Queue& queue, DisconnectMonitor& monitor, Settler& settler, LeaseRenewer& renewer,
-    Reports reports) {
+    ClaimCallbacks callbacks) {
     const auto& plan = queue.plan.claim;
     std::unique_ptr<Claims> claims;
     if (const auto* lease = std::get_if<sql::LeasePlan>(&plan))
-        claims = lease_claims(queue, *lease, settler, renewer, reports);
+        claims = lease_claims(queue, *lease, settler, renewer, callbacks);
     else if (const auto* advisory = std::get_if<sql::AdvisoryPlan>(&plan))
-        claims = advisory_claims(queue, *advisory, monitor, reports);
+        claims = advisory_claims(queue, *advisory, monitor, callbacks);
     else if (const auto* file_lock = std::get_if<sql::FileLockPlan>(&plan))
-        claims = file_lock_claims(queue, *file_lock, settler, reports);
+        claims = file_lock_claims(queue, *file_lock, settler, callbacks);
     else if (queue.batch > 1)
-        claims = row_lock_batches(queue, std::get<sql::RowLockPlan>(plan), monitor, reports);
+        claims = row_lock_batches(queue, std::get<sql::RowLockPlan>(plan), monitor, callbacks);
     else
-        claims = row_lock_claims(queue, std::get<sql::RowLockPlan>(plan), monitor, reports);
-    return std::make_unique<QueueClaims>(queue, std::move(claims), std::move(reports.error));
+        claims = row_lock_claims(queue, std::get<sql::RowLockPlan>(plan), monitor, callbacks);
+    return std::make_unique<QueueClaims>(queue, std::move(claims), std::move(callbacks.error));
 }
 
 } // namespace rowq::detail::claim

@@ -23,19 +23,19 @@ namespace rowq::detail::claim {
 
 // A claimed job and the transaction, lease or lock that protects it. Destroying it unsettled frees
 // its connection and locks but does not update the row.
-class Held {
+class ClaimedJob {
 public:
-    explicit Held(Content&& c) : content(std::move(c)) {}
-    virtual ~Held() = default;
-    Held(const Held&) = delete;
-    Held& operator=(const Held&) = delete;
+    explicit ClaimedJob(Content&& c) : content(std::move(c)) {}
+    virtual ~ClaimedJob() = default;
+    ClaimedJob(const ClaimedJob&) = delete;
+    ClaimedJob& operator=(const ClaimedJob&) = delete;
 
     // Whether the claim has expired by the given time, even if that has not been reported yet, for
     // example because the process was suspended.
     [[nodiscard]] virtual bool ended(Timestamp) { return false; }
 
     // Frees any remaining resources, such as the connection, after the claim is lost.
-    virtual void let_go() noexcept {}
+    virtual void free_resources() noexcept {}
 
     // Creates `transaction` for the handler. An ack commits its writes; any other outcome rolls
     // them back.
@@ -53,11 +53,11 @@ struct ClaimRequest {
     int suspect_threshold = 0; // leases only; see sql::Parameter::suspect_threshold. 0: none
 };
 
-struct Claimed {
-    SmallVector<std::unique_ptr<Held>, 1> rows; // in claim order
-    bool full = false;                          // more jobs may be due, so claim again
-    bool everywhere = true; // false: only the FIFO groups passed to wake() were searched
-    bool blocked = false;   // jobs were skipped for locks that our in-flight jobs may hold
+struct ClaimResult {
+    SmallVector<std::unique_ptr<ClaimedJob>, 1> rows; // in claim order
+    bool full = false;                                // more jobs may be due, so claim again
+    bool searched_all = true; // false: only the FIFO groups passed to wake() were searched
+    bool blocked = false;     // jobs were skipped for locks that our in-flight jobs may hold
     // Set if the head of the queue was not searched: claim again by this time.
     std::optional<std::chrono::steady_clock::time_point> rescan_at = {};
 };
@@ -70,26 +70,26 @@ struct Settlement {
 };
 
 // Receives the result of a settlement exactly once, on any thread. `failure` is null on success.
-class Settling {
+class SettlementListener {
 public:
-    virtual ~Settling() = default;
+    virtual ~SettlementListener() = default;
     virtual void settled(const std::exception_ptr& failure) noexcept = 0;
 };
 
 // A job that is ready to be settled, and the recipient of the result.
-struct Finished {
-    std::unique_ptr<Held> held;
+struct FinishedJob {
+    std::unique_ptr<ClaimedJob> held;
     Settlement settlement;
-    std::shared_ptr<Settling> owner;
+    std::shared_ptr<SettlementListener> owner;
 };
 
-// Thread safe, but each Held must be used by only one thread at a time.
+// Thread safe, but each ClaimedJob must be used by only one thread at a time.
 class Claims {
 public:
     virtual ~Claims() = default;
 
     // Claims due jobs. Retries serialization failures and deadlocks. Throws Error.
-    [[nodiscard]] virtual Claimed claim(const ClaimRequest& request) = 0;
+    [[nodiscard]] virtual ClaimResult claim(const ClaimRequest& request) = 0;
 
     // The maximum number of jobs that may be claimed before a worker is free. Strategies that
     // prefetch also settle asynchronously.
@@ -99,20 +99,20 @@ public:
     // Settles a job and reports the result to `finished.owner`, possibly after returning. If the
     // settlement fails, the claim is dropped and the job is redelivered. `flush_now` asks to commit
     // on the calling thread instead of waiting for a batch.
-    virtual void settle(Finished finished, bool flush_now) = 0;
+    virtual void settle(FinishedJob finished, bool flush_now) = 0;
 
     // Settles the jobs of one claim, in one commit if the strategy allows. Each gets its own
     // result.
-    virtual void settle_batch(std::vector<Finished> batch, bool flush_now);
+    virtual void settle_batch(std::vector<FinishedJob> batch, bool flush_now);
 
     // Settles a job and claims the next, in one round trip if the strategy allows. Returns nothing
     // if no claim was made, as when the settlement failed or is still pending. Throws only errors
     // of the claim; the settlement's result always goes to its owner.
-    [[nodiscard]] virtual std::optional<Claimed> settle_and_claim(
-        Finished finished, std::stop_token stop);
+    [[nodiscard]] virtual std::optional<ClaimResult> settle_and_claim(
+        FinishedJob finished, std::stop_token stop);
 
     // Returns a job to the queue immediately. If `unstarted`, its attempt is refunded.
-    virtual void release(Held& held, bool unstarted) = 0;
+    virtual void release(ClaimedJob& held, bool unstarted) = 0;
 
     // Call when a job may have been added or returned to the queue. Pass its FIFO group if known.
     virtual void wake(std::string_view) {}
@@ -125,7 +125,7 @@ public:
 };
 
 // Callbacks through which a claim strategy reports events to its subscription.
-struct Reports {
+struct ClaimCallbacks {
     std::function<void(std::size_t)> renewed;
     std::function<void(const Id&)> lost;
     // A lease expired before it could be renewed, so other workers may claim the job.
@@ -139,6 +139,6 @@ class Settler;
 
 [[nodiscard]] std::unique_ptr<Claims> make_claims(
     const Queue& queue, DisconnectMonitor& monitor, Settler& settler, LeaseRenewer& renewer,
-    Reports reports);
+    ClaimCallbacks callbacks);
 
 } // namespace rowq::detail::claim

@@ -44,7 +44,7 @@ sql::CustomStatements custom_statements(
 
 // If one row makes the statement fail, fetches each row separately so that the others can run.
 void run_custom_fetch(
-    const Queue& queue, std::span<const std::unique_ptr<Held>> jobs,
+    const Queue& queue, std::span<const std::unique_ptr<ClaimedJob>> jobs,
     const ErrorCallback& report) try {
     std::vector<Id> ids;
     for (const auto& job : jobs) ids.push_back(job->content.id);

@@ -15,7 +15,8 @@ namespace rowq::detail::claim {
 
 // Loads the contents of claimed jobs. Those that are not found later fail to decode.
 void run_custom_fetch(
-    const Queue& queue, std::span<const std::unique_ptr<Held>> jobs, const ErrorCallback& report);
+    const Queue& queue, std::span<const std::unique_ptr<ClaimedJob>> jobs,
+    const ErrorCallback& report);
 
 // Returns the custom statement for this settlement, or null if the built-in one applies.
 [[nodiscard]] const sql::Statement* custom_settlement(

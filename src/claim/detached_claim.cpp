@@ -29,7 +29,8 @@ void ack(
     if (tokens.empty() ? acked(std::nullopt) : std::any_of(tokens.begin(), tokens.end(), acked))
         return;
     throw unchanged_error(
-        queue, Outcome::Kind::ack, content.id, session.run(look_at(queue, content.id)), tokens);
+        queue, Outcome::Kind::ack, content.id, session.run(find_row_calls(queue, content.id)),
+        tokens);
 }
 
 } // namespace
@@ -37,14 +38,15 @@ void ack(
 void DetachedClaim::open_transaction() {
     transaction = std::make_shared<db::OpenTransaction>([this]() -> db::Connection& {
         if (queue_.database.file_locks() != nullptr) before_write_lock();
-        pooled_transaction = queue_.database.lend(queue_.limits());
+        pooled_transaction = queue_.database.open_transaction(queue_.limits());
         return pooled_transaction->session();
     });
 }
 
 bool settle_with_writes(
-    const Queue& queue, const Reports& reports, Finished& finished,
-    const LeaseTable::Tokens& tokens, const std::function<void(Held&, bool unstarted)>& release) {
+    const Queue& queue, const ClaimCallbacks& callbacks, FinishedJob& finished,
+    const LeaseTable::Tokens& tokens,
+    const std::function<void(ClaimedJob&, bool unstarted)>& release) {
     auto& held = static_cast<DetachedClaim&>(*finished.held);
     if (!held.wrote()) return false;
     if (finished.settlement.kind != Outcome::Kind::ack || finished.settlement.unstarted) {
@@ -55,7 +57,7 @@ bool settle_with_writes(
     const auto failure = failure_of([&] {
         try {
             held.transaction->check_committable();
-            LockWaitWarning warning(reports, held.content.id, event_name(Outcome::Kind::ack));
+            LockWaitWarning warning(callbacks, held.content.id, event_name(Outcome::Kind::ack));
             ack(queue, held.pooled_transaction->session(), held.content, tokens, warning);
             held.pooled_transaction->commit();
         } catch (const Error& error) {

@@ -10,9 +10,9 @@
 
 namespace rowq::detail::claim {
 
-class DetachedClaim : public Held {
+class DetachedClaim : public ClaimedJob {
 public:
-    DetachedClaim(Content&& c, const Queue& queue) : Held(std::move(c)), queue_(queue) {}
+    DetachedClaim(Content&& c, const Queue& queue) : ClaimedJob(std::move(c)), queue_(queue) {}
 
     void open_transaction() override;
 
@@ -33,7 +33,8 @@ private:
 // `tokens` is empty if the job has no lease. `release` returns the job to the queue if the ack
 // fails.
 [[nodiscard]] bool settle_with_writes(
-    const Queue& queue, const Reports& reports, Finished& finished,
-    const LeaseTable::Tokens& tokens, const std::function<void(Held&, bool unstarted)>& release);
+    const Queue& queue, const ClaimCallbacks& callbacks, FinishedJob& finished,
+    const LeaseTable::Tokens& tokens,
+    const std::function<void(ClaimedJob&, bool unstarted)>& release);
 
 } // namespace rowq::detail::claim

@@ -48,7 +48,7 @@ void DisconnectMonitor::stop() noexcept {
     if (thread_.joinable()) thread_.join();
 }
 
-DisconnectMonitor::Number DisconnectMonitor::watch(int socket, std::function<void()> on_hang_up) {
+DisconnectMonitor::WatchId DisconnectMonitor::watch(int socket, std::function<void()> on_hang_up) {
     if (socket < 0) return 0;
     const std::lock_guard lock(mutex_);
     watched_[++last_id_] = {socket, std::move(on_hang_up)};
@@ -56,13 +56,13 @@ DisconnectMonitor::Number DisconnectMonitor::watch(int socket, std::function<voi
     return last_id_;
 }
 
-void DisconnectMonitor::rest(Number id) noexcept {
+void DisconnectMonitor::pause(WatchId id) noexcept {
     const std::lock_guard lock(mutex_);
     const auto found = watched_.find(id);
     if (found != watched_.end()) found->second.on_hang_up = nullptr;
 }
 
-void DisconnectMonitor::watch_on(Number id, std::function<void()> on_hang_up) {
+void DisconnectMonitor::resume(WatchId id, std::function<void()> on_hang_up) {
     const std::lock_guard lock(mutex_);
     const auto found = watched_.find(id);
     if (found == watched_.end()) return;
@@ -72,7 +72,7 @@ void DisconnectMonitor::watch_on(Number id, std::function<void()> on_hang_up) {
         control(epoll_, EPOLL_CTL_MOD, watched.socket, hang_ups, id);
 }
 
-void DisconnectMonitor::forget(Number id, bool closed) noexcept {
+void DisconnectMonitor::unwatch(WatchId id, bool closed) noexcept {
     const std::lock_guard lock(mutex_);
     const auto found = watched_.find(id);
     if (found == watched_.end()) return;
@@ -85,7 +85,7 @@ void DisconnectMonitor::run() noexcept {
     for (;;) {
         const int count = epoll_wait(epoll_, events.data(), static_cast<int>(events.size()), -1);
         for (int i = 0; i < count; ++i) {
-            const Number id = events[static_cast<std::size_t>(i)].data.u64;
+            const WatchId id = events[static_cast<std::size_t>(i)].data.u64;
             if (id == 0) return;
             hang_up(id);
         }
@@ -93,8 +93,8 @@ void DisconnectMonitor::run() noexcept {
 }
 
 // Runs the callback outside the mutex: it may call user code that settles a job, which in turn
-// calls forget().
-void DisconnectMonitor::hang_up(Number id) {
+// calls unwatch().
+void DisconnectMonitor::hang_up(WatchId id) {
     std::unique_lock lock(mutex_);
     const auto found = watched_.find(id);
     if (found == watched_.end()) return;

@@ -20,20 +20,20 @@ public:
     DisconnectMonitor(const DisconnectMonitor&) = delete;
     DisconnectMonitor& operator=(const DisconnectMonitor&) = delete;
 
-    using Number = std::uint64_t; // identifies a watch and is never reused; 0: none
+    using WatchId = std::uint64_t; // identifies a watch and is never reused; 0: none
 
     // Calls `on_hang_up` once, on the monitor's thread, when the peer closes the socket. Ignores a
     // negative socket.
-    [[nodiscard]] Number watch(int socket, std::function<void()> on_hang_up);
+    [[nodiscard]] WatchId watch(int socket, std::function<void()> on_hang_up);
 
-    // Pauses callbacks until watch_on(). A callback that has already started may outlive this call,
+    // Pauses callbacks until resume(). A callback that has already started may outlive this call,
     // so it must own everything it uses.
-    void rest(Number id) noexcept;
-    void watch_on(Number id, std::function<void()> on_hang_up);
+    void pause(WatchId id) noexcept;
+    void resume(WatchId id, std::function<void()> on_hang_up);
 
     // Removes a watch. Pass `closed` if the socket is already closed, because its descriptor may
     // have been reused.
-    void forget(Number id, bool closed) noexcept;
+    void unwatch(WatchId id, bool closed) noexcept;
 
     // Waits for any running callback and prevents further ones. Idempotent.
     void stop() noexcept;
@@ -46,11 +46,11 @@ private:
     };
 
     void run() noexcept;
-    void hang_up(Number id);
+    void hang_up(WatchId id);
 
     std::mutex mutex_;
-    std::unordered_map<Number, Watched> watched_;
-    Number last_id_ = 0;
+    std::unordered_map<WatchId, Watched> watched_;
+    WatchId last_id_ = 0;
     EventFd stopped_;
     int epoll_ = -1;
     std::jthread thread_;

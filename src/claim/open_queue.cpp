@@ -35,8 +35,8 @@ void apply_default_isolation(
         return;
     const auto result = query::fetch(database, *statement, {});
     const auto level = result.rows() == 1 ? as_text(result.at(0, 0)) : std::nullopt;
-    if (level == "repeatable read") table.isolate(Isolation::repeatable_read);
-    if (level == "serializable") table.isolate(Isolation::serializable);
+    if (level == "repeatable read") table.set_isolation(Isolation::repeatable_read);
+    if (level == "serializable") table.set_isolation(Isolation::serializable);
 }
 
 // Returns the precision of the lease column, such as 1 ms for "timestamp(3) with time zone".
@@ -54,8 +54,8 @@ std::chrono::microseconds step_of_leases(const Table& table, const sql::Catalog&
 Opened open_queue(
     db::Database& database, const Clock& clock, const sql::Dialect& dialect, Request request) {
     if (!request.options.custom.fetch.empty()) request.table.use_custom_fetch();
-    request.table.narrow(sql::own_condition(dialect, request.options.custom.where));
-    request.table.lock_by({request.options.custom.lock, request.options.custom.unlock});
+    request.table.set_condition(sql::custom_condition(dialect, request.options.custom.where));
+    request.table.set_key_lock({request.options.custom.lock, request.options.custom.unlock});
     preflight::StartupChecks checks(database, dialect, request);
     preflight::throw_errors(checks.check_table());
     const auto& catalog = checks.catalog();

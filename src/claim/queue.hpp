@@ -92,9 +92,9 @@ struct Queue {
     std::size_t batch; // maximum number of jobs per handler call
     sql::QueuePlan plan;
     // Shared by all of the broker's subscriptions to this table.
-    std::shared_ptr<TableGate> gate = std::make_shared<TableGate>();
+    std::shared_ptr<TableLockGate> gate = std::make_shared<TableLockGate>();
 
-    std::shared_ptr<ExcludedKeys> passed_keys = std::make_shared<ExcludedKeys>();
+    std::shared_ptr<ExcludedKeys> excluded_keys = std::make_shared<ExcludedKeys>();
     std::shared_ptr<ClaimExclusions> exclusions = std::make_shared<ClaimExclusions>();
 
     std::chrono::microseconds lease_step{1}; // precision of the locked_until column
@@ -108,7 +108,7 @@ struct Queue {
 
     // Returns the expiry of a lease that starts at `begin`. It is truncated to the column's
     // precision, because settlements compare it with the stored value.
-    [[nodiscard]] Timestamp end_of_lease(Timestamp begin) const {
+    [[nodiscard]] Timestamp lease_expiry(Timestamp begin) const {
         const Timestamp end = begin + lease;
         return end - end.time_since_epoch() % lease_step;
     }
@@ -127,7 +127,7 @@ struct Queue {
         inputs.now = clock.now();
         inputs.oldest_lease = *oldest_lease;
         inputs.destination = dead_letter;
-        if (table.keyed()) inputs.partition_keys = passed_keys->list();
+        if (table.keyed()) inputs.partition_keys = excluded_keys->list();
         inputs.excluded = exclusions->get();
         return inputs;
     }

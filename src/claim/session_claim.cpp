@@ -26,12 +26,12 @@ void WatchedSession::watch(std::function<void()> on_end) {
     if (watch_ == 0)
         watch_ = monitor_->watch(connection_->socket(), std::move(on_end));
     else
-        monitor_->watch_on(watch_, std::move(on_end));
+        monitor_->resume(watch_, std::move(on_end));
 }
 
 void WatchedSession::unwatch() noexcept {
     if (watch_ == 0) return;
-    monitor_->forget(std::exchange(watch_, 0), !connection_ || connection_->socket() < 0);
+    monitor_->unwatch(std::exchange(watch_, 0), !connection_ || connection_->socket() < 0);
 }
 
 void WatchedSession::discard() noexcept {
@@ -41,7 +41,7 @@ void WatchedSession::discard() noexcept {
 
 SessionClaim::SessionClaim(
     Content&& c, WatchedSession session, const std::function<void(const Id&)>& on_lost)
-    : Held(std::move(c)), session_(std::move(session)) {
+    : ClaimedJob(std::move(c)), session_(std::move(session)) {
     session_.watch([shared = signal, id = content.id, report = on_lost] {
         shared->raise_lost();
         if (report) report(id);
@@ -53,10 +53,10 @@ SessionClaim::~SessionClaim() {
 }
 
 // Closes the connection, unless the handler is running a statement or has borrowed the session.
-void SessionClaim::let_go() noexcept {
+void SessionClaim::free_resources() noexcept {
     if (transaction) {
         transaction->close();
-        if (transaction->busy() || transaction->lent())
+        if (transaction->busy() || transaction->native_in_use())
             return; // checked after close(), which prevents the session from being lent later
     }
     session_.discard();
@@ -83,7 +83,7 @@ WatchedSession SessionClaim::take_session(const Queue& queue, Outcome::Kind sett
             transaction->check_committable();
         else if (lock)
             session->rollback();
-        else if (session->keeps_writes())
+        else if (session->transaction_intact())
             session->rollback_to_savepoint();
         else
             throw lock_lost(queue, content.id);
@@ -115,14 +115,14 @@ Error lock_lost(const Queue& queue, const Id& id) {
         id);
 }
 
-db::Ran ack_with_writes(
+db::RunResult ack_with_writes(
     const Queue& queue, db::Connection& session, std::span<const db::Call> ack, const Id& id,
     db::LockWaitObserver* lock_wait) {
     auto acked = session.try_run({ack, {.lock_wait = lock_wait}});
     // If the handler updated its own row, PostgreSQL has moved the row and the ack missed it.
-    // look_at() finds the new location for a second try.
+    // find_row_calls() finds the new location for a second try.
     if (!acked.error && changed_nothing(acked.results) && queue.table.locks_separately() &&
-        !session.try_run({look_at(queue, id), {}}).error)
+        !session.try_run({find_row_calls(queue, id), {}}).error)
         acked = session.try_run({ack, {.lock_wait = lock_wait}});
     if (acked.error || changed_nothing(acked.results)) {
         session.rollback();
@@ -133,9 +133,9 @@ db::Ran ack_with_writes(
 }
 
 void check_settled(
-    const Queue& queue, db::Connection& session, const db::Ran& ran, Outcome::Kind kind,
+    const Queue& queue, db::Connection& session, const db::RunResult& ran, Outcome::Kind kind,
     const Id& id) {
-    const auto check = [&](const db::Ran& one) {
+    const auto check = [&](const db::RunResult& one) {
         if (!one.error) return;
         if (one.error->connection_lost() && !one.error->outcome_unknown())
             throw lock_lost(queue, id);
@@ -143,7 +143,7 @@ void check_settled(
     };
     check(ran);
     if (!changed_nothing(ran.results)) return;
-    auto inspected = session.try_run({look_at(queue, id), {}});
+    auto inspected = session.try_run({find_row_calls(queue, id), {}});
     check(inspected);
     throw unchanged_error(queue, kind, id, std::move(inspected.results));
 }

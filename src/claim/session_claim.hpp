@@ -27,7 +27,7 @@ public:
 
     void watch(std::function<void()> on_end);
     void pause_watch() noexcept {
-        if (watch_ != 0) monitor_->rest(watch_);
+        if (watch_ != 0) monitor_->pause(watch_);
     }
     void discard() noexcept;
 
@@ -36,17 +36,17 @@ private:
 
     db::PooledConnection connection_;
     DisconnectMonitor* monitor_ = nullptr;
-    DisconnectMonitor::Number watch_ = 0;
+    DisconnectMonitor::WatchId watch_ = 0;
 };
 
-class SessionClaim : public Held {
+class SessionClaim : public ClaimedJob {
 public:
     SessionClaim(
         Content&& content, WatchedSession session, const std::function<void(const Id&)>& on_lost);
     ~SessionClaim() override;
 
     void open_transaction() override;
-    void let_go() noexcept override;
+    void free_resources() noexcept override;
 
     // Pauses monitoring and transfers the session to the caller, who must handle any later
     // disconnect. Throws `lock_lost` if the connection is already closed.
@@ -70,15 +70,15 @@ private:
 // Throws unless the settlement changed its row. The code is `lock_lost` if the connection failed
 // before anything could be committed.
 void check_settled(
-    const Queue& queue, db::Connection& session, const db::Ran& ran, Outcome::Kind kind,
+    const Queue& queue, db::Connection& session, const db::RunResult& ran, Outcome::Kind kind,
     const Id& id);
 
 // Acks a job in its handler's open transaction. Commits both the ack and the writes, or neither.
-[[nodiscard]] db::Ran ack_with_writes(
+[[nodiscard]] db::RunResult ack_with_writes(
     const Queue& queue, db::Connection& session, std::span<const db::Call> ack, const Id& id,
     db::LockWaitObserver* lock_wait);
 
-// Runs `work` and returns its exception, or null on success, as Settling::settled() expects.
+// Runs `work` and returns its exception, or null on success, as SettlementListener::settled() expects.
 template <class Work>
 std::exception_ptr failure_of(const Work& work) {
     try {

@@ -14,12 +14,12 @@ namespace rowq::detail::claim {
 // caller at a time until the lock is gone.
 //
 // Shared by a broker's subscriptions to the table. Thread safe.
-class TableGate {
+class TableLockGate {
 public:
     // Runs `work`, which accesses the table, and propagates its exceptions. While the gate is
     // closed, throws `lock_not_available` without running it.
     template <class Work>
-    auto pass(const Work& work) {
+    auto run(const Work& work) {
         if (!admit()) {
             Error::Details details;
             details.cause = ErrorCause::lock_not_available;

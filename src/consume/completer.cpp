@@ -33,7 +33,7 @@ Completer::Completer(
       listener_(listener) {}
 
 std::optional<Completer::Chained> Completer::complete(std::span<Execution> executions) {
-    std::vector<claim::Finished> batch;
+    std::vector<claim::FinishedJob> batch;
     bool flush_now = false;
     for (auto& execution : executions) {
         if (!execution.decision) continue;
@@ -116,7 +116,7 @@ void Completer::release(const JobList& jobs) noexcept {
 
 std::size_t Completer::revoke(const JobList& jobs, Time deadline) {
     claims_.abandon();
-    std::vector<claim::Finished> unsent;
+    std::vector<claim::FinishedJob> unsent;
     std::vector<const Job*> revoked;
     for (const auto& scheduled : jobs) {
         Job& job = as_job(scheduled);
@@ -130,7 +130,7 @@ std::size_t Completer::revoke(const JobList& jobs, Time deadline) {
     for (const Job* job : revoked) job->signal().raise_lost();
     // Jobs in the middle of a statement go last: they may be waiting for another job's connection.
     while (!unsent.empty()) {
-        std::erase_if(unsent, [&](claim::Finished& settlement) {
+        std::erase_if(unsent, [&](claim::FinishedJob& settlement) {
             const auto& transaction = settlement.held->transaction;
             if (transaction && transaction->busy()) return false;
             send(std::move(settlement), false);
@@ -142,7 +142,7 @@ std::size_t Completer::revoke(const JobList& jobs, Time deadline) {
         revoked, [&](const Job* job) { return job->wait_until_settled(deadline); }));
 }
 
-claim::Finished Completer::prepare(Job& job, std::unique_ptr<claim::Held> held) noexcept {
+claim::FinishedJob Completer::prepare(Job& job, std::unique_ptr<claim::ClaimedJob> held) noexcept {
     const Decision& decision = job.decision();
     const claim::Settlement settlement{
         .kind = decision.outcome.value_or(retry()).kind(),
@@ -151,7 +151,7 @@ claim::Finished Completer::prepare(Job& job, std::unique_ptr<claim::Held> held) 
     return {std::move(held), settlement, job.shared_from_this()};
 }
 
-void Completer::send(claim::Finished settlement, bool flush_now) noexcept {
+void Completer::send(claim::FinishedJob settlement, bool flush_now) noexcept {
     const auto owner = settlement.owner;
     try {
         claims_.settle(std::move(settlement), flush_now);
@@ -160,8 +160,8 @@ void Completer::send(claim::Finished settlement, bool flush_now) noexcept {
     }
 }
 
-void Completer::send_batch(std::vector<claim::Finished> batch, bool flush_now) {
-    std::vector<std::shared_ptr<claim::Settling>> owners;
+void Completer::send_batch(std::vector<claim::FinishedJob> batch, bool flush_now) {
+    std::vector<std::shared_ptr<claim::SettlementListener>> owners;
     for (const auto& settlement : batch) owners.push_back(settlement.owner);
     try {
         claims_.settle_batch(std::move(batch), flush_now);

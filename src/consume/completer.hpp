@@ -41,7 +41,7 @@ public:
 
     // A settlement that the caller must send together with the claim.
     struct Chained {
-        claim::Finished settlement;
+        claim::FinishedJob settlement;
         Scheduler::Claim claim;
     };
 
@@ -70,10 +70,10 @@ public:
 
 private:
     void settle(Job& job, const Decision& decision, Caller caller, Job::SettledCallback callback);
-    [[nodiscard]] static claim::Finished prepare(
-        Job& job, std::unique_ptr<claim::Held> held) noexcept;
-    void send(claim::Finished settlement, bool flush_now) noexcept;
-    void send_batch(std::vector<claim::Finished> batch, bool flush_now);
+    [[nodiscard]] static claim::FinishedJob prepare(
+        Job& job, std::unique_ptr<claim::ClaimedJob> held) noexcept;
+    void send(claim::FinishedJob settlement, bool flush_now) noexcept;
+    void send_batch(std::vector<claim::FinishedJob> batch, bool flush_now);
     void wait_for_commit(const Job& job) const;
     [[nodiscard]] Error report_revoked(const Job& job) const;
     [[nodiscard]] Scheduler::Feedback report_success(const Job& job) const;

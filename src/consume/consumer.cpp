@@ -75,7 +75,7 @@ Consumer::~Consumer() {
     claims_.reset(); // first, because its callbacks use the other members
 }
 
-claim::Reports Consumer::strategy_reports() {
+claim::ClaimCallbacks Consumer::strategy_reports() {
     return {
         .renewed =
             [this](std::size_t count) {
@@ -174,12 +174,12 @@ void Consumer::prepare_claim(const Scheduler::Claim& claim, Time now) {
     if (redeliveries_.update_exclusions(now, keys)) claims_->wake("");
     if (!keyed) return;
     std::erase_if(keys, [](const Id& key) { return !is_text_id(std::get<std::string>(key)); });
-    queue_.passed_keys->set(queue_.dialect.list_of(keys));
+    queue_.excluded_keys->set(queue_.dialect.list_of(keys));
 }
 
 // settlement: sent in the same round trip, unless it is null.
 Consumer::ClaimReply Consumer::send_claim(
-    const Scheduler::Claim& claim, claim::Finished* settlement) try {
+    const Scheduler::Claim& claim, claim::FinishedJob* settlement) try {
     const int threshold = claim.isolated ? 0 : claim.suspect_threshold.value_or(0);
     auto claimed = settlement != nullptr
                        ? claims_->settle_and_claim(std::move(*settlement), shutdown_.get_token())
@@ -187,7 +187,7 @@ Consumer::ClaimReply Consumer::send_claim(
     if (!claimed) return Scheduler::ClaimFailure::not_sent;
     Scheduler::ClaimResult result{
         .full = claimed->full,
-        .whole_queue = claimed->everywhere,
+        .whole_queue = claimed->searched_all,
         .blocked = claimed->blocked,
         .rescan_at = claimed->rescan_at};
     for (auto& held : claimed->rows) {
@@ -248,7 +248,7 @@ void Consumer::warn_about_table_lock() const {
     if (!queue_.gate->should_warn()) return;
     reporter_.warn(fmt::format(
         "another session has had the table locked for more than {} s; claims and settlements are waiting",
-        claim::TableGate::long_lock.count()));
+        claim::TableLockGate::long_lock.count()));
 }
 
 void Consumer::dispatch(Time now) noexcept {

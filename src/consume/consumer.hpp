@@ -86,13 +86,14 @@ private:
     using Lock = std::unique_lock<std::mutex>;
     using ClaimReply = std::variant<Scheduler::ClaimResult, Scheduler::ClaimFailure>;
 
-    [[nodiscard]] claim::Reports strategy_reports();
+    [[nodiscard]] claim::ClaimCallbacks strategy_reports();
 
     // Members that take a Lock are called with it held and release it while they do I/O.
     void work();
     void run_task(Lock& lock, JobList jobs);
     void prepare_claim(const Scheduler::Claim& claim, Time now); // needs the lock
-    [[nodiscard]] ClaimReply send_claim(const Scheduler::Claim& claim, claim::Finished* settlement);
+    [[nodiscard]] ClaimReply send_claim(
+        const Scheduler::Claim& claim, claim::FinishedJob* settlement);
     void finish_claim(Lock& lock, const Scheduler::Claim& claim, ClaimReply reply);
     void inspect_queue(bool idle, WakeEpoch epoch);
     void warn_about_table_lock() const;

@@ -9,7 +9,8 @@
 
 namespace rowq::detail::consume {
 
-Job::Job(std::unique_ptr<claim::Held> held, const Table& table, std::weak_ptr<Completer> completer)
+Job::Job(
+    std::unique_ptr<claim::ClaimedJob> held, const Table& table, std::weak_ptr<Completer> completer)
     : DeliveryState(std::move(held->content)),
       ScheduledJob(content, content.lease_expired),
       completer_(std::move(completer)),
@@ -22,7 +23,7 @@ Job::Job(std::unique_ptr<claim::Held> held, const Table& table, std::weak_ptr<Co
     if (table.all_groups()) held_->content.queue = content.queue;
 }
 
-std::unique_ptr<claim::Held> Job::take(const Decision& decision, SettledCallback callback) {
+std::unique_ptr<claim::ClaimedJob> Job::take(const Decision& decision, SettledCallback callback) {
     const std::lock_guard lock(mutex_);
     if (!held_) return nullptr;
     if (transaction_) transaction_->close();
@@ -38,7 +39,7 @@ bool Job::expired(Timestamp now) {
 
 void Job::free_connection() noexcept {
     const std::lock_guard lock(mutex_);
-    if (held_) held_->let_go();
+    if (held_) held_->free_resources();
 }
 
 void Job::free_payload() noexcept {
@@ -56,7 +57,7 @@ void Job::override_attempt(int attempt) {
 
 bool Job::handler_has_connection() const {
     const std::lock_guard lock(mutex_);
-    return transaction_ && transaction_->lent();
+    return transaction_ && transaction_->native_in_use();
 }
 
 std::shared_ptr<TxState> Job::open_transaction() {
@@ -104,7 +105,7 @@ void Job::fail(const std::exception& error) {
     free_payload();
 }
 
-void Job::give_up() noexcept {
+void Job::release_unsettled() noexcept {
     // If the exception leaves the handler, the failure policy decides about the job.
     if (handler_thread_.load() == std::this_thread::get_id() && std::uncaught_exceptions() > 0)
         dropped_while_unwinding_ = true;

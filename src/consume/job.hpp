@@ -42,14 +42,15 @@ struct Decision {
 // Completer is reached through a weak pointer. Thread safe, except where noted.
 class Job final : public DeliveryState,
                   public ScheduledJob,
-                  public claim::Settling,
+                  public claim::SettlementListener,
                   public std::enable_shared_from_this<Job> {
 public:
-    Job(std::unique_ptr<claim::Held> held, const Table& table, std::weak_ptr<Completer> completer);
+    Job(std::unique_ptr<claim::ClaimedJob> held, const Table& table,
+        std::weak_ptr<Completer> completer);
 
     // Transfers the claim, and with it the right to settle, to the first caller. Later callers get
     // null and change nothing. callback: called with the result of the settlement.
-    [[nodiscard]] std::unique_ptr<claim::Held> take(
+    [[nodiscard]] std::unique_ptr<claim::ClaimedJob> take(
         const Decision& decision, SettledCallback callback = {});
     [[nodiscard]] const Decision& decision() const noexcept { return decision_; } // after take()
 
@@ -90,7 +91,7 @@ public:
     void settle(Outcome outcome) override;
     void settle_async(Outcome outcome, SettledCallback callback) override;
     void fail(const std::exception& error) override;
-    void give_up() noexcept override;
+    void release_unsettled() noexcept override;
     [[nodiscard]] std::stop_token stop_token() const override { return signal_->stop_token(); }
     [[nodiscard]] bool lost() const noexcept override { return signal_->lost; }
     [[nodiscard]] std::shared_ptr<TxState> open_transaction() override;
@@ -113,7 +114,7 @@ private:
 
     mutable std::mutex mutex_; // guards writes to all that follows
     mutable std::condition_variable result_published_;
-    std::unique_ptr<claim::Held> held_;
+    std::unique_ptr<claim::ClaimedJob> held_;
     std::shared_ptr<db::OpenTransaction> transaction_;
     Decision decision_;
     SettledCallback callback_;

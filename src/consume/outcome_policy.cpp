@@ -45,7 +45,7 @@ public:
     void settle(Outcome) override {}
     void settle_async(Outcome, SettledCallback) override {}
     void fail(const std::exception&) override {}
-    void give_up() noexcept override {}
+    void release_unsettled() noexcept override {}
     [[nodiscard]] std::stop_token stop_token() const override { return job_.stop_token(); }
     [[nodiscard]] bool lost() const noexcept override { return job_.lost(); }
 
@@ -187,7 +187,8 @@ std::optional<Decision> OutcomePolicy::after_exception(
     if (cause == ErrorCause::conflict && job.has_transaction()) return release(Reason::conflict);
     if (database_error != nullptr && redeliveries_.is_failover(job, *database_error))
         return release(Reason::failover);
-    if (dynamic_cast<const NotBegun*>(&error) != nullptr) return release(Reason::no_resources);
+    if (dynamic_cast<const HandlerNotStarted*>(&error) != nullptr)
+        return release(Reason::no_resources);
     auto decision = after_handler_failure(job, error, interrupted);
     if (cause == ErrorCause::timeout) decision.reason = Reason::timed_out;
     return decision;

@@ -1,8 +1,8 @@
 // The interface to one database session. A "run" is a list of calls that are sent together.
 #pragma once
 
-#include "db/call.hpp"
 #include "db/errors.hpp"
+#include "db/query.hpp"
 
 #include <rowq/detail/tx_state.hpp>
 #include <rowq/error.hpp>
@@ -22,7 +22,7 @@ namespace rowq::detail::db {
 struct Limits {
     // Response timeout, used if shorter than the statement timeout. On SQLite it limits the wait
     // for the write lock.
-    std::chrono::milliseconds answer = std::chrono::milliseconds::max();
+    std::chrono::milliseconds response = std::chrono::milliseconds::max();
     // Timeout for locks held by other sessions. 0: only the response timeout applies.
     std::chrono::milliseconds lock{0};
     // For work that could exhaust the pool: leave one connection for other work. See
@@ -45,21 +45,22 @@ struct Frame {
     bool commit = false; // commit after the last call
     Limits limits = {};  // `lock` and `isolation` apply only with `begin`
     // If set, the run waits for locks without a time limit and keeps its session and transaction.
-    // The statement timeout still applies to other delays, and Database::end_waits_at() to all.
+    // The statement timeout still applies to other delays, and Database::set_shutdown_deadline() to
+    // all.
     LockWaitObserver* lock_wait = nullptr;
 };
 
-// The arguments of Connection::run(). `Ran` holds its results or its error.
+// The arguments of Connection::run(). `RunResult` holds its results or its error.
 struct Run {
     std::span<const Call> calls;
     Frame frame;
 };
-struct Ran {
+struct RunResult {
     Results results;
     std::optional<Error> error;
 };
 template <class Work>
-Ran ran(const Work& work) {
+RunResult capture_error(const Work& work) {
     try {
         return {work(), std::nullopt};
     } catch (const Error& error) {
@@ -99,13 +100,14 @@ public:
     Results run(std::span<const Call> calls, Frame frame = {}) override = 0;
 
     // Like run(), but returns the error instead of throwing it.
-    [[nodiscard]] Ran try_run(const Run& one) {
-        return ran([&] { return run(one.calls, one.frame); });
+    [[nodiscard]] RunResult try_run(const Run& one) {
+        return capture_error([&] { return run(one.calls, one.frame); });
     }
 
     // Executes two runs, pipelined into one round trip if the protocol allows it. Each behaves as
     // in run(). If the first leaves its transaction aborted, the second fails too.
-    [[nodiscard]] virtual std::pair<Ran, Ran> run_both(const Run& first, const Run& second) {
+    [[nodiscard]] virtual std::pair<RunResult, RunResult> run_both(
+        const Run& first, const Run& second) {
         auto before = try_run(first);
         return {std::move(before), try_run(second)};
     }
@@ -124,7 +126,7 @@ public:
 
     // True if the next statement would commit or roll back together with the earlier ones. Differs
     // from in_transaction() on MySQL, which also counts named locks that are still held.
-    [[nodiscard]] virtual bool keeps_writes() const noexcept { return in_transaction(); }
+    [[nodiscard]] virtual bool transaction_intact() const noexcept { return in_transaction(); }
 
     // False once the session has broken or was closed; such a session is never usable again.
     [[nodiscard]] virtual bool usable() const noexcept = 0;

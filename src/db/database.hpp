@@ -1,10 +1,10 @@
 // The driver-independent database interface: reads, transactions, connections and file locks.
 #pragma once
 
-#include "db/changes.hpp"
+#include "db/commit_watcher.hpp"
 #include "db/connection.hpp"
+#include "db/database_kind.hpp"
 #include "db/file_locks.hpp"
-#include "db/kind.hpp"
 #include "db/pool.hpp"
 #include "db/pooled_transaction.hpp"
 #include "db/user_session.hpp"
@@ -79,17 +79,17 @@ public:
     // Opens a transaction that the caller may keep for a long time. Throws Error on failure. On
     // SQLite it occupies the process's single writer and blocks all other writes, so a thread
     // cannot open a second one.
-    [[nodiscard]] virtual std::unique_ptr<PooledTransaction> lend(Limits limits) = 0;
+    [[nodiscard]] virtual std::unique_ptr<PooledTransaction> open_transaction(Limits limits) = 0;
 
     // Throws `database` if the database was opened read-only.
     virtual void check_writable() const {}
 
-    // Throws `invalid_config` if this thread has a transaction from lend() that blocks other
-    // writers, because waiting for them would deadlock.
+    // Throws `invalid_config` if this thread has a transaction from open_transaction() that blocks
+    // other writers, because waiting for them would deadlock.
     virtual void check_may_wait() const {}
 
-    // True if a transaction from lend() in this process blocks all other writers, or did so within
-    // the given time.
+    // True if a transaction from open_transaction() in this process blocks all other writers, or
+    // did so within the given time.
     [[nodiscard]] virtual bool held_write_lock_within(std::chrono::milliseconds) { return false; }
 
     // Validates statements by preparing them on any connection. Throws `schema`.
@@ -104,11 +104,11 @@ public:
 
     // Starts watching for external commits. Returns null if the database uses LISTEN instead or
     // cannot be watched at all. Throws `listen` if the watch cannot be set up.
-    [[nodiscard]] virtual std::unique_ptr<Changes> changes() { return nullptr; }
+    [[nodiscard]] virtual std::unique_ptr<CommitWatcher> watch_commits() { return nullptr; }
 
     // Wraps the native handle of a connection that the application owns. Throws `invalid_config` if
     // the connection's current state does not allow writing.
-    [[nodiscard]] virtual std::unique_ptr<UserSession> borrow(void* handle) = 0;
+    [[nodiscard]] virtual std::unique_ptr<UserSession> wrap_connection(void* handle) = 0;
 
     // SQLite's substitute for row and advisory locks. Null on other databases.
     [[nodiscard]] virtual FileLocks* file_locks() noexcept { return nullptr; }
@@ -121,7 +121,7 @@ public:
 
     // Sets a deadline for all waits, to bound shutdown. A statement that has no response by then
     // fails and loses its connection.
-    virtual void end_waits_at(std::chrono::steady_clock::time_point at) noexcept = 0;
+    virtual void set_shutdown_deadline(std::chrono::steady_clock::time_point at) noexcept = 0;
 
     // Makes waiting and future calls of Pool::acquire(), read() and write() throw `closed`.
     // Connections in use stay usable.
@@ -137,7 +137,7 @@ public:
     }
 
     // Counts the deadlocks and serialization failures that were retried.
-    void met_conflict() noexcept { ++conflicts_; }
+    void count_conflict() noexcept { ++conflicts_; }
     [[nodiscard]] std::uint64_t conflicts() const noexcept { return conflicts_; }
 
 private:

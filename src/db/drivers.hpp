@@ -10,7 +10,7 @@ namespace rowq::detail::db {
 [[nodiscard]] std::unique_ptr<Database> open_mysql(std::string_view url, const Options& options);
 [[nodiscard]] std::unique_ptr<Database> open_sqlite(std::string_view url, const Options& options);
 
-// These implement Database::borrow(). `dialect` is a custom dialect, or null.
+// These implement Database::wrap_connection(). `dialect` is a custom dialect, or null.
 [[nodiscard]] std::unique_ptr<UserSession> wrap_postgres_connection(
     void* handle, const PostgresDialect* dialect);
 [[nodiscard]] std::unique_ptr<UserSession> wrap_mysql_connection(void* handle);

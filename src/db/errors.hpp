@@ -1,7 +1,7 @@
 // Errors that all drivers report in the same words.
 #pragma once
 
-#include "db/call.hpp"
+#include "db/query.hpp"
 
 #include <rowq/error.hpp>
 

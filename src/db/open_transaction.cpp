@@ -24,7 +24,7 @@ auto OpenTransaction::with_connection(const Action& action) {
             failure_->details());
     try {
         if (session_ == nullptr) session_ = &begin_();
-        if (!session_->keeps_writes()) throw transaction_ended_error();
+        if (!session_->transaction_intact()) throw transaction_ended_error();
         return action(*session_);
     } catch (const Error& error) {
         failure_ = error;
@@ -96,7 +96,7 @@ void OpenTransaction::check_committable() {
             failure_->code(),
             "cannot commit because a statement in the transaction had failed: " + failure_->text(),
             failure_->details());
-    if (session_ != nullptr && !session_->keeps_writes()) throw transaction_ended_error();
+    if (session_ != nullptr && !session_->transaction_intact()) throw transaction_ended_error();
 }
 
 } // namespace rowq::detail::db

@@ -43,7 +43,7 @@ public:
     void close() noexcept { closed_ = true; }
 
     // True if native() has handed out the connection's handle.
-    [[nodiscard]] bool lent() const noexcept { return native_in_use_; }
+    [[nodiscard]] bool native_in_use() const noexcept { return native_in_use_; }
 
     // True while a statement is running or waiting for the connection.
     [[nodiscard]] bool busy() {

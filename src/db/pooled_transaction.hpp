@@ -1,4 +1,4 @@
-// A connection reserved for one long-running transaction. See Database::lend().
+// A connection reserved for one long-running transaction. See Database::open_transaction().
 #pragma once
 
 #include "db/connection.hpp"

@@ -1,7 +1,7 @@
 // A connection's LRU cache of prepared statements, keyed by SQL text.
 #pragma once
 
-#include "db/call.hpp"
+#include "db/query.hpp"
 
 #include <algorithm>
 #include <cstddef>

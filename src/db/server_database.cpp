@@ -63,7 +63,7 @@ Results ServerDatabase::transact(const Work& work, Limits limits) {
     }
 }
 
-std::unique_ptr<PooledTransaction> ServerDatabase::lend(Limits limits) {
+std::unique_ptr<PooledTransaction> ServerDatabase::open_transaction(Limits limits) {
     return std::make_unique<ServerTransaction>(pool_.acquire({}, true), limits);
 }
 

@@ -24,7 +24,7 @@ public:
         return write(calls, limits);
     }
     Results transact(const Work& work, Limits limits) override;
-    [[nodiscard]] std::unique_ptr<PooledTransaction> lend(Limits limits) override;
+    [[nodiscard]] std::unique_ptr<PooledTransaction> open_transaction(Limits limits) override;
     void prepare(std::span<const Query> queries) override;
     [[nodiscard]] Pool* pool() noexcept override { return &pool_; }
     [[nodiscard]] std::unique_ptr<Connection> connect_unpooled() override {

@@ -1,7 +1,7 @@
 // Publishing through a connection that the application owns.
 #include "db/user_session.hpp"
 
-#include "db/retrying.hpp"
+#include "db/conflict_retry.hpp"
 
 #include <rowq/error.hpp>
 
@@ -55,7 +55,7 @@ void UserSession::undo() noexcept {
     }
 }
 
-bool write_through(UserSession& session, const UserWork& work) {
+bool write_atomically(UserSession& session, const UserWork& work) {
     const auto once = [&] {
         try {
             Transaction transaction(session, {.begin = true, .commit = true});
@@ -69,7 +69,7 @@ bool write_through(UserSession& session, const UserWork& work) {
         once();
         return false;
     }
-    retrying(nullptr, once);
+    retry_on_conflict(nullptr, once);
     return true;
 }
 

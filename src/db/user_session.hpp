@@ -48,6 +48,6 @@ private:
 // Runs `work` atomically. Returns true if it was committed, or false if it joined the application's
 // transaction, which the application must commit.
 using UserWork = std::function<Results(Transaction&)>;
-bool write_through(UserSession& session, const UserWork& work);
+bool write_atomically(UserSession& session, const UserWork& work);
 
 } // namespace rowq::detail::db

@@ -46,7 +46,7 @@ Listener::Listener(
     : database_(database),
       channels_(channels),
       probe_channel_(random_channel()),
-      notify_(sql::dialect_for(database.kind()).announce().value()),
+      notify_(sql::dialect_for(database.kind()).notify().value()),
       read_only_(sql::dialect_for(database.kind()).read_only().value()),
       interval_(std::clamp(interval, 1'000ms, 30'000ms)),
       callbacks_(std::move(callbacks)) {
@@ -115,8 +115,8 @@ bool Listener::receive(db::Connection& session, const std::stop_token& stop) {
         if (SteadyClock::now() >= next_heartbeat) {
             if (!probe_received) return false;
             // Heartbeat: an empty transaction checks that the server still responds.
-            static_cast<void>(
-                session.run({}, {.begin = true, .commit = true, .limits = {.answer = interval_}}));
+            static_cast<void>(session.run(
+                {}, {.begin = true, .commit = true, .limits = {.response = interval_}}));
             next_heartbeat = SteadyClock::now() + interval_;
             continue;
         }

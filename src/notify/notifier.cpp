@@ -30,7 +30,7 @@ std::string channel_of(std::string_view table) {
 
 Notifier::Notifier(db::Database& database, bool enabled)
     : database_(database),
-      statement_(enabled ? sql::dialect_for(database.kind()).announce() : std::nullopt) {}
+      statement_(enabled ? sql::dialect_for(database.kind()).notify() : std::nullopt) {}
 
 void Notifier::finish() {
     {
@@ -41,7 +41,7 @@ void Notifier::finish() {
     if (thread_.joinable()) thread_.join();
 }
 
-void Notifier::announce(std::string_view table, std::string_view queue) {
+void Notifier::schedule(std::string_view table, std::string_view queue) {
     if (!statement_) return;
     const std::lock_guard lock(mutex_);
     if (finished_) return;
@@ -52,7 +52,7 @@ void Notifier::announce(std::string_view table, std::string_view queue) {
     arrived_.notify_one();
 }
 
-std::optional<db::Call> Notifier::announcement(
+std::optional<db::Call> Notifier::transactional_call(
     std::string_view table, std::string_view queue) const {
     if (!statement_) return std::nullopt;
     return call(channel_of(table), std::string(queue.size() > max_queue_name ? "" : queue));

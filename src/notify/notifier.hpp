@@ -29,15 +29,15 @@ public:
     Notifier(db::Database& database, bool enabled);
     ~Notifier() { finish(); }
 
-    // Blocks until pending notifications are sent. Later calls to announce() are ignored.
+    // Blocks until pending notifications are sent. Later calls to schedule() are ignored.
     void finish();
 
     // Schedules a notification for `queue`, or for the whole table if it is empty.
-    void announce(std::string_view table, std::string_view queue);
+    void schedule(std::string_view table, std::string_view queue);
 
     // Returns a call that notifies from the caller's own transaction, and so only if that commits.
     // The call must not outlive the Notifier. Returns nullopt if notifications are unavailable.
-    [[nodiscard]] std::optional<db::Call> announcement(
+    [[nodiscard]] std::optional<db::Call> transactional_call(
         std::string_view table, std::string_view queue) const;
 
 private:
@@ -53,7 +53,7 @@ private:
     std::condition_variable_any arrived_;
     Queues pending_;
     bool finished_ = false;
-    std::jthread thread_; // started by the first announce()
+    std::jthread thread_; // started by the first schedule()
 };
 
 } // namespace rowq::detail::notify

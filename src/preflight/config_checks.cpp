@@ -101,7 +101,7 @@ Findings check_server(const Request& request, const db::Server& server) {
              "use the row-lock or lease strategy, without FIFO groups or ordered_by_key()"});
     // Use the kind that the server reports, because a mysql:// URL may also lead to MariaDB.
     const auto& dialect = sql::dialect_for(server.kind);
-    const auto oldest = dialect.oldest_server();
+    const auto oldest = dialect.min_server_version();
     if (std::pair(server.major, server.minor) < std::pair(oldest.major, oldest.minor))
         findings.push_back(
             {ErrorCode::server_too_old,

@@ -67,7 +67,7 @@ void StartupChecks::read_catalog() try {
     const auto indexes = read(dialect_.catalog_indexes(request_.table));
     catalog_ = sql::read_catalog(columns.values, columns.columns, indexes.values, indexes.columns);
 } catch (const Error& error) {
-    const auto grant = dialect_.grant_to_look(request_.table);
+    const auto grant = dialect_.schema_usage_grant(request_.table);
     if (error.cause() != ErrorCause::permission_denied || grant.empty()) throw;
     add_missing_privileges({grant});
 }
@@ -143,7 +143,7 @@ void StartupChecks::check_clock(const Clock& clock) {
 }
 
 void StartupChecks::check_session_timeouts() {
-    const auto result = read(dialect_.time_limits(request_.table.strategy()));
+    const auto result = read(dialect_.session_timeouts(request_.table.strategy()));
     for (std::size_t row = 0; row < result.rows(); ++row) {
         const auto message = fmt::format(
             "{} is {}, so if a handler runs longer, its session ends and the job is redelivered",

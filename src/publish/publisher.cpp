@@ -1,9 +1,9 @@
 // The publisher: inserts all jobs of one push in a single transaction.
 #include "base/value_conversions.hpp"
+#include "db/conflict_retry.hpp"
 #include "db/database.hpp"
 #include "db/fork.hpp"
 #include "db/open_transaction.hpp"
-#include "db/retrying.hpp"
 #include "notify/notifier.hpp"
 #include "publish/multi_row_inserts.hpp"
 #include "query/bind.hpp"
@@ -283,7 +283,7 @@ std::vector<Id> PublisherCore::State::write(const Request& request, const RunTra
 std::function<void()> PublisherCore::State::wake_callback() const {
     return [name = table.name(), queue_name = queue, weak_notifier = notifier] {
         wake_process(name, queue_name);
-        if (const auto open = weak_notifier.lock()) open->announce(name, queue_name);
+        if (const auto open = weak_notifier.lock()) open->schedule(name, queue_name);
     };
 }
 
@@ -316,7 +316,7 @@ PublisherCore::~PublisherCore() {
 std::vector<Id> PublisherCore::push(
     std::size_t count, const EncodeJob& encode, const PushOptions& options, const IdSink& sink) {
     auto ids = state_->write({count, encode, options, sink}, [](auto& database, const auto& work) {
-        db::retrying(database, [&] { return database.transact(work); });
+        db::retry_on_conflict(database, [&] { return database.transact(work); });
     });
     if (count > 0) wake();
     return ids;
@@ -337,13 +337,13 @@ std::vector<Id> PublisherCore::push(
     const auto notifier = state_->notifier.lock();
     Request request{count, encode, options};
     if (notifier)
-        request.notification = notifier->announcement(state_->table.name(), state_->queue);
+        request.notification = notifier->transactional_call(state_->table.name(), state_->queue);
     bool committed = false;
     auto ids = state_->write(request, [&](auto& database, const auto& work) {
         db::check_library(session.library, db::library_of(database.kind()));
         if (session.handle == nullptr)
             throw Error(ErrorCode::invalid_config, "the session is a null pointer");
-        committed = db::write_through(*database.borrow(session.handle), work);
+        committed = db::write_atomically(*database.wrap_connection(session.handle), work);
     });
     if (committed && !ids.empty()) wake_process(state_->table.name(), state_->queue);
     return ids;

@@ -78,7 +78,7 @@ void ServerClock::measure() const {
     const std::array calls{query::bind(statement_, {})};
     std::optional<microseconds> boot;
     for (int i = 0; i < samples; ++i) {
-        const auto results = database->read(calls, {.answer = sample_timeout});
+        const auto results = database->read(calls, {.response = sample_timeout});
         const auto here = since_boot();
         const auto server = as_timestamp(results.front().at(0, 0)).value();
         boot = std::max(boot, std::optional(server.time_since_epoch() - here));

@@ -114,7 +114,7 @@ std::vector<std::string_view> fragment_tokens(const Dialect& dialect, std::strin
     return tokens;
 }
 
-std::string own_condition(const Dialect& dialect, std::string_view text) {
+std::string custom_condition(const Dialect& dialect, std::string_view text) {
     std::string condition;
     for (const auto token : fragment_tokens(dialect, text)) condition += token;
     return condition;

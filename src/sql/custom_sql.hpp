@@ -20,7 +20,7 @@ namespace rowq::detail::sql {
 [[nodiscard]] bool is_blank_token(std::string_view token);
 
 // Returns a custom `where` in a form that is safe to embed; empty if it holds only comments.
-[[nodiscard]] std::string own_condition(const Dialect& dialect, std::string_view text);
+[[nodiscard]] std::string custom_condition(const Dialect& dialect, std::string_view text);
 
 // Maps a {name} in custom SQL to the parameter that supplies its value.
 struct NamedParameter {

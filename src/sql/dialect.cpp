@@ -267,7 +267,7 @@ Description init_description(const InitOptions& options) {
 namespace {
 
 Sql in_bulk_batch(const TableSql& t) {
-    const auto words = t.dialect.bulk_words();
+    const auto words = t.dialect.bulk_syntax();
     return Sql(t.id) + words.before + words.rows + words.after;
 }
 
@@ -282,7 +282,7 @@ BulkStatements bulk_change(
                     Parameter::limit);
     };
     const Sql locked =
-        t.name + where({in_bulk_batch(t), condition}) + t.dialect.bulk_words().locking;
+        t.name + where({in_bulk_batch(t), condition}) + t.dialect.bulk_syntax().locking;
     BulkStatements statements{
         find(""), find(t.id + " > " + Parameter::cursor_id), t.select(id, locked), {}};
     for (const auto& change : changes)
@@ -333,7 +333,7 @@ BulkStatements Dialect::redrive(const Table& from, const Table& to, const Catalo
         values.push_back(redriven_value(role, names.back()));
     }
     const Sql copy = "INSERT INTO " + quote_table(to.name()) + " (" + joined(names, ", ") + ")" +
-                     Sql(bulk_words().override_ids) + " SELECT " + separated(values, ", ") +
+                     Sql(bulk_syntax().override_ids) + " SELECT " + separated(values, ", ") +
                      " FROM " + t.name;
     return bulk_change(t, is_redrivable(t), {copy, "DELETE FROM " + t.name});
 }

@@ -1,7 +1,7 @@
 // Generates one database's SQL from a table description. Dialects are stateless and do no I/O.
 #pragma once
 
-#include "db/kind.hpp"
+#include "db/database_kind.hpp"
 #include "sql/catalog.hpp"
 #include "sql/plan.hpp"
 #include "table/description.hpp"
@@ -42,8 +42,8 @@ struct WrittenColumn {
 struct InitOptions {
     std::string table = "rowq_jobs";
     ClaimStrategy strategy = ClaimStrategy::lease;
-    std::string lock_key = {}; // advisory strategy only
-    bool announces = false;    // add a NOTIFY trigger, if the database has notifications
+    std::string lock_key = {};   // advisory strategy only
+    bool notify_trigger = false; // add a NOTIFY trigger, if the database has notifications
 };
 
 struct Version {
@@ -100,7 +100,7 @@ public:
     [[nodiscard]] virtual IndexFeatures index_features() const noexcept = 0;
 
     // The minimum server version that supports all generated statements.
-    [[nodiscard]] virtual Version oldest_server() const noexcept = 0;
+    [[nodiscard]] virtual Version min_server_version() const noexcept = 0;
 
     // Quotes an identifier, preserving case. Throws `invalid_config` if it is too long.
     [[nodiscard]] virtual std::string quote(std::string_view name) const = 0;
@@ -146,17 +146,19 @@ public:
 
     // Notifies a channel's listeners that a queue has new jobs. Empty if the database has no
     // notifications.
-    [[nodiscard]] virtual std::optional<Statement> announce() const { return {}; }
+    [[nodiscard]] virtual std::optional<Statement> notify() const { return {}; }
     [[nodiscard]] virtual std::optional<Statement> listen(std::string_view /*channel*/) const {
         return {};
     }
 
     // Selects the name and value of each enabled timeout that would end a session while it holds a
     // row lock or advisory lock. Empty if there is nothing to check.
-    [[nodiscard]] virtual std::optional<Statement> time_limits(ClaimStrategy) const { return {}; }
+    [[nodiscard]] virtual std::optional<Statement> session_timeouts(ClaimStrategy) const {
+        return {};
+    }
 
     // The GRANT needed to look up the table in its schema. Empty if none is needed.
-    [[nodiscard]] virtual std::string grant_to_look(const Table&) const { return {}; }
+    [[nodiscard]] virtual std::string schema_usage_grant(const Table&) const { return {}; }
 
     // Selects GRANT statements for the privileges that the subscription needs and the user lacks.
     // Empty if the dialect does not check privileges.
@@ -225,7 +227,7 @@ public:
     [[nodiscard]] BulkStatements redrive(
         const Table& from, const Table& to, const Catalog& columns) const;
 
-    [[nodiscard]] virtual BulkSyntax bulk_words() const noexcept = 0;
+    [[nodiscard]] virtual BulkSyntax bulk_syntax() const noexcept = 0;
 
     [[nodiscard]] virtual ListSyntax not_listed() const noexcept = 0;
     // Like not_listed(), for a list that has the type of the id column.

@@ -18,7 +18,7 @@ InspectionPlan inspection_plan(
 }
 
 Sql select_due_queues(const TableSql& t, const Sql& numbered) {
-    const auto& named = t.table.named_column();
+    const auto& named = t.table.filter_column();
     const Sql queue = named.empty() ? in_subscription(t) : t.dialect.quote(named) + " = rowq_group";
     return "SELECT rowq_number FROM (" + numbered +
            ") AS rowq_groups WHERE EXISTS (SELECT 1 FROM " + t.name +

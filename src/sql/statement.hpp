@@ -1,7 +1,7 @@
 // An SQL statement, and the meaning of its parameters and result columns.
 #pragma once
 
-#include "db/call.hpp"
+#include "db/query.hpp"
 
 #include <atomic>
 #include <cstdint>

@@ -26,7 +26,7 @@ Table::Table(const Description& description)
         const auto& column = description.columns[i];
         columns_.push_back({std::string(column.name.view()), column.role, column.generated});
         if (in_row(column.role)) row_columns_.push_back(columns_.back().name);
-        if (column.role == Role::queue) named_column_ = columns_.back().name;
+        if (column.role == Role::queue) filter_column_ = columns_.back().name;
     }
     std::string_view key = description.lock_key.view();
     while (!key.empty()) {

@@ -53,7 +53,7 @@ public:
     [[nodiscard]] bool locks_separately() const noexcept {
         return strategy() == ClaimStrategy::row_lock && isolation_ > Isolation::read_committed;
     }
-    void isolate(Isolation level) noexcept { isolation_ = level; }
+    void set_isolation(Isolation level) noexcept { isolation_ = level; }
 
     // Whether a claim can see that a job's previous lease expired, which suggests a crash. FIFO
     // claims cannot, because they clear expired leases first.
@@ -71,11 +71,11 @@ public:
     [[nodiscard]] bool ordered_by_key() const noexcept { return ordered_by_key_; }
     // The column that is matched against the subscription's queue name. Empty if the subscription
     // reads the whole table.
-    [[nodiscard]] const std::string& named_column() const noexcept { return named_column_; }
+    [[nodiscard]] const std::string& filter_column() const noexcept { return filter_column_; }
     // After order_by_key(), the original queue column if the subscription filters on it. Otherwise
     // null.
     [[nodiscard]] const std::string* queue_column() const noexcept {
-        return ordered_by_key_ && !named_column_.empty() ? &named_column_ : nullptr;
+        return ordered_by_key_ && !filter_column_.empty() ? &filter_column_ : nullptr;
     }
     // True if dead letters move to another queue of this table, false if they move to another
     // table.
@@ -87,12 +87,12 @@ public:
     [[nodiscard]] bool all_groups() const noexcept { return all_groups_; }
     void read_all_groups() noexcept {
         all_groups_ = true;
-        named_column_.clear();
+        filter_column_.clear();
     }
 
     // An additional SQL condition that a row must meet to count as an unfinished job. May be empty.
     [[nodiscard]] const std::string& condition() const noexcept { return condition_; }
-    void narrow(std::string condition) { condition_ = std::move(condition); }
+    void set_condition(std::string condition) { condition_ = std::move(condition); }
 
     // Custom SQL expressions, with a {lock} placeholder, that replace the server's advisory lock
     // functions. Empty: use the server's.
@@ -101,7 +101,7 @@ public:
         std::string unlock;
     };
     [[nodiscard]] const KeyLock& key_lock() const noexcept { return key_lock_; }
-    void lock_by(KeyLock custom) { key_lock_ = std::move(custom); }
+    void set_key_lock(KeyLock custom) { key_lock_ = std::move(custom); }
 
     // Declares that the handler's data comes from a custom `fetch` statement instead of this table.
     // fetched() then lists the columns expected from that statement.
@@ -125,7 +125,7 @@ private:
     std::vector<TableColumn> fetched_;
     std::string condition_;
     KeyLock key_lock_;
-    std::string named_column_;
+    std::string filter_column_;
     std::vector<KeyPart> lock_key_;
     bool fifo_ = false;
     std::optional<Isolation> isolation_;

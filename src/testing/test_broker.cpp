@@ -17,9 +17,9 @@ namespace rowq {
 
 // A running clock plus an offset. A frozen clock would fall behind the database's, which may supply
 // a job's due time.
-class TestBroker::AheadClock final : public Clock {
+class TestBroker::OffsetClock final : public Clock {
 public:
-    explicit AheadClock(std::shared_ptr<const Clock> clock) : clock_(std::move(clock)) {}
+    explicit OffsetClock(std::shared_ptr<const Clock> clock) : clock_(std::move(clock)) {}
     [[nodiscard]] Timestamp now() const override {
         return clock_->now() + std::chrono::microseconds(suspended_ ? 0 : offset_.load());
     }
@@ -101,11 +101,11 @@ std::shared_ptr<const Clock> clock_to_offset(const detail::BrokerConfig& config)
 TestBroker::TestBroker(const TestDatabase& database, BrokerOptions options)
     : TestBroker(
           database, options,
-          std::make_shared<AheadClock>(clock_to_offset(detail::Access::config(options))),
+          std::make_shared<OffsetClock>(clock_to_offset(detail::Access::config(options))),
           std::make_shared<Recorder>(detail::Access::config(options).observer)) {}
 
 TestBroker::TestBroker(
-    const TestDatabase& database, BrokerOptions options, std::shared_ptr<AheadClock> clock,
+    const TestDatabase& database, BrokerOptions options, std::shared_ptr<OffsetClock> clock,
     std::shared_ptr<Recorder> recorder)
     : Broker(database.url(), options.clock(clock).observer(recorder)),
       clock_(std::move(clock)),

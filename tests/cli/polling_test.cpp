@@ -8,13 +8,13 @@
 
 namespace rowq::test { namespace {
 
-class Unwatched : public ProgramTest {};
+class WithoutInotify : public CliTest {};
 
-ROWQ_CASES(Unwatched, cases_where([](const Case& c) {
+ROWQ_CASES(WithoutInotify, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));
 
-TEST_P(Unwatched, files_are_polled_with_one_warning) {
+TEST_P(WithoutInotify, files_are_polled_with_one_warning) {
     const auto worker = start(
         "exec " + helper_program("refusing_kernel") + " file_watches " + std::to_string(EMFILE) +
         " " + work("--exec 'echo >>seen' 2>log"));

@@ -19,7 +19,7 @@
 
 namespace rowq::test {
 
-class ProgramTest : public testing::TestWithParam<Case> {
+class CliTest : public testing::TestWithParam<Case> {
 protected:
     void SetUp() override {
         const Server server = GetParam().server;

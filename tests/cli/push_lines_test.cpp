@@ -5,7 +5,7 @@
 
 namespace rowq::test { namespace {
 
-class PushLines : public ProgramTest {};
+class PushLines : public CliTest {};
 
 ROWQ_CASES(PushLines, cases_of(ClaimStrategy::lease));
 

@@ -3,7 +3,7 @@
 
 namespace rowq::test { namespace {
 
-class Restart : public ProgramTest {
+class Restart : public CliTest {
 protected:
     [[nodiscard]] std::unique_ptr<Program> start_long_job(const std::string& grace) {
         EXPECT_EQ(run("seq 4 | rowq push -q --lines").status, 0);

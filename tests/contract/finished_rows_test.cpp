@@ -140,7 +140,7 @@ private:
         auto inputs = queue.inputs();
         inputs.cursor = &start;
         inputs.locks = queue.dialect.list_of({});
-        const auto transaction = driver_->lend({});
+        const auto transaction = driver_->open_transaction({});
         for (const auto& [search, walks_groups, lists_groups] : searches_of(queue.plan, idle)) {
             inputs.queue = walks_groups ? Value{} : Value{std::string("q")};
             inputs.ids = queue.dialect.list_of(std::vector<Id>(lists_groups ? 1 : 0, "q"));

@@ -211,13 +211,13 @@ TEST_P(Outcomes, rejected_acks_end_in_dead_letter_without_starving_other_jobs) {
 }
 
 // Excludes the cases that prefetch, because they claim jobs while others are still being settled.
-class RefusalsOneByOne : public Outcomes {};
+class RejectionsWithSyncSettle : public Outcomes {};
 
-ROWQ_CASES(RefusalsOneByOne, cases_where([](const Case& c) {
+ROWQ_CASES(RejectionsWithSyncSettle, cases_where([](const Case& c) {
                return c.server != Server::sqlite && c.strategy != ClaimStrategy::lease;
            }));
 
-TEST_P(RefusalsOneByOne, claims_back_off_exponentially) {
+TEST_P(RejectionsWithSyncSettle, claims_back_off_exponentially) {
     insert_range(session(), 1, 5);
     refuse_deletes("true");
     Broker broker = this->broker();
@@ -231,7 +231,7 @@ TEST_P(RefusalsOneByOne, claims_back_off_exponentially) {
 }
 
 // A trigger silently cancels the DELETE, so the statement succeeds but affects 0 rows.
-class SilentRefusals : public Outcomes {
+class IgnoredSettlements : public Outcomes {
 protected:
     void keep_row_1() {
         session().run(
@@ -260,11 +260,11 @@ protected:
 };
 
 // MySQL and MariaDB triggers cannot cancel a statement silently.
-ROWQ_CASES(SilentRefusals, cases_where([](const Case& c) {
+ROWQ_CASES(IgnoredSettlements, cases_where([](const Case& c) {
                return c.server == Server::postgres || c.server == Server::sqlite;
            }));
 
-TEST_P(SilentRefusals, are_reported_retried_and_dead_lettered) {
+TEST_P(IgnoredSettlements, are_reported_retried_and_dead_lettered) {
     insert_range(session(), 1, 20);
     keep_row_1();
     Broker broker = this->broker();
@@ -284,7 +284,7 @@ TEST_P(SilentRefusals, are_reported_retried_and_dead_lettered) {
     expect_told_as_kept();
 }
 
-TEST_P(SilentRefusals, delay_the_job_by_the_backoff) {
+TEST_P(IgnoredSettlements, delay_the_job_by_the_backoff) {
     add({.id = 1});
     keep_row_1();
     Broker broker = this->broker();
@@ -299,7 +299,7 @@ TEST_P(SilentRefusals, delay_the_job_by_the_backoff) {
     expect_told_as_kept();
 }
 
-TEST_P(SilentRefusals, leave_no_copy_in_a_dead_letter_table) {
+TEST_P(IgnoredSettlements, leave_no_copy_in_a_dead_letter_table) {
     create_table(database(), "dead");
     add({.id = 1});
     keep_row_1();

@@ -59,15 +59,15 @@ protected:
         SqliteChanges::SetUp();
         if (IsSkipped() || HasFatalFailure()) return;
         ours_ = open_file(path());
-        changes_ = ours_->changes();
-        static_cast<void>(changes_->any()); // the first call sets the baseline
+        changes_ = ours_->watch_commits();
+        static_cast<void>(changes_->poll()); // the first call sets the baseline
     }
     void write_here() { write(*ours_, "INSERT INTO jobs(payload) VALUES('ours')"); }
-    bool any() { return changes_->any(); }
+    bool any() { return changes_->poll(); }
 
 private:
     DatabasePtr ours_;
-    std::unique_ptr<detail::db::Changes> changes_;
+    std::unique_ptr<detail::db::CommitWatcher> changes_;
 };
 
 ROWQ_CASES(SqliteChangesAlone, cases_where([](const Case& c) {
@@ -100,7 +100,7 @@ TEST_P(SqliteChangesAlone, watching_fails_without_a_wal_file) {
     const auto database = open_file(path());
     static_cast<void>(database->server());
     std::filesystem::remove(path() + "-wal");
-    const auto error = error_of([&] { static_cast<void>(database->changes()); });
+    const auto error = error_of([&] { static_cast<void>(database->watch_commits()); });
     ASSERT_TRUE(error);
     EXPECT_EQ(error->code(), ErrorCode::listen);
     EXPECT_NE(error->text().find(path() + "-wal"), std::string::npos) << error->text();

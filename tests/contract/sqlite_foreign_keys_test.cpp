@@ -46,10 +46,10 @@ TEST_P(SqliteForeignKeys, deferred_violation_fails_one_transaction_of_a_group_co
     add({.id = 1});
     session().run("CREATE TABLE child (job REFERENCES jobs DEFERRABLE INITIALLY DEFERRED)");
     const auto driver = db::open_database(database().url(), {});
-    auto blocker = driver->lend({});
+    auto blocker = driver->open_transaction({});
     const auto insert_child = [&](std::int64_t job) {
         const db::Query query("INSERT INTO child VALUES (?1)");
-        const auto transaction = driver->lend({});
+        const auto transaction = driver->open_transaction({});
         static_cast<void>(transaction->session().run(std::array{db::Call{&query, {Value{job}}}}));
         transaction->commit();
     };

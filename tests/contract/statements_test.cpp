@@ -250,13 +250,13 @@ TEST_P(StatementsOnSqlite, still_due_reads_the_current_row) {
 }
 
 // Tests for statements that use UPDATE ... RETURNING, which MySQL and MariaDB lack.
-class StatementsThatTell : public StatementsTest {};
+class StatementResults : public StatementsTest {};
 
 INSTANTIATE_TEST_SUITE_P(
-    Servers, StatementsThatTell, testing::Values(Server::postgres, Server::sqlite),
+    Servers, StatementResults, testing::Values(Server::postgres, Server::sqlite),
     [](const auto& each) { return std::string(to_string(each.param)); });
 
-TEST_P(StatementsThatTell, renew_extends_only_leases_still_held) {
+TEST_P(StatementResults, renew_extends_only_leases_still_held) {
     session().run(
         "CREATE TABLE jobs (id varchar(99) PRIMARY KEY, lease " +
         database().of("timestamptz", "TEXT", "datetime(6)") + ", payload text)");

@@ -371,15 +371,15 @@ TEST_P(StoppingLeases, signals_all_subscriptions_before_waiting) {
     EXPECT_EQ(count("attempt = 1 AND locked_until IS NULL"), 1);
 }
 
-class StoppingKeepers : public QueueTest {};
+class StoppingDeferredJobs : public QueueTest {};
 
 // The other cases would need one connection per delivery.
-ROWQ_CASES(StoppingKeepers, cases_where([](const Case& c) {
+ROWQ_CASES(StoppingDeferredJobs, cases_where([](const Case& c) {
                return c.server == Server::sqlite || c.strategy == ClaimStrategy::lease;
            }));
 
 // Releasing this many jobs one at a time would exceed the shutdown deadline.
-TEST_P(StoppingKeepers, releases_all_that_handlers_have_kept) {
+TEST_P(StoppingDeferredJobs, releases_all_that_handlers_have_kept) {
     const int rows = scaled(lease() && !sqlite() ? 2'000 : 5'000);
     insert_range(session(), 1, rows);
     std::mutex mutex;

@@ -119,7 +119,7 @@ TEST_P(GoldenTables, ddl_and_catalog) {
     if (const auto clock = dialect.server_clock(); clock)
         text += golden_text("the server's clock", *clock, "");
     for (const auto strategy : {ClaimStrategy::row_lock, ClaimStrategy::advisory}) {
-        const auto limits = dialect.time_limits(strategy);
+        const auto limits = dialect.session_timeouts(strategy);
         if (limits)
             text += golden_text("time limits, " + std::string(to_string(strategy)), *limits, "");
     }

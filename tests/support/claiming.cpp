@@ -12,7 +12,7 @@ namespace rowq::test {
 
 namespace {
 
-class SettledCallback final : public detail::claim::Settling {
+class SettledCallback final : public detail::claim::SettlementListener {
 public:
     void settled(const std::exception_ptr& refused) noexcept override {
         if (refused)
@@ -45,7 +45,7 @@ Claiming::Claiming(
       renewer_(clock_),
       claims_(detail::claim::make_claims(queue_, monitor_, settler_, renewer_, {})) {}
 
-detail::claim::Claimed Claiming::claim(std::size_t n) {
+detail::claim::ClaimResult Claiming::claim(std::size_t n) {
     const auto begun = std::chrono::steady_clock::now();
     auto claimed = claims_->claim({n});
     const auto took = std::chrono::steady_clock::now() - begun;

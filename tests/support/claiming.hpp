@@ -21,11 +21,11 @@ public:
         const TestDatabase& database, const rowq::Table<void>& table, std::string group = "q",
         std::size_t pool_size = 10);
 
-    using HeldPtr = std::unique_ptr<detail::claim::Held>;
+    using HeldPtr = std::unique_ptr<detail::claim::ClaimedJob>;
 
     // Claims up to `n` jobs. A slow claim postpones the next scan from the head of the queue, so
     // this also waits out that delay.
-    [[nodiscard]] detail::claim::Claimed claim(std::size_t n = 1);
+    [[nodiscard]] detail::claim::ClaimResult claim(std::size_t n = 1);
 
     // Claims one job. Returns null if there is none.
     [[nodiscard]] HeldPtr next();

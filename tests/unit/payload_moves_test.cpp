@@ -23,7 +23,7 @@ public:
     void settle(Outcome) override {}
     void settle_async(Outcome, SettledCallback) override {}
     void fail(const std::exception&) override {}
-    void give_up() noexcept override {}
+    void release_unsettled() noexcept override {}
     [[nodiscard]] std::stop_token stop_token() const override { return {}; }
     [[nodiscard]] bool lost() const noexcept override { return false; }
 };

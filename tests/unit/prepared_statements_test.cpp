@@ -9,7 +9,7 @@ namespace rowq::test { namespace {
 
 using namespace detail::db;
 
-class KeptStatements : public testing::Test {
+class StatementCache : public testing::Test {
 protected:
     // Uses the cache as a driver would for one statement. Returns true on a cache miss.
     bool use(const std::string& text) {
@@ -25,7 +25,7 @@ protected:
     std::vector<std::string> gone;
 };
 
-TEST_F(KeptStatements, are_keyed_by_sql_text) {
+TEST_F(StatementCache, are_keyed_by_sql_text) {
     EXPECT_TRUE(use("a"));
     EXPECT_FALSE(use("a"));
     EXPECT_TRUE(use("b"));
@@ -34,7 +34,7 @@ TEST_F(KeptStatements, are_keyed_by_sql_text) {
     EXPECT_TRUE(use("a"));
 }
 
-TEST_F(KeptStatements, evict_the_least_recently_used) {
+TEST_F(StatementCache, evict_the_least_recently_used) {
     const auto most = PreparedStatements<std::string>::capacity;
     for (std::size_t i = 0; i < most; ++i) EXPECT_TRUE(use(std::to_string(i)));
     EXPECT_FALSE(use("0"));
@@ -45,7 +45,7 @@ TEST_F(KeptStatements, evict_the_least_recently_used) {
     EXPECT_FALSE(use("0"));
 }
 
-TEST_F(KeptStatements, of_the_current_run_are_not_evicted) {
+TEST_F(StatementCache, of_the_current_run_are_not_evicted) {
     const auto most = PreparedStatements<std::string>::capacity;
     use("before");
     statements.begin_run();

@@ -69,7 +69,7 @@ TEST(RetryAfter, ClampsNegativeAndHugeDelays) {
     EXPECT_EQ(retry_after(1.5s).delay(), 1'500ms);
 }
 
-TEST(HoldNumber, IsDeterministicAndDistinguishesInputs) {
+TEST(FileLockNumber, IsDeterministicAndDistinguishesInputs) {
     std::set<std::uint64_t> seen;
     for (int i = 0; i < 200'000; ++i)
         seen.insert(claim::lock_number({"row:", "t", "\n", std::to_string(i)}));

@@ -104,7 +104,7 @@ TEST(Columns, are_limited_to_48) {
         "column \"48\": a description holds at most 48 columns (table \"jobs\")");
 }
 
-TEST(Forms, exclude_each_other) {
+TEST(ClaimStrategies, exclude_each_other) {
     const std::string one = "choose one claim strategy: locked_until or lock_key";
     EXPECT_EQ(
         refusal([] { static_cast<void>(jobs().locked_until("lease").lock_key("k")); }),

@@ -20,8 +20,8 @@ namespace rowq::detail {
 struct Content {
     Id id;
     int attempt = 0;
-    bool lease_expired = false;  // the claim took over an expired lease
-    bool attempt_spared = false; // the claim counted no attempt, so the job must not run
+    bool lease_expired = false;     // the claim took over an expired lease
+    bool attempt_uncounted = false; // the claim counted no attempt, so the job must not run
     std::string queue;
     std::optional<std::string> partition_key; // as text
     std::string headers = "{}";
@@ -43,7 +43,7 @@ public:
     virtual void settle(Outcome outcome) = 0;
     virtual void settle_async(Outcome outcome, SettledCallback on_settled) = 0;
     virtual void fail(const std::exception& error) = 0; // settles as if the handler had thrown
-    virtual void give_up() noexcept = 0;                // releases an unsettled job
+    virtual void release_unsettled() noexcept = 0;      // releases an unsettled job
 
     [[nodiscard]] virtual std::stop_token stop_token() const = 0;
     [[nodiscard]] virtual bool lost() const noexcept = 0;
@@ -74,7 +74,7 @@ template <class Decode>
 
 // Thrown when a handler cannot start for a reason unrelated to the job. The job is released without
 // spending an attempt, and the subscription pauses.
-class NotBegun : public std::runtime_error {
+class HandlerNotStarted : public std::runtime_error {
 public:
     using std::runtime_error::runtime_error;
 };

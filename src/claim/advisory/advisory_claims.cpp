@@ -8,7 +8,7 @@
 #include "claim/settle/settlement.hpp"
 #include "claim/skipped_rows.hpp"
 #include "claim/unclaimable_rows.hpp"
-#include "db/retrying.hpp"
+#include "db/conflict_retry.hpp"
 #include "sql/custom_sql.hpp"
 
 #include <algorithm>
@@ -63,24 +63,25 @@ public:
     InFlightLocks::Entry entry;
 };
 
-class AdvisoryClaims final : public SettledAtOnce {
+class AdvisoryClaims final : public SessionClaims {
 public:
     AdvisoryClaims(
         const Queue& queue, const sql::AdvisoryPlan& plan, DisconnectMonitor& monitor,
-        Reports reports)
-        : queue_(queue), plan_(plan), monitor_(monitor), reports_(std::move(reports)) {}
+        ClaimCallbacks callbacks)
+        : queue_(queue), plan_(plan), monitor_(monitor), callbacks_(std::move(callbacks)) {}
 
-    Claimed claim(const ClaimRequest& request) override;
-    std::optional<Claimed> settle_and_claim(Finished finished, std::stop_token stop) override;
-    void settle_now(Held& held, const Settlement& settlement) override;
-    void release(Held& held, bool unstarted) override;
+    ClaimResult claim(const ClaimRequest& request) override;
+    std::optional<ClaimResult> settle_and_claim(
+        FinishedJob finished, std::stop_token stop) override;
+    void settle_now(ClaimedJob& held, const Settlement& settlement) override;
+    void release(ClaimedJob& held, bool unstarted) override;
     void wake(std::string_view) override { cursor_.request_rescan(); }
 
 private:
     using Scan = SharedClaimCursor::Scan;
 
-    [[nodiscard]] Claimed claim_on(WatchedSession session, const std::stop_token& stop);
-    [[nodiscard]] Claimed claim_from(
+    [[nodiscard]] ClaimResult claim_on(WatchedSession session, const std::stop_token& stop);
+    [[nodiscard]] ClaimResult claim_from(
         Scan& scan, WatchedSession& session, std::optional<ClaimedRow> found,
         const std::stop_token& stop);
     [[nodiscard]] std::optional<ClaimedRow> lock_first_free(
@@ -98,7 +99,7 @@ private:
     [[nodiscard]] bool suspect_row(const Error& error);
     [[nodiscard]] ClaimedRow lock_then_count(
         db::Connection& connection, std::int64_t limit, const std::stop_token& stop);
-    [[nodiscard]] Claimed claim_first(const std::stop_token& stop);
+    [[nodiscard]] ClaimResult claim_first(const std::stop_token& stop);
     [[nodiscard]] bool has_custom_unlock() const { return !queue_.table.key_lock().unlock.empty(); }
     [[nodiscard]] bool is_unlocked(const db::Results& results) const;
     void close_after_failed_unlock(WatchedSession& session, const Id& id) const;
@@ -106,21 +107,21 @@ private:
     [[nodiscard]] ClaimedRow read(db::Result& result);
     void count_candidates(ClaimedRow& none, db::Connection& connection, std::int64_t limit) const;
     [[nodiscard]] db::Call unlock(const Value& lock) const;
-    [[nodiscard]] db::Ran settle_on(
-        db::Connection& session, const Held& held, std::span<const db::Call> settling,
+    [[nodiscard]] db::RunResult settle_on(
+        db::Connection& session, const ClaimedJob& held, std::span<const db::Call> settling,
         db::LockWaitObserver* lock_wait);
     void settle_and_unlock(
-        Held& held, std::span<const db::Call> settling, Outcome::Kind kind,
+        ClaimedJob& held, std::span<const db::Call> settling, Outcome::Kind kind,
         db::LockWaitObserver* lock_wait);
 
     const Queue& queue_;
     const sql::AdvisoryPlan& plan_;
     DisconnectMonitor& monitor_;
-    Reports reports_;
+    ClaimCallbacks callbacks_;
     std::mutex acquire_mutex_; // serializes waiting for a pooled connection
     SharedClaimCursor cursor_{queue_, plan_.claim.after_cursor.has_value()};
     InFlightLocks in_flight_{cursor_};
-    SkippedRows skipped_{queue_, reports_.error};
+    SkippedRows skipped_{queue_, callbacks_.error};
     std::atomic<bool> suspects_row_{false}; // a claim failed, probably because of one row
 };
 
@@ -171,7 +172,7 @@ bool AdvisoryClaims::is_unlocked(const db::Results& results) const {
 
 void AdvisoryClaims::close_after_failed_unlock(WatchedSession& session, const Id& id) const {
     session.discard();
-    if (reports_.error) reports_.error(queue_.located(failed_unlock_error(), id));
+    if (callbacks_.error) callbacks_.error(queue_.located(failed_unlock_error(), id));
 }
 
 // Returns true if one row may have caused the error. The next claim then identifies that row.
@@ -250,7 +251,7 @@ std::optional<ClaimedRow> AdvisoryClaims::lock_first_free(
 
 // A failed claim closes its session, so a retry needs another one. Several retries may be needed,
 // because a concurrent claim that succeeds resets `suspects_row_`.
-Claimed AdvisoryClaims::claim_first(const std::stop_token& stop) {
+ClaimResult AdvisoryClaims::claim_first(const std::stop_token& stop) {
     constexpr int max_tries = 4;
     for (int tries = 1;; ++tries) {
         try {
@@ -267,7 +268,7 @@ Claimed AdvisoryClaims::claim_first(const std::stop_token& stop) {
 
 // Builds a batch one job at a time. Each job needs its own connection, so the batch is smaller if
 // the pool has too few to spare.
-Claimed AdvisoryClaims::claim(const ClaimRequest& request) {
+ClaimResult AdvisoryClaims::claim(const ClaimRequest& request) {
     const auto& stop = request.stop;
     auto& pool = *queue_.database.pool();
     auto claimed = claim_first(stop);
@@ -287,7 +288,7 @@ Claimed AdvisoryClaims::claim(const ClaimRequest& request) {
     return claimed;
 }
 
-Claimed AdvisoryClaims::claim_on(WatchedSession session, const std::stop_token& stop) {
+ClaimResult AdvisoryClaims::claim_on(WatchedSession session, const std::stop_token& stop) {
     for (;;) {
         auto scan = cursor_.begin();
         auto claimed = claim_from(scan, session, std::nullopt, stop);
@@ -296,10 +297,10 @@ Claimed AdvisoryClaims::claim_on(WatchedSession session, const std::stop_token& 
 }
 
 // If a job is claimed, moves `session` into it.
-Claimed AdvisoryClaims::claim_from(
+ClaimResult AdvisoryClaims::claim_from(
     Scan& scan, WatchedSession& session, std::optional<ClaimedRow> found,
     const std::stop_token& stop) {
-    Claimed claimed;
+    ClaimResult claimed;
     std::optional<ClaimedRow> row;
     try {
         row = lock_first_free(scan, *session, std::move(found), stop, claimed.blocked);
@@ -310,8 +311,8 @@ Claimed AdvisoryClaims::claim_from(
     if (!row) return claimed;
     scan.found(position_of(*row));
     row->content.queue = queue_.name;
-    auto held =
-        std::make_unique<AdvisoryClaim>(std::move(row->content), std::move(session), reports_.lost);
+    auto held = std::make_unique<AdvisoryClaim>(
+        std::move(row->content), std::move(session), callbacks_.lost);
     bool waits = false;
     held->entry = in_flight_.enter(number_of(*row->lock), held->content.id, waits);
     held->lock = std::move(row->lock);
@@ -325,14 +326,15 @@ Claimed AdvisoryClaims::claim_from(
 // another thread is waiting for a connection. The unlock follows the commit; otherwise other
 // workers could take the key while the row is still locked. The new claim is valid even if the
 // settlement fails.
-std::optional<Claimed> AdvisoryClaims::settle_and_claim(Finished finished, std::stop_token stop) {
+std::optional<ClaimResult> AdvisoryClaims::settle_and_claim(
+    FinishedJob finished, std::stop_token stop) {
     const Id& id = finished.held->content.id;
     const auto kind = finished.settlement.kind;
     if (queue_.database.pool()->waiting() > 0 || queue_.table.isolation() ||
         finished.held->wrote() || claims_in_two_steps())
-        return SettledAtOnce::settle_and_claim(std::move(finished), std::move(stop));
+        return SessionClaims::settle_and_claim(std::move(finished), std::move(stop));
     WatchedSession session;
-    db::Ran claimed;
+    db::RunResult claimed;
     auto& held = static_cast<AdvisoryClaim&>(*finished.held);
     held.entry.leave();
     if (kind == Outcome::Kind::retry) cursor_.request_rescan();
@@ -342,8 +344,8 @@ std::optional<Claimed> AdvisoryClaims::settle_and_claim(Finished finished, std::
         session = held.take_session(queue_, kind);
         ClaimCalls next{unlock(held.lock.value())};
         append_calls(scan, first_limit(), next);
-        db::Ran settled;
-        LockWaitWarning warning(reports_, id, event_name(kind));
+        db::RunResult settled;
+        LockWaitWarning warning(callbacks_, id, event_name(kind));
         std::tie(settled, claimed) = session->run_both(
             {settling, {.begin = true, .commit = true, .lock_wait = &warning}}, {next, {}});
         check_settled(queue_, *session, settled, kind, id);
@@ -374,14 +376,15 @@ std::optional<Claimed> AdvisoryClaims::settle_and_claim(Finished finished, std::
 
 // Settles a job and retries conflicts while still holding its key. If a conflict rolled back the
 // handler's writes, releases the job instead, so that it runs again without spending an attempt.
-db::Ran AdvisoryClaims::settle_on(
-    db::Connection& session, const Held& held, std::span<const db::Call> settling,
+db::RunResult AdvisoryClaims::settle_on(
+    db::Connection& session, const ClaimedJob& held, std::span<const db::Call> settling,
     db::LockWaitObserver* lock_wait) {
     const db::Frame whole{
         .begin = true, .commit = true, .limits = queue_.limits(), .lock_wait = lock_wait};
     const auto run = [&](std::span<const db::Call> calls) {
-        return db::ran([&] {
-            return db::retrying(queue_.database, [&] { return session.run(calls, whole); });
+        return db::capture_error([&] {
+            return db::retry_on_conflict(
+                queue_.database, [&] { return session.run(calls, whole); });
         });
     };
     if (!session.in_transaction()) return run(settling);
@@ -392,12 +395,12 @@ db::Ran AdvisoryClaims::settle_on(
 }
 
 void AdvisoryClaims::settle_and_unlock(
-    Held& held, std::span<const db::Call> settling, Outcome::Kind kind,
+    ClaimedJob& held, std::span<const db::Call> settling, Outcome::Kind kind,
     db::LockWaitObserver* lock_wait) {
     auto& holder = static_cast<AdvisoryClaim&>(held);
     auto session = holder.take_session(queue_, kind);
     const std::array unlocking{unlock(holder.lock.value())};
-    db::Ran settled, freed;
+    db::RunResult settled, freed;
     if (queue_.table.isolation() || session->in_transaction()) {
         settled = settle_on(*session, held, settling, lock_wait);
         freed = session->try_run({unlocking, {}});
@@ -411,19 +414,19 @@ void AdvisoryClaims::settle_and_unlock(
         session.discard();
     else if (!is_unlocked(freed.results))
         close_after_failed_unlock(session, held.content.id);
-    if (freed.error && !failure && has_custom_unlock() && reports_.error)
-        reports_.error(queue_.located(*freed.error, held.content.id));
+    if (freed.error && !failure && has_custom_unlock() && callbacks_.error)
+        callbacks_.error(queue_.located(*freed.error, held.content.id));
     holder.entry.leave();
     if (failure) std::rethrow_exception(failure);
 }
 
-void AdvisoryClaims::settle_now(Held& held, const Settlement& settlement) {
-    LockWaitWarning warning(reports_, held.content.id, event_name(settlement.kind));
+void AdvisoryClaims::settle_now(ClaimedJob& held, const Settlement& settlement) {
+    LockWaitWarning warning(callbacks_, held.content.id, event_name(settlement.kind));
     settle_and_unlock(
         held, settlement_calls(queue_, held.content, settlement), settlement.kind, &warning);
 }
 
-void AdvisoryClaims::release(Held& held, bool unstarted) {
+void AdvisoryClaims::release(ClaimedJob& held, bool unstarted) {
     settle_and_unlock(
         held, unstarted ? release_calls(queue_, held.content) : SettlementCalls(),
         Outcome::Kind::retry, nullptr);
@@ -433,8 +436,8 @@ void AdvisoryClaims::release(Held& held, bool unstarted) {
 
 std::unique_ptr<Claims> advisory_claims(
     const Queue& queue, const sql::AdvisoryPlan& plan, DisconnectMonitor& monitor,
-    Reports reports) {
-    return std::make_unique<AdvisoryClaims>(queue, plan, monitor, std::move(reports));
+    ClaimCallbacks callbacks) {
+    return std::make_unique<AdvisoryClaims>(queue, plan, monitor, std::move(callbacks));
 }
 
 } // namespace rowq::detail::claim

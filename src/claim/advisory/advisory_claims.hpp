@@ -6,6 +6,7 @@
 namespace rowq::detail::claim {
 
 [[nodiscard]] std::unique_ptr<Claims> advisory_claims(
-    const Queue& queue, const sql::AdvisoryPlan& plan, DisconnectMonitor& monitor, Reports reports);
+    const Queue& queue, const sql::AdvisoryPlan& plan, DisconnectMonitor& monitor,
+    ClaimCallbacks callbacks);
 
 } // namespace rowq::detail::claim

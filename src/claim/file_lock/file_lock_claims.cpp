@@ -10,8 +10,8 @@
 #include "claim/settle/settler.hpp"
 #include "claim/skipped_rows.hpp"
 #include "claim/unclaimable_rows.hpp"
+#include "db/conflict_retry.hpp"
 #include "db/file_locks.hpp"
-#include "db/retrying.hpp"
 #include "sql/text.hpp"
 
 #include <algorithm>
@@ -58,22 +58,23 @@ using LockedCandidates = std::vector<LockedCandidate>;
 class FileLockClaims final : public Claims {
 public:
     FileLockClaims(
-        const Queue& queue, const sql::FileLockPlan& plan, Settler& settler, const Reports& reports)
+        const Queue& queue, const sql::FileLockPlan& plan, Settler& settler,
+        const ClaimCallbacks& callbacks)
         : queue_(queue),
           plan_(plan),
           table_(sql::lower(queue.table.relation())),
-          skipped_(queue, reports.error),
-          reports_(reports),
-          outcomes_(settler, queue, reports_) {
+          skipped_(queue, callbacks.error),
+          callbacks_(callbacks),
+          outcomes_(settler, queue, callbacks_) {
         if (plan.groups) group_cursor_.emplace(queue, *plan.groups);
     }
 
-    Claimed claim(const ClaimRequest& request) override;
+    ClaimResult claim(const ClaimRequest& request) override;
     // Limited because the kernel scans all locks on the file for each lock or unlock.
     std::size_t max_prefetch() const noexcept override { return 100; }
-    void settle(Finished finished, bool flush_now) override;
-    void settle_batch(std::vector<Finished> batch, bool flush_now) override;
-    void release(Held& held, bool unstarted) override;
+    void settle(FinishedJob finished, bool flush_now) override;
+    void settle_batch(std::vector<FinishedJob> batch, bool flush_now) override;
+    void release(ClaimedJob& held, bool unstarted) override;
     void wake(std::string_view) override { cursor_.request_rescan(); }
     void abandon() noexcept override { outcomes_.abandon(); }
 
@@ -81,8 +82,8 @@ private:
     using Ids = std::set<Id>;
     void claim_from(
         SharedClaimCursor::Scan& scan, std::size_t n, const std::stop_token& stop, Ids& unclaimable,
-        Claimed& claimed);
-    void claim_heads(std::size_t n, const std::stop_token& stop, Claimed& claimed);
+        ClaimResult& claimed);
+    void claim_heads(std::size_t n, const std::stop_token& stop, ClaimResult& claimed);
     [[nodiscard]] std::uint64_t number_of(const ClaimedRow& candidate) const;
     struct ScanLimits {
         std::size_t rows;
@@ -90,10 +91,11 @@ private:
         const Ids& unclaimable;
     };
     [[nodiscard]] Position lock_page(
-        db::Result& page, std::size_t& row, ScanLimits limits, Claimed& claimed,
+        db::Result& page, std::size_t& row, ScanLimits limits, ClaimResult& claimed,
         LockedCandidates& held);
     [[nodiscard]] TrackedLock try_lock(const ClaimedRow& candidate, bool& blocked);
-    void collect_due(LockedCandidates& held, SmallVector<std::unique_ptr<Held>, 1>& rows) const;
+    void collect_due(
+        LockedCandidates& held, SmallVector<std::unique_ptr<ClaimedJob>, 1>& rows) const;
     void claim_locked(std::span<LockedCandidate> held);
     void claim_together(std::span<LockedCandidate> held);
     void recheck(std::span<LockedCandidate> held, const RunCall& run) const;
@@ -110,14 +112,14 @@ private:
     std::optional<RoundRobinCursor> group_cursor_; // for subscriptions to all FIFO groups
     InFlightLocks in_flight_{cursor_};
     SkippedRows skipped_;
-    const Reports reports_;
+    const ClaimCallbacks callbacks_;
     Settler::SettleQueue outcomes_; // declared last: pending outcomes refer to in_flight_
 };
 
-Claimed FileLockClaims::claim(const ClaimRequest& request) {
+ClaimResult FileLockClaims::claim(const ClaimRequest& request) {
     const auto& stop = request.stop;
     if (group_cursor_) {
-        Claimed claimed;
+        ClaimResult claimed;
         claim_heads(request.limit, stop, claimed);
         return claimed;
     }
@@ -125,7 +127,7 @@ Claimed FileLockClaims::claim(const ClaimRequest& request) {
     // Unclaimable rows are not locked, so that later jobs with the same key can run.
     Ids unclaimable(skipped.begin(), skipped.end());
     for (;;) {
-        Claimed claimed;
+        ClaimResult claimed;
         auto scan = cursor_.begin();
         try {
             claim_from(scan, request.limit, stop, unclaimable, claimed);
@@ -141,7 +143,7 @@ Claimed FileLockClaims::claim(const ClaimRequest& request) {
 // Scans from the cursor. Sets `claimed.full` if it stops before the end of the queue.
 void FileLockClaims::claim_from(
     SharedClaimCursor::Scan& scan, std::size_t n, const std::stop_token& stop, Ids& unclaimable,
-    Claimed& claimed) {
+    ClaimResult& claimed) {
     Candidates candidates(queue_, plan_.candidates, read_, scan.after());
     const auto freed = in_flight_.freed();
     std::size_t skipped = 0;
@@ -169,7 +171,7 @@ void FileLockClaims::claim_from(
 
 // For subscriptions to all FIFO groups: locks each group with a due head, then rechecks the head.
 // The table does not show which jobs are in flight, so busy groups are detected by their locks.
-void FileLockClaims::claim_heads(std::size_t n, const std::stop_token& stop, Claimed& claimed) {
+void FileLockClaims::claim_heads(std::size_t n, const std::stop_token& stop, ClaimResult& claimed) {
     RoundRobinCursor::Pass pass(*group_cursor_, read_);
     while (claimed.rows.size() < n && !stop.stop_requested()) {
         const auto groups = pass.next(n - claimed.rows.size());
@@ -194,7 +196,7 @@ void FileLockClaims::claim_heads(std::size_t n, const std::stop_token& stop, Cla
 // Locks candidates from `page`, starting at `row`, until it has enough or has skipped `max_passed`
 // rows. Returns the position of the last row examined.
 Position FileLockClaims::lock_page(
-    db::Result& page, std::size_t& row, ScanLimits limits, Claimed& claimed,
+    db::Result& page, std::size_t& row, ScanLimits limits, ClaimResult& claimed,
     LockedCandidates& held) {
     const auto& statement = plan_.candidates.from_head;
     const std::size_t before = claimed.rows.size();
@@ -219,7 +221,7 @@ Position FileLockClaims::lock_page(
 }
 
 void FileLockClaims::collect_due(
-    LockedCandidates& held, SmallVector<std::unique_ptr<Held>, 1>& rows) const {
+    LockedCandidates& held, SmallVector<std::unique_ptr<ClaimedJob>, 1>& rows) const {
     for (auto& [row, lock, due, unclaimable] : held) {
         if (!due) continue;
         if (!queue_.name.empty()) row.content.queue = queue_.name;
@@ -281,7 +283,7 @@ void FileLockClaims::claim_locked(std::span<LockedCandidate> held) {
 void FileLockClaims::claim_together(std::span<LockedCandidate> held) {
     if (held.empty()) return;
     if (!plan_.count_attempts) return recheck(held, read_);
-    db::retrying(queue_.database, [&] {
+    db::retry_on_conflict(queue_.database, [&] {
         return queue_.database.transact([&](db::Transaction& transaction) {
             const auto run = query::run_in(transaction);
             recheck(held, run);
@@ -348,22 +350,22 @@ bool FileLockClaims::is_counted(const ClaimedRow& row, Inputs inputs, const RunC
 }
 
 // If the database is unavailable, the settlement is retried for the length of a lease.
-void FileLockClaims::settle(Finished finished, bool flush_now) {
-    if (settle_with_writes(queue_, reports_, finished, {}, [&](Held& held, bool unstarted) {
+void FileLockClaims::settle(FinishedJob finished, bool flush_now) {
+    if (settle_with_writes(queue_, callbacks_, finished, {}, [&](ClaimedJob& held, bool unstarted) {
             release(held, unstarted);
         }))
         return;
     outcomes_.add({std::move(finished), {queue_.clock.now() + queue_.lease}}, flush_now);
 }
 
-void FileLockClaims::settle_batch(std::vector<Finished> batch, bool flush_now) {
-    std::vector<Settler::SettleQueue::Arrival> outcomes;
+void FileLockClaims::settle_batch(std::vector<FinishedJob> batch, bool flush_now) {
+    std::vector<Settler::SettleQueue::Submission> outcomes;
     const auto until = queue_.clock.now() + queue_.lease;
     for (auto& finished : batch) outcomes.push_back({std::move(finished), {until}});
     outcomes_.add(std::move(outcomes), flush_now);
 }
 
-void FileLockClaims::release(Held& held, bool unstarted) {
+void FileLockClaims::release(ClaimedJob& held, bool unstarted) {
     static_cast<FileLockClaim&>(held).pooled_transaction.reset();
     const TrackedLock lock = std::move(static_cast<FileLockClaim&>(held).lock);
     if (!unstarted) return;
@@ -374,8 +376,9 @@ void FileLockClaims::release(Held& held, bool unstarted) {
 } // namespace
 
 std::unique_ptr<Claims> file_lock_claims(
-    const Queue& queue, const sql::FileLockPlan& plan, Settler& settler, const Reports& reports) {
-    return std::make_unique<FileLockClaims>(queue, plan, settler, reports);
+    const Queue& queue, const sql::FileLockPlan& plan, Settler& settler,
+    const ClaimCallbacks& callbacks) {
+    return std::make_unique<FileLockClaims>(queue, plan, settler, callbacks);
 }
 
 std::uint64_t lock_number(std::initializer_list<std::string_view> text) noexcept {

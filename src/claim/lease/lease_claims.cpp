@@ -10,7 +10,7 @@
 #include "claim/settle/settler.hpp"
 #include "claim/shared_claim_cursor.hpp"
 #include "claim/unclaimable_rows.hpp"
-#include "db/retrying.hpp"
+#include "db/conflict_retry.hpp"
 
 #include <fmt/format.h>
 
@@ -33,7 +33,7 @@ class LeaseClaim final : public DetachedClaim {
 public:
     LeaseClaim(Content&& c, const Queue& queue, LeaseRenewer::LeaseSet& l)
         : DetachedClaim(std::move(c), queue), leases(l) {}
-    ~LeaseClaim() override { leases.forget(number); }
+    ~LeaseClaim() override { leases.remove(number); }
     bool ended(Timestamp now) override { return first_expiry <= now && leases.ended(number, now); }
 
     LeaseRenewer::LeaseSet& leases;
@@ -50,7 +50,7 @@ private:
 void mark_spared(std::vector<ClaimedRow>& rows, int suspect_threshold) {
     if (suspect_threshold == 0) return;
     for (auto& row : rows)
-        row.content.attempt_spared =
+        row.content.attempt_uncounted =
             row.content.lease_expired && row.content.attempt >= suspect_threshold;
 }
 
@@ -66,23 +66,23 @@ class LeaseClaims final : public Claims {
 public:
     LeaseClaims(
         const Queue& queue, const sql::LeasePlan& plan, Settler& settler, LeaseRenewer& renewer,
-        Reports reports)
+        ClaimCallbacks callbacks)
         : queue_(queue),
           plan_(plan),
-          unclaimable_rows_(queue, plan, claim_limits, reports.error),
-          reports_(std::move(reports)),
-          leases_(renewer, queue, reports_),
-          outcomes_(settler, queue, reports_, &leases_) {
+          unclaimable_rows_(queue, plan, claim_limits, callbacks.error),
+          callbacks_(std::move(callbacks)),
+          leases_(renewer, queue, callbacks_),
+          outcomes_(settler, queue, callbacks_, &leases_) {
         if (!plan.groups) return;
         group_cursor_.emplace(queue, *plan.groups);
-        unclaimable_heads_.emplace(queue, claim_limits, reports_.error, *group_cursor_);
+        unclaimable_heads_.emplace(queue, claim_limits, callbacks_.error, *group_cursor_);
     }
 
-    Claimed claim(const ClaimRequest& request) override;
+    ClaimResult claim(const ClaimRequest& request) override;
     std::size_t max_prefetch() const noexcept override { return SIZE_MAX; }
-    void settle(Finished finished, bool flush_now) override;
-    void settle_batch(std::vector<Finished> batch, bool flush_now) override;
-    void release(Held& held, bool unstarted) override;
+    void settle(FinishedJob finished, bool flush_now) override;
+    void settle_batch(std::vector<FinishedJob> batch, bool flush_now) override;
+    void release(ClaimedJob& held, bool unstarted) override;
     void wake(std::string_view) override { cursor_.request_rescan(); }
     void abandon() noexcept override {
         leases_.abandon();
@@ -117,7 +117,7 @@ private:
     void load_contents(const Plan::SelectUpdateRead& method, Rows& rows);
     void release_unread(const Rows& rows) noexcept;
     [[nodiscard]] std::string id_list(const Rows& rows) const;
-    [[nodiscard]] Claimed to_jobs(std::vector<ClaimedRow> rows, bool full);
+    [[nodiscard]] ClaimResult to_jobs(std::vector<ClaimedRow> rows, bool full);
     void throw_if_expired(const std::vector<ClaimedRow>& rows);
     void release(const Content& job, Timestamp token, bool unstarted);
 
@@ -129,7 +129,7 @@ private:
         group_cursor_; // these two serve subscriptions to all FIFO groups
     std::optional<UnclaimableHeads> unclaimable_heads_;
     UnclaimableRows unclaimable_rows_; // guarded by claim_mutex_
-    const Reports reports_;
+    const ClaimCallbacks callbacks_;
     LeaseRenewer::LeaseSet leases_;
     Settler::SettleQueue outcomes_; // declared last: pending outcomes refer to leases_
 };
@@ -148,7 +148,7 @@ LeaseClaims::Rows LeaseClaims::lease(const Cursor& cursor, std::size_t n, int su
         // The clock is read only now, so that waiting for the connection does not shorten the
         // lease.
         ClaimTransaction tx{transaction, queue_.inputs(), rows};
-        tx.inputs.expiry = queue_.end_of_lease(tx.inputs.now);
+        tx.inputs.expiry = queue_.lease_expiry(tx.inputs.now);
         tx.inputs.suspect_threshold = suspect_threshold;
         unclaimable_rows_.skipped().exclude_from(tx.inputs);
         if (group_cursor_)
@@ -157,7 +157,8 @@ LeaseClaims::Rows LeaseClaims::lease(const Cursor& cursor, std::size_t n, int su
             std::visit([&](const auto& method) { lease_due(method, tx, cursor, n); }, plan_.method);
         return db::Results();
     };
-    db::retrying(queue_.database, [&] { return queue_.database.transact(work, claim_limits); });
+    db::retry_on_conflict(
+        queue_.database, [&] { return queue_.database.transact(work, claim_limits); });
     mark_spared(rows, suspect_threshold);
     const auto* method = std::get_if<Plan::SelectUpdateRead>(&plan_.method);
     if (method != nullptr && !rows.empty()) load_contents(*method, rows);
@@ -179,7 +180,7 @@ void LeaseClaims::lease_due(
     const Plan::SelectUpdate& method, ClaimTransaction& tx, const Cursor& cursor,
     std::size_t n) const {
     for (const auto& statement : method.setup) tx.run(query::bind(statement, tx.inputs));
-    if (!method.setup.empty()) tx.inputs.expiry = queue_.end_of_lease(queue_.clock.now());
+    if (!method.setup.empty()) tx.inputs.expiry = queue_.lease_expiry(queue_.clock.now());
     const auto& scan = plan_.candidates.value();
     Candidates due(queue_, scan, tx.run, cursor);
     due.exclude(unclaimable_rows_.skipped());
@@ -286,8 +287,8 @@ void LeaseClaims::load_contents(const Plan::SelectUpdateRead& method, Rows& rows
         if (found == contents.end()) return true;
         Content& content = found->second;
         content.lease_expired = row.content.lease_expired;
-        content.attempt_spared = row.content.attempt_spared;
-        if (content.attempt_spared) content.attempt = row.content.attempt;
+        content.attempt_uncounted = row.content.attempt_uncounted;
+        if (content.attempt_uncounted) content.attempt = row.content.attempt;
         row.content = std::move(content);
         return false;
     });
@@ -303,10 +304,10 @@ void LeaseClaims::release_unread(const std::vector<ClaimedRow>& rows) noexcept t
 
 // A short claim that started at the cursor may have missed rows at the head. It is therefore
 // reported as full, or repeated from the head if it found nothing, unless the cursor postpones that.
-Claimed LeaseClaims::claim(const ClaimRequest& request) {
+ClaimResult LeaseClaims::claim(const ClaimRequest& request) {
     std::size_t n = request.limit;
     if (unclaimable_heads_) {
-        auto rows = queue_.gate->pass([&] {
+        auto rows = queue_.gate->run([&] {
             return unclaimable_heads_->claim(
                 n, [&](std::size_t limit) { return lease({}, limit, 0); });
         });
@@ -317,7 +318,7 @@ Claimed LeaseClaims::claim(const ClaimRequest& request) {
         std::unique_lock lock(claim_mutex_);
         if (request.stop.stop_requested()) return {};
         auto scan = cursor_.begin();
-        auto rows = queue_.gate->pass([&] {
+        auto rows = queue_.gate->run([&] {
             return unclaimable_rows_.claim(
                 scan.after(), n, [&](const auto& cursor, std::size_t limit) {
                     return lease(cursor, limit, request.suspect_threshold);
@@ -339,15 +340,15 @@ Claimed LeaseClaims::claim(const ClaimRequest& request) {
     }
 }
 
-Claimed LeaseClaims::to_jobs(std::vector<ClaimedRow> rows, bool full) {
+ClaimResult LeaseClaims::to_jobs(std::vector<ClaimedRow> rows, bool full) {
     throw_if_expired(rows);
-    Claimed claimed;
+    ClaimResult claimed;
     claimed.full = full;
     for (auto& row : rows) {
         if (!queue_.name.empty()) row.content.queue = queue_.name;
         auto held = std::make_unique<LeaseClaim>(std::move(row.content), queue_, leases_);
         held->first_expiry = row.token.value();
-        held->number = leases_.keep(held->content.id, held->first_expiry, held->signal);
+        held->number = leases_.add(held->content.id, held->first_expiry, held->signal);
         claimed.rows.push_back(std::move(held));
     }
     return claimed;
@@ -368,20 +369,22 @@ void LeaseClaims::throw_if_expired(const std::vector<ClaimedRow>& rows) {
             queue_.lease.count(), rows.size()));
 }
 
-void LeaseClaims::settle(Finished finished, bool flush_now) {
+void LeaseClaims::settle(FinishedJob finished, bool flush_now) {
     const auto number = static_cast<LeaseClaim&>(*finished.held).number;
     if (finished.held->wrote()) {
-        const auto release_held = [&](Held& held, bool unstarted) { release(held, unstarted); };
+        const auto release_held = [&](ClaimedJob& held, bool unstarted) {
+            release(held, unstarted);
+        };
         if (settle_with_writes(
-                queue_, reports_, finished, leases_.begin_settling(number), release_held))
+                queue_, callbacks_, finished, leases_.begin_settling(number), release_held))
             return;
         leases_.resume(number);
     }
     outcomes_.add({std::move(finished), {}, number}, flush_now);
 }
 
-void LeaseClaims::settle_batch(std::vector<Finished> batch, bool flush_now) {
-    std::vector<Settler::SettleQueue::Arrival> outcomes;
+void LeaseClaims::settle_batch(std::vector<FinishedJob> batch, bool flush_now) {
+    std::vector<Settler::SettleQueue::Submission> outcomes;
     outcomes.reserve(batch.size());
     for (auto& finished : batch) {
         const auto number = static_cast<LeaseClaim&>(*finished.held).number;
@@ -390,7 +393,7 @@ void LeaseClaims::settle_batch(std::vector<Finished> batch, bool flush_now) {
     outcomes_.add(std::move(outcomes), flush_now);
 }
 
-void LeaseClaims::release(Held& held, bool unstarted) {
+void LeaseClaims::release(ClaimedJob& held, bool unstarted) {
     static_cast<LeaseClaim&>(held).pooled_transaction.reset();
     for (const auto token : leases_.begin_settling(static_cast<LeaseClaim&>(held).number))
         release(held.content, token, unstarted);
@@ -410,8 +413,8 @@ void LeaseClaims::release(const Content& job, Timestamp token, bool unstarted) {
 
 std::unique_ptr<Claims> lease_claims(
     const Queue& queue, const sql::LeasePlan& plan, Settler& settler, LeaseRenewer& renewer,
-    Reports reports) {
-    return std::make_unique<LeaseClaims>(queue, plan, settler, renewer, std::move(reports));
+    ClaimCallbacks callbacks) {
+    return std::make_unique<LeaseClaims>(queue, plan, settler, renewer, std::move(callbacks));
 }
 
 } // namespace rowq::detail::claim

@@ -8,6 +8,6 @@ namespace rowq::detail::claim {
 
 [[nodiscard]] std::unique_ptr<Claims> lease_claims(
     const Queue& queue, const sql::LeasePlan& plan, Settler& settler, LeaseRenewer& renewer,
-    Reports reports);
+    ClaimCallbacks callbacks);
 
 } // namespace rowq::detail::claim

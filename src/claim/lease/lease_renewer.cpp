@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 namespace {
 
 // Maximum number of threads per Task. Further due work waits for one of them to become free.
-constexpr std::size_t max_visitors = 8;
+constexpr std::size_t max_task_threads = 8;
 
 } // namespace
 
@@ -24,30 +24,30 @@ LeaseRenewer::~LeaseRenewer() {
     changed_.notify_all();
 }
 
-void LeaseRenewer::enter(const LeaseSet& line) {
+void LeaseRenewer::add_set(const LeaseSet& leases) {
     const std::lock_guard lock(mutex_);
-    max_sleep_ = std::min<std::chrono::microseconds>(max_sleep_, line.queue_.lease / 8);
+    max_sleep_ = std::min<std::chrono::microseconds>(max_sleep_, leases.queue_.lease / 8);
 }
 
-void LeaseRenewer::expect(LeaseSet& line, Task task, Timestamp at) {
+void LeaseRenewer::schedule(LeaseSet& leases, Task task, Timestamp at) {
     const std::lock_guard lock(mutex_);
-    auto& expected = line.expected_[static_cast<std::size_t>(task)];
-    auto& agenda = plan(task).agenda;
-    agenda.erase({expected, &line});
-    expected = at;
-    agenda.emplace(at, &line);
-    if (plan(task).next() == at) changed_.notify_all();
+    auto& scheduled_at = leases.scheduled_at_[static_cast<std::size_t>(task)];
+    auto& due_times = timers(task).due_times;
+    due_times.erase({scheduled_at, &leases});
+    scheduled_at = at;
+    due_times.emplace(at, &leases);
+    if (timers(task).next() == at) changed_.notify_all();
 }
 
-void LeaseRenewer::strike(LeaseSet& line) noexcept {
+void LeaseRenewer::unschedule(LeaseSet& leases) noexcept {
     const std::lock_guard lock(mutex_);
-    for (std::size_t i = 0; i < plans_.size(); ++i)
-        plans_[i].agenda.erase({line.expected_[i].exchange(Timestamp::max()), &line});
+    for (std::size_t i = 0; i < timers_.size(); ++i)
+        timers_[i].due_times.erase({leases.scheduled_at_[i].exchange(Timestamp::max()), &leases});
 }
 
-void LeaseRenewer::leave(LeaseSet& line) noexcept {
+void LeaseRenewer::wait_for_tasks(LeaseSet& leases) noexcept {
     Lock lock(mutex_);
-    left_.wait(lock, [&] { return line.visits_ == 0; });
+    task_finished_.wait(lock, [&] { return leases.running_tasks_ == 0; });
 }
 
 void LeaseRenewer::run() {
@@ -55,54 +55,55 @@ void LeaseRenewer::run() {
     while (!stopping_) {
         auto next = Timestamp::max();
         for (const auto task : {Task::renew, Task::report_expiries}) {
-            if (plan(task).visitors == max_visitors) continue; // running threads pick up the work
-            if (LeaseSet* line = take_due(task)) {
-                send_visitor(task, line, lock);
+            if (timers(task).threads == max_task_threads)
+                continue; // running threads pick up the work
+            if (LeaseSet* leases = take_due(task)) {
+                start_task_thread(task, leases, lock);
                 next = Timestamp::min();
             }
-            next = std::min(next, plan(task).next());
+            next = std::min(next, timers(task).next());
         }
         if (next != Timestamp::min()) sleep_until(lock, next);
     }
 }
 
-void LeaseRenewer::send_visitor(Task task, LeaseSet* line, Lock& lock) {
-    std::erase_if(visitors_, [](const auto& visitor) {
-        return visitor.wait_for(0s) == std::future_status::ready;
+void LeaseRenewer::start_task_thread(Task task, LeaseSet* leases, Lock& lock) {
+    std::erase_if(task_threads_, [](const auto& thread) {
+        return thread.wait_for(0s) == std::future_status::ready;
     });
-    ++plan(task).visitors;
+    ++timers(task).threads;
     try {
-        visitors_.push_back(
-            std::async(std::launch::async, [this, task, line] { visit(task, line); }));
+        task_threads_.push_back(
+            std::async(std::launch::async, [this, task, leases] { run_tasks(task, leases); }));
     } catch (const std::system_error&) { // cannot start a thread: run the task on this one
         lock.unlock();
-        visit(task, line);
+        run_tasks(task, leases);
         lock.lock();
     }
 }
 
-void LeaseRenewer::visit(Task task, LeaseSet* line) {
-    while (line != nullptr) {
+void LeaseRenewer::run_tasks(Task task, LeaseSet* leases) {
+    while (leases != nullptr) {
         if (task == Task::renew)
-            line->renew();
+            leases->renew();
         else
-            line->report_expiries();
+            leases->report_expiries();
         const std::lock_guard lock(mutex_);
-        if (--line->visits_ == 0) left_.notify_all();
-        line = take_due(task);
-        if (line == nullptr && plan(task).visitors-- == max_visitors) changed_.notify_all();
+        if (--leases->running_tasks_ == 0) task_finished_.notify_all();
+        leases = take_due(task);
+        if (leases == nullptr && timers(task).threads-- == max_task_threads) changed_.notify_all();
     }
 }
 
 // Removes and returns the next due LeaseSet, or null if none is due. The set reschedules itself.
 LeaseRenewer::LeaseSet* LeaseRenewer::take_due(Task task) {
-    auto& agenda = plan(task).agenda;
-    if (agenda.empty() || plan(task).next() > clock_.now()) return nullptr;
-    LeaseSet* line = agenda.begin()->second;
-    agenda.erase(agenda.begin());
-    line->expected_[static_cast<std::size_t>(task)] = Timestamp::max();
-    ++line->visits_;
-    return line;
+    auto& due_times = timers(task).due_times;
+    if (due_times.empty() || timers(task).next() > clock_.now()) return nullptr;
+    LeaseSet* leases = due_times.begin()->second;
+    due_times.erase(due_times.begin());
+    leases->scheduled_at_[static_cast<std::size_t>(task)] = Timestamp::max();
+    ++leases->running_tasks_;
+    return leases;
 }
 
 // Waits for a wall-clock time using the steady clock. Returns after `max_sleep_` at the latest, so

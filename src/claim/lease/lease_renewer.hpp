@@ -23,8 +23,8 @@
 
 namespace rowq::detail::claim {
 
-// A timer thread sleeps until a LeaseSet has a task due, then runs the task (a "visit") on a
-// separate visitor thread. Tasks can block on a locked table or in a lease-loss callback, and must
+// A timer thread sleeps until a LeaseSet has a task due, then runs the task on a
+// separate thread. Tasks can block on a locked table or in a lease-loss callback, and must
 // not delay other subscriptions. Thread safe.
 class LeaseRenewer {
     // The work to do on a LeaseSet: renew its leases, or report those that have expired.
@@ -36,14 +36,13 @@ public:
     // mutex first, then the renewer's.
     class LeaseSet {
     public:
-        LeaseSet(LeaseRenewer& renewer, const Queue& queue, Reports reports);
+        LeaseSet(LeaseRenewer& renewer, const Queue& queue, ClaimCallbacks callbacks);
         ~LeaseSet();
         LeaseSet(const LeaseSet&) = delete;
         LeaseSet& operator=(const LeaseSet&) = delete;
 
-        LeaseTable::Number keep(
-            const Id& id, Timestamp token, std::shared_ptr<Cancellation> signal);
-        void forget(LeaseTable::Number number) noexcept;
+        LeaseTable::Number add(const Id& id, Timestamp token, std::shared_ptr<Cancellation> signal);
+        void remove(LeaseTable::Number number) noexcept;
         [[nodiscard]] bool ended(LeaseTable::Number number, Timestamp now);
 
         // Waits for any running renewal, suspends renewal of the lease and returns its tokens.
@@ -64,40 +63,41 @@ public:
         using Lock = std::unique_lock<std::mutex>;
         using Round = std::vector<LeaseTable::Renewal>;
 
-        void expect_visits();
+        void schedule_tasks();
         void report_expiries();
         void renew();
         [[nodiscard]] std::map<Id, Timestamp> send(
             const Round& round, Timestamp& expiry, std::chrono::milliseconds extra = {}) const;
-        [[nodiscard]] db::Results renew_free(
+        [[nodiscard]] db::Results lock_and_renew(
             const Round& round, db::Transaction& transaction, Inputs inputs,
             std::map<Id, Timestamp>& tokens) const;
-        [[nodiscard]] std::map<Id, Timestamp> send_own(const Round& round, Timestamp expiry) const;
+        [[nodiscard]] std::map<Id, Timestamp> send_custom(
+            const Round& round, Timestamp expiry) const;
         [[nodiscard]] std::map<Id, Timestamp> renew_with_custom_sql(
             const Round& round, Timestamp expiry) const;
         [[nodiscard]] Inputs inputs_of(const Round& round) const;
         [[nodiscard]] db::Limits limits() const;
-        [[nodiscard]] std::vector<Id> free_of(
+        [[nodiscard]] std::vector<Id> lock_renewable(
             const Round& round, db::Transaction& transaction, const Inputs& inputs) const;
         [[nodiscard]] static std::map<Id, Timestamp> read_tokens(
             const sql::Statement& statement, db::Result& result);
-        void answered(Lock& lock, const Round& round, const std::map<Id, Timestamp>& tokens);
+        void apply_results(Lock& lock, const Round& round, const std::map<Id, Timestamp>& tokens);
         void failed(Lock& lock, const Round& round, const Error& error, Timestamp expiry);
         void end_round();
 
         LeaseRenewer& renewer_;
         const Queue& queue_;
-        const Reports reports_;
+        const ClaimCallbacks callbacks_;
         std::mutex mutex_;
         std::condition_variable round_ended_;
         std::pmr::unsynchronized_pool_resource entries_;
         LeaseTable lease_table_;
         bool abandoned_ = false;
 
-        // When each Task is scheduled in the renewer's agenda; max() if it is not. Written under
+        // When each Task is scheduled in the renewer; max() if it is not. Written under
         // the renewer's mutex.
-        std::array<std::atomic<Timestamp>, 2> expected_{Timestamp::max(), Timestamp::max()};
-        int visits_ = 0; // number of tasks running on this set
+        std::array<std::atomic<Timestamp>, 2> scheduled_at_{Timestamp::max(), Timestamp::max()};
+        int running_tasks_ = 0; // number of tasks running on this set
     };
 
     explicit LeaseRenewer(const Clock& clock);
@@ -108,37 +108,37 @@ public:
 private:
     using Lock = std::unique_lock<std::mutex>;
 
-    void enter(const LeaseSet& line);
-    void expect(LeaseSet& line, Task task, Timestamp at);
-    void strike(LeaseSet& line) noexcept;
-    void leave(LeaseSet& line) noexcept;
+    void add_set(const LeaseSet& leases);
+    void schedule(LeaseSet& leases, Task task, Timestamp at);
+    void unschedule(LeaseSet& leases) noexcept;
+    void wait_for_tasks(LeaseSet& leases) noexcept;
 
     void run();
-    void send_visitor(Task task, LeaseSet* line, Lock& lock);
-    void visit(Task task, LeaseSet* line);
+    void start_task_thread(Task task, LeaseSet* leases, Lock& lock);
+    void run_tasks(Task task, LeaseSet* leases);
     [[nodiscard]] LeaseSet* take_due(Task task);
     void sleep_until(Lock& lock, Timestamp instant);
 
     // The schedule for one Task. An entry may be earlier than its LeaseTable requires, never later.
-    struct Plan {
-        std::set<std::pair<Timestamp, LeaseSet*>> agenda;
-        std::size_t visitors = 0; // number of threads running this task
+    struct Timers {
+        std::set<std::pair<Timestamp, LeaseSet*>> due_times;
+        std::size_t threads = 0; // number of threads running this task
 
         [[nodiscard]] Timestamp next() const {
-            return agenda.empty() ? Timestamp::max() : agenda.begin()->first;
+            return due_times.empty() ? Timestamp::max() : due_times.begin()->first;
         }
     };
-    [[nodiscard]] Plan& plan(Task task) { return plans_[static_cast<std::size_t>(task)]; }
+    [[nodiscard]] Timers& timers(Task task) { return timers_[static_cast<std::size_t>(task)]; }
 
     const Clock& clock_;
     std::mutex mutex_;
     std::condition_variable changed_;
-    std::condition_variable left_;
-    std::array<Plan, 2> plans_; // indexed by Task
+    std::condition_variable task_finished_;
+    std::array<Timers, 2> timers_; // indexed by Task
     std::chrono::microseconds max_sleep_ = std::chrono::hours(1);
     bool stopping_ = false;
-    std::vector<std::future<void>> visitors_; // task threads, including finished ones
-    std::jthread thread_;                     // declared last: it uses the other members
+    std::vector<std::future<void>> task_threads_; // task threads, including finished ones
+    std::jthread thread_;                         // declared last: it uses the other members
 };
 
 } // namespace rowq::detail::claim

@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 namespace {
 
 // Lock timeout for renewals. They skip locked rows, so it applies mainly to table locks.
-constexpr auto wait_for_table = 100ms;
+constexpr auto renewal_lock_timeout = 100ms;
 
 using LockThenRenew = sql::LeasePlan::LockThenRenew;
 
@@ -25,44 +25,45 @@ const auto& renewal_plan(const Queue& queue) {
 
 } // namespace
 
-LeaseRenewer::LeaseSet::LeaseSet(LeaseRenewer& renewer, const Queue& queue, Reports reports)
+LeaseRenewer::LeaseSet::LeaseSet(
+    LeaseRenewer& renewer, const Queue& queue, ClaimCallbacks callbacks)
     : renewer_(renewer),
       queue_(queue),
-      reports_(std::move(reports)),
+      callbacks_(std::move(callbacks)),
       lease_table_(queue.lease, &entries_) {
-    renewer_.enter(*this);
+    renewer_.add_set(*this);
 }
 
 LeaseRenewer::LeaseSet::~LeaseSet() {
     abandon();
-    renewer_.leave(*this);
+    renewer_.wait_for_tasks(*this);
 }
 
 void LeaseRenewer::LeaseSet::abandon() noexcept {
     const std::lock_guard lock(mutex_);
     abandoned_ = true;
-    renewer_.strike(*this);
+    renewer_.unschedule(*this);
 }
 
-LeaseTable::Number LeaseRenewer::LeaseSet::keep(
+LeaseTable::Number LeaseRenewer::LeaseSet::add(
     const Id& id, Timestamp token, std::shared_ptr<Cancellation> signal) {
     Lock lock(mutex_);
     const auto older = lease_table_.supersede(id);
     const auto number = lease_table_.add(id, token, std::move(signal));
-    *queue_.oldest_lease = lease_table_.oldest_end();
-    expect_visits();
+    *queue_.oldest_lease = lease_table_.oldest_expiry();
+    schedule_tasks();
     lock.unlock();
     if (older) {
         older->signal->raise_lost();
-        reports_.lost(id);
+        callbacks_.lost(id);
     }
     return number;
 }
 
-void LeaseRenewer::LeaseSet::forget(LeaseTable::Number number) noexcept {
+void LeaseRenewer::LeaseSet::remove(LeaseTable::Number number) noexcept {
     const std::lock_guard lock(mutex_);
     lease_table_.remove(number);
-    *queue_.oldest_lease = lease_table_.oldest_end();
+    *queue_.oldest_lease = lease_table_.oldest_expiry();
 }
 
 bool LeaseRenewer::LeaseSet::ended(LeaseTable::Number number, Timestamp now) {
@@ -80,7 +81,7 @@ LeaseTable::Tokens LeaseRenewer::LeaseSet::begin_settling(LeaseTable::Number num
 void LeaseRenewer::LeaseSet::resume(LeaseTable::Number number) {
     const std::lock_guard lock(mutex_);
     lease_table_.resume(number);
-    expect_visits();
+    schedule_tasks();
 }
 
 void LeaseRenewer::LeaseSet::extend(
@@ -105,20 +106,20 @@ void LeaseRenewer::LeaseSet::extend(
         if (const auto found = tokens.find(renewal.id); found != tokens.end())
             lease_table_.extended(renewal.number, found->second, true);
     }
-    *queue_.oldest_lease = lease_table_.oldest_end();
+    *queue_.oldest_lease = lease_table_.oldest_expiry();
 }
 
 // Schedules the next renewal and expiry check. Call with the mutex held after any change that may
 // make them due sooner. They are never moved later: an early wake-up is cheaper than updating the
 // renewer for every job.
-void LeaseRenewer::LeaseSet::expect_visits() {
+void LeaseRenewer::LeaseSet::schedule_tasks() {
     if (abandoned_) return;
-    const auto expect = [this](Task task, std::optional<Timestamp> at) {
-        if (at && *at < expected_[static_cast<std::size_t>(task)].load())
-            renewer_.expect(*this, task, *at);
+    const auto schedule = [this](Task task, std::optional<Timestamp> at) {
+        if (at && *at < scheduled_at_[static_cast<std::size_t>(task)].load())
+            renewer_.schedule(*this, task, *at);
     };
-    expect(Task::renew, lease_table_.next_round());
-    expect(Task::report_expiries, lease_table_.next_end());
+    schedule(Task::renew, lease_table_.next_round());
+    schedule(Task::report_expiries, lease_table_.next_expiry());
 }
 
 void LeaseRenewer::LeaseSet::report_expiries() {
@@ -126,14 +127,15 @@ void LeaseRenewer::LeaseSet::report_expiries() {
     if (abandoned_) return;
     // While a handler holds the database's only write lock, leases can be neither renewed nor taken
     // over. The renewal that follows finds out whether they are intact.
-    if (lease_table_.next_end() && queue_.database.held_write_lock_within(queue_.lease / 2))
-        return renewer_.expect(*this, Task::report_expiries, queue_.clock.now() + queue_.lease / 8);
+    if (lease_table_.next_expiry() && queue_.database.held_write_lock_within(queue_.lease / 2))
+        return renewer_.schedule(
+            *this, Task::report_expiries, queue_.clock.now() + queue_.lease / 8);
     const auto ended = lease_table_.ended(queue_.clock.now());
-    expect_visits();
+    schedule_tasks();
     lock.unlock();
     for (const auto& [id, signal] : ended) {
         signal->request_stop();
-        reports_.ended(id);
+        callbacks_.ended(id);
     }
 }
 
@@ -141,14 +143,14 @@ void LeaseRenewer::LeaseSet::renew() {
     Lock lock(mutex_);
     const auto now = queue_.clock.now();
     const auto due = lease_table_.next_round();
-    if (abandoned_ || !due || *due > now) return expect_visits();
+    if (abandoned_ || !due || *due > now) return schedule_tasks();
     const auto round = lease_table_.begin_round(now);
     Timestamp expiry;
     std::map<Id, Timestamp> tokens;
     std::optional<Error> error;
     lock.unlock();
     try {
-        tokens = queue_.gate->pass(
+        tokens = queue_.gate->run(
             [&] { return retry_on_schema_change(queue_, [&] { return send(round, expiry); }); });
     } catch (const Error& e) {
         error = e;
@@ -159,7 +161,7 @@ void LeaseRenewer::LeaseSet::renew() {
     if (error)
         failed(lock, round, *error, expiry);
     else
-        answered(lock, round, tokens);
+        apply_results(lock, round, tokens);
 }
 
 Inputs LeaseRenewer::LeaseSet::inputs_of(const Round& round) const {
@@ -180,58 +182,58 @@ Inputs LeaseRenewer::LeaseSet::inputs_of(const Round& round) const {
 std::map<Id, Timestamp> LeaseRenewer::LeaseSet::send(
     const Round& round, Timestamp& expiry, std::chrono::milliseconds extra) const {
     if (queue_.plan.custom.renew) {
-        expiry = queue_.end_of_lease(queue_.clock.now() + extra);
-        return send_own(round, expiry);
+        expiry = queue_.lease_expiry(queue_.clock.now() + extra);
+        return send_custom(round, expiry);
     }
     auto inputs = inputs_of(round);
     const auto* returning = std::get_if<sql::LeasePlan::RenewReturning>(&renewal_plan(queue_));
     std::map<Id, Timestamp> tokens;
     queue_.database.transact(
         [&](db::Transaction& transaction) {
-            inputs.expiry = expiry = queue_.end_of_lease(queue_.clock.now() + extra);
-            if (returning == nullptr) return renew_free(round, transaction, inputs, tokens);
+            inputs.expiry = expiry = queue_.lease_expiry(queue_.clock.now() + extra);
+            if (returning == nullptr) return lock_and_renew(round, transaction, inputs, tokens);
             auto results = transaction.finish(std::array{query::bind(returning->update, inputs)});
             tokens = read_tokens(returning->update, results.back());
             return results;
         },
         // An extension is part of a settlement and has its timeout.
-        extra.count() > 0 ? db::Limits{.lock = wait_for_table} : limits());
+        extra.count() > 0 ? db::Limits{.lock = renewal_lock_timeout} : limits());
     return tokens;
 }
 
 db::Limits LeaseRenewer::LeaseSet::limits() const {
     return {
-        .answer = std::max<std::chrono::milliseconds>(1s, queue_.lease / 4),
-        .lock = wait_for_table};
+        .response = std::max<std::chrono::milliseconds>(1s, queue_.lease / 4),
+        .lock = renewal_lock_timeout};
 }
 
 // Renewal for databases whose UPDATE cannot return rows: locks the available rows, then updates
 // them. A row locked by another session keeps its lease if it still has the old token.
-db::Results LeaseRenewer::LeaseSet::renew_free(
+db::Results LeaseRenewer::LeaseSet::lock_and_renew(
     const Round& round, db::Transaction& transaction, Inputs inputs,
     std::map<Id, Timestamp>& tokens) const {
     const auto& plan = std::get<LockThenRenew>(renewal_plan(queue_));
     tokens.clear(); // discard the results of a rolled-back try
-    const auto free = free_of(round, transaction, inputs);
+    const auto free = lock_renewable(round, transaction, inputs);
     for (const auto& id : free) tokens.emplace(id, inputs.expiry);
-    const bool look = free.size() < round.size();
+    const bool some_skipped = free.size() < round.size();
     std::vector<db::Call> calls;
-    if (look) calls.push_back(query::bind(plan.read_tokens, inputs));
+    if (some_skipped) calls.push_back(query::bind(plan.read_tokens, inputs));
     inputs.ids = queue_.dialect.list_of(free);
     if (!free.empty()) calls.push_back(query::bind(plan.update, inputs));
     auto results = transaction.finish(calls);
-    if (!look) return results;
+    if (!some_skipped) return results;
     const auto found = read_tokens(plan.read_tokens, results.front());
     for (const auto& renewal : round) {
-        const auto place = found.find(renewal.id);
-        if (place != found.end() && place->second == renewal.token) tokens.insert(*place);
+        const auto entry = found.find(renewal.id);
+        if (entry != found.end() && entry->second == renewal.token) tokens.insert(*entry);
     }
     return results;
 }
 
 // Runs the custom renewal for all leases in one transaction. If a row is locked, renews each lease
 // separately so that the others succeed.
-std::map<Id, Timestamp> LeaseRenewer::LeaseSet::send_own(
+std::map<Id, Timestamp> LeaseRenewer::LeaseSet::send_custom(
     const Round& round, Timestamp expiry) const {
     try {
         return renew_with_custom_sql(round, expiry);
@@ -259,8 +261,8 @@ std::map<Id, Timestamp> LeaseRenewer::LeaseSet::send_own(
 // only if the statement changed a row; otherwise another worker has claimed the job.
 std::map<Id, Timestamp> LeaseRenewer::LeaseSet::renew_with_custom_sql(
     const Round& round, Timestamp expiry) const {
-    const auto& own = queue_.plan.custom.renew.value();
-    const auto& look = queue_.plan.inspection.find_row;
+    const auto& custom = queue_.plan.custom.renew.value();
+    const auto& find_row = queue_.plan.inspection.find_row;
     std::map<Id, Timestamp> tokens;
     const auto work = [&](db::Transaction& transaction) {
         tokens.clear(); // discard the results of a rolled-back try
@@ -268,24 +270,24 @@ std::map<Id, Timestamp> LeaseRenewer::LeaseSet::renew_with_custom_sql(
         inputs.expiry = expiry;
         // Whether the renewal waits for locked rows instead of skipping them.
         const bool waits = !std::holds_alternative<LockThenRenew>(renewal_plan(queue_));
-        const auto free = waits ? std::vector<Id>() : free_of(round, transaction, inputs);
+        const auto free = waits ? std::vector<Id>() : lock_renewable(round, transaction, inputs);
         std::vector<db::Call> calls;
         for (const auto& renewal : round) {
             inputs.id = renewal.id;
             inputs.token = renewal.token;
             if (waits || std::ranges::find(free, renewal.id) != free.end())
-                calls.push_back(query::bind(own, inputs));
-            calls.push_back(query::bind(look, inputs));
+                calls.push_back(query::bind(custom, inputs));
+            calls.push_back(query::bind(find_row, inputs));
         }
         auto results = transaction.finish(calls);
         auto renewal = round.begin();
         bool changed = false;
         for (std::size_t i = 0; i < calls.size(); ++i) {
-            if (calls[i].query == &own.query()) {
+            if (calls[i].query == &custom.query()) {
                 changed = results[i].affected > 0;
                 continue;
             }
-            for (const auto& [id, token] : read_tokens(look, results[i])) {
+            for (const auto& [id, token] : read_tokens(find_row, results[i])) {
                 if (changed || token == renewal->token) tokens.emplace(id, token);
             }
             changed = false;
@@ -298,15 +300,15 @@ std::map<Id, Timestamp> LeaseRenewer::LeaseSet::renew_with_custom_sql(
 }
 
 // Locks and returns the rows that still have our token and are not locked by another session.
-std::vector<Id> LeaseRenewer::LeaseSet::free_of(
+std::vector<Id> LeaseRenewer::LeaseSet::lock_renewable(
     const Round& round, db::Transaction& transaction, const Inputs& inputs) const {
     const auto& renewable = std::get<LockThenRenew>(renewal_plan(queue_)).lock_rows;
     auto found = transaction.run(std::array{query::bind(renewable, inputs)});
     const auto tokens = read_tokens(renewable, found.front());
     std::vector<Id> free;
     for (const auto& renewal : round) {
-        const auto place = tokens.find(renewal.id);
-        if (place != tokens.end() && place->second == renewal.token) free.push_back(renewal.id);
+        const auto entry = tokens.find(renewal.id);
+        if (entry != tokens.end() && entry->second == renewal.token) free.push_back(renewal.id);
     }
     return free;
 }
@@ -323,14 +325,14 @@ std::map<Id, Timestamp> LeaseRenewer::LeaseSet::read_tokens(
 
 // Applies the results of a round. A row that still has its old token was skipped because another
 // session had locked it.
-void LeaseRenewer::LeaseSet::answered(
+void LeaseRenewer::LeaseSet::apply_results(
     Lock& lock, const Round& round, const std::map<Id, Timestamp>& tokens) {
-    std::vector<LeaseTable::Concerned> lost;
+    std::vector<LeaseTable::Holder> lost;
     std::size_t renewed = 0;
     for (const auto& [number, id, token] : round) {
         const auto found = tokens.find(id);
         if (found == tokens.end()) {
-            if (auto concerned = lease_table_.lost(number)) lost.push_back(std::move(*concerned));
+            if (auto holder = lease_table_.lost(number)) lost.push_back(std::move(*holder));
         } else if (found->second == token) {
             lease_table_.failed(number);
         } else {
@@ -340,22 +342,22 @@ void LeaseRenewer::LeaseSet::answered(
     }
     end_round();
     lock.unlock();
-    if (renewed > 0) reports_.renewed(renewed);
+    if (renewed > 0) callbacks_.renewed(renewed);
     for (const auto& [id, signal] : lost) {
         signal->raise_lost();
-        reports_.lost(id);
+        callbacks_.lost(id);
     }
 }
 
 void LeaseRenewer::LeaseSet::failed(
     Lock& lock, const Round& round, const Error& error, Timestamp expiry) {
-    const auto maybe = error.outcome_unknown() ? std::optional(expiry) : std::nullopt;
-    for (const auto& renewal : round) lease_table_.failed(renewal.number, maybe);
+    const auto unconfirmed = error.outcome_unknown() ? std::optional(expiry) : std::nullopt;
+    for (const auto& renewal : round) lease_table_.failed(renewal.number, unconfirmed);
     end_round();
     lock.unlock();
     if (error.cause() == ErrorCause::lock_not_available)
         return; // not reported unless a lease expires as a result
-    reports_.error(queue_.located(
+    callbacks_.error(queue_.located(
         Error(error.code(), "renewing leases failed: " + error.text(), error.details())));
 }
 
@@ -363,8 +365,8 @@ void LeaseRenewer::LeaseSet::failed(
 void LeaseRenewer::LeaseSet::end_round() {
     const auto pause = std::min<std::chrono::microseconds>(1s, queue_.lease / 8);
     lease_table_.end_round(queue_.clock.now() + pause);
-    *queue_.oldest_lease = lease_table_.oldest_end();
-    expect_visits();
+    *queue_.oldest_lease = lease_table_.oldest_expiry();
+    schedule_tasks();
     round_ended_.notify_all();
 }
 

@@ -21,7 +21,7 @@ namespace rowq::detail::claim {
 // outcome is being committed) or lost. It is never renewing and settling at once. Its token is the
 // expiry time stored in the row. Leases are renewed in batches, called rounds.
 //
-// Any change can move next_round() and next_end(); the owner must then wake the thread that sleeps
+// Any change can move next_round() and next_expiry(); the owner must then wake the thread that sleeps
 // until those times. Not thread safe.
 class LeaseTable {
 public:
@@ -36,7 +36,7 @@ public:
     };
 
     // A job that must be notified that its lease has expired or is lost.
-    struct Concerned {
+    struct Holder {
         Id id;
         std::shared_ptr<Cancellation> signal;
     };
@@ -47,13 +47,13 @@ public:
     explicit LeaseTable(
         std::chrono::microseconds length,
         std::pmr::memory_resource* entries = std::pmr::get_default_resource())
-        : length_(length), leases_(entries), newest_(entries), settling_ends_(entries) {}
+        : length_(length), leases_(entries), newest_(entries), settling_expiries_(entries) {}
 
     Number add(Id id, Timestamp token, std::shared_ptr<Cancellation> signal);
 
     // Call when a row is claimed again. Marks its previous lease as lost and returns the job to
     // notify. Empty if there is no such lease, or if its running settlement will detect the loss.
-    [[nodiscard]] std::optional<Concerned> supersede(const Id& id);
+    [[nodiscard]] std::optional<Holder> supersede(const Id& id);
 
     void remove(Number number);
 
@@ -68,17 +68,17 @@ public:
     // To finish a round, call renewed(), lost() or failed() for each lease, then end_round().
     void renewed(Number number, Timestamp token); // renewing -> held with its new token
     // renewing -> lost: the row is gone or has another token. Empty if the lease was already lost.
-    [[nodiscard]] std::optional<Concerned> lost(Number number);
-    // renewing -> held with the old token. If the renewal's outcome is unknown, `maybe` is the
+    [[nodiscard]] std::optional<Holder> lost(Number number);
+    // renewing -> held with the old token. If the renewal's outcome is unknown, `unconfirmed` is the
     // token that it may have written.
-    void failed(Number number, std::optional<Timestamp> maybe = std::nullopt);
+    void failed(Number number, std::optional<Timestamp> unconfirmed = std::nullopt);
     void end_round(Timestamp next_not_before);
 
     // The earliest expiry of a held or renewing lease that ended() has not reported yet.
-    [[nodiscard]] std::optional<Timestamp> next_end() const;
+    [[nodiscard]] std::optional<Timestamp> next_expiry() const;
     // Returns the leases that have expired since the last call. They are still renewed, because
     // their rows may not have been claimed by another worker yet.
-    [[nodiscard]] std::vector<Concerned> ended(Timestamp now);
+    [[nodiscard]] std::vector<Holder> ended(Timestamp now);
 
     // held -> settling. Returns false while the lease is renewing; call again after the round.
     // Returns true for a lost lease, whose settlement then detects the loss.
@@ -98,7 +98,7 @@ public:
     [[nodiscard]] Tokens tokens(Number number) const;
 
     // The earliest expiry of any held, renewing or settling lease; max() if there is none.
-    [[nodiscard]] Timestamp oldest_end() const noexcept;
+    [[nodiscard]] Timestamp oldest_expiry() const noexcept;
 
     [[nodiscard]] std::size_t size() const noexcept { return leases_.size(); }
 
@@ -107,24 +107,24 @@ private:
     struct Lease {
         Id id;
         Timestamp token;
-        std::vector<Timestamp> maybe; // tokens of later renewals with an unknown outcome
+        std::vector<Timestamp> unconfirmed; // tokens of later renewals with an unknown outcome
         std::shared_ptr<Cancellation> signal;
-        std::size_t place = 0; // index in by_end_[token]
+        std::size_t bucket_index = 0; // index in by_expiry_[token]
         State state = State::held;
     };
 
-    void enter(Number number, Lease& lease);
-    void leave(const Lease& lease);
-    void leave_settling(const Lease& lease);
+    void index_by_expiry(Number number, Lease& lease);
+    void unindex(const Lease& lease);
+    void unindex_settling(const Lease& lease);
     [[nodiscard]] Lease* renewing(Number number);
 
     std::chrono::microseconds length_;
     Number last_ = 0;
     std::pmr::unordered_map<Number, Lease> leases_;
-    std::pmr::unordered_map<Id, Number> newest_;          // the latest lease of each row
-    std::map<Timestamp, std::vector<Number>> by_end_;     // held and renewing leases by expiry
-    std::pmr::map<Timestamp, std::size_t> settling_ends_; // number of settling leases per token
-    Timestamp told_until_ = Timestamp::min();
+    std::pmr::unordered_map<Id, Number> newest_;              // the latest lease of each row
+    std::map<Timestamp, std::vector<Number>> by_expiry_;      // held and renewing leases by expiry
+    std::pmr::map<Timestamp, std::size_t> settling_expiries_; // number of settling leases per token
+    Timestamp reported_until_ = Timestamp::min();
     Timestamp not_before_ = Timestamp::min(); // earliest start of the next round
     bool round_under_way_ = false;
 };

@@ -18,17 +18,17 @@ namespace {
 // Shared by the jobs of a batch. The transaction ends when the last reference is dropped.
 using SharedSession = std::shared_ptr<WatchedSession>;
 
-class BatchClaim final : public Held {
+class BatchClaim final : public ClaimedJob {
 public:
-    BatchClaim(Content&& c, SharedSession s) : Held(std::move(c)), session(std::move(s)) {}
+    BatchClaim(Content&& c, SharedSession s) : ClaimedJob(std::move(c)), session(std::move(s)) {}
     void open_transaction() override {
         throw Error(ErrorCode::invalid_config, "batch handlers cannot use a transaction");
     }
-    void let_go() noexcept override { session->discard(); }
+    void free_resources() noexcept override { session->discard(); }
     SharedSession session;
 };
 
-SharedSession& session_of(const Finished& finished) {
+SharedSession& session_of(const FinishedJob& finished) {
     return static_cast<BatchClaim&>(*finished.held).session;
 }
 
@@ -36,39 +36,41 @@ class RowLockBatches final : public Claims {
 public:
     RowLockBatches(
         const Queue& queue, const sql::RowLockPlan& plan, DisconnectMonitor& monitor,
-        Reports reports)
-        : queue_(queue), monitor_(monitor), reports_(std::move(reports)), locks_(queue, plan) {}
+        ClaimCallbacks callbacks)
+        : queue_(queue), monitor_(monitor), callbacks_(std::move(callbacks)), locks_(queue, plan) {}
 
-    Claimed claim(const ClaimRequest& request) override;
-    void settle(Finished finished, bool flush_now) override;
-    void settle_batch(std::vector<Finished> batch, bool flush_now) override;
-    void release(Held& held, bool) override { static_cast<BatchClaim&>(held).session.reset(); }
+    ClaimResult claim(const ClaimRequest& request) override;
+    void settle(FinishedJob finished, bool flush_now) override;
+    void settle_batch(std::vector<FinishedJob> batch, bool flush_now) override;
+    void release(ClaimedJob& held, bool) override {
+        static_cast<BatchClaim&>(held).session.reset();
+    }
     void wake(std::string_view) override { locks_.wake(""); }
 
 private:
     // One error per job; empty if the job was settled.
     using Errors = std::span<std::optional<Error>>;
 
-    [[nodiscard]] std::optional<Error> commit(std::span<const Finished> batch, Errors errors);
+    [[nodiscard]] std::optional<Error> commit(std::span<const FinishedJob> batch, Errors errors);
     void settle(
-        db::Connection& session, std::span<const Finished> rows, Errors errors,
+        db::Connection& session, std::span<const FinishedJob> rows, Errors errors,
         LockWaitWarning& warning);
     [[nodiscard]] std::optional<Error> check(
-        db::Connection& session, const Finished& row, const db::Result& changed) const;
+        db::Connection& session, const FinishedJob& row, const db::Result& changed) const;
 
     const Queue& queue_;
     DisconnectMonitor& monitor_;
-    Reports reports_;
+    ClaimCallbacks callbacks_;
     std::mutex acquire_mutex_; // serializes waiting for a pooled connection
     RowLocks locks_;
     const std::optional<sql::Statement> check_constraints_{queue_.dialect.check_constraints()};
 };
 
-Claimed RowLockBatches::claim(const ClaimRequest& request) {
+ClaimResult RowLockBatches::claim(const ClaimRequest& request) {
     const auto session = std::make_shared<WatchedSession>(
         queue_.database.pool()->acquire_spare(acquire_mutex_, request.stop), monitor_);
     auto rows = locks_.lock(**session, request.limit).rows;
-    Claimed claimed;
+    ClaimResult claimed;
     claimed.full = rows.size() >= request.limit;
     std::vector<std::pair<Id, std::shared_ptr<Cancellation>>> signals;
     for (auto& row : rows) {
@@ -77,7 +79,7 @@ Claimed RowLockBatches::claim(const ClaimRequest& request) {
         signals.emplace_back(held.content.id, held.signal);
     }
     if (!rows.empty())
-        session->watch([signals = std::move(signals), report = reports_.lost] {
+        session->watch([signals = std::move(signals), report = callbacks_.lost] {
             for (const auto& [id, signal] : signals) signal->raise_lost();
             for (const auto& [id, signal] : signals) report(id);
         });
@@ -85,9 +87,9 @@ Claimed RowLockBatches::claim(const ClaimRequest& request) {
 }
 
 // Releasing an unstarted job leaves the transaction open for the rest of its batch.
-void RowLockBatches::settle(Finished finished, bool flush_now) {
+void RowLockBatches::settle(FinishedJob finished, bool flush_now) {
     if (!finished.settlement.unstarted) {
-        std::vector<Finished> batch;
+        std::vector<FinishedJob> batch;
         batch.push_back(std::move(finished));
         return settle_batch(std::move(batch), flush_now);
     }
@@ -95,7 +97,7 @@ void RowLockBatches::settle(Finished finished, bool flush_now) {
     finished.owner->settled(nullptr);
 }
 
-void RowLockBatches::settle_batch(std::vector<Finished> batch, bool) {
+void RowLockBatches::settle_batch(std::vector<FinishedJob> batch, bool) {
     std::vector<std::optional<Error>> errors(batch.size());
     const auto lost = commit(batch, errors);
     for (std::size_t i = 0; i < batch.size(); ++i) {
@@ -107,7 +109,7 @@ void RowLockBatches::settle_batch(std::vector<Finished> batch, bool) {
 }
 
 // Returns the error that affects the whole batch, if any. Errors of single jobs go to `errors`.
-std::optional<Error> RowLockBatches::commit(std::span<const Finished> batch, Errors errors) {
+std::optional<Error> RowLockBatches::commit(std::span<const FinishedJob> batch, Errors errors) {
     auto session = std::move(*session_of(batch.front()));
     session.pause_watch();
     if (!session || !session->usable()) {
@@ -117,8 +119,8 @@ std::optional<Error> RowLockBatches::commit(std::span<const Finished> batch, Err
             "the connection that held the batch's locks was lost; nothing was changed and "
             "its jobs will be redelivered");
     }
-    LockWaitWarning warning(reports_, batch.front().held->content.id, "settling the batch");
-    const auto ran = db::ran([&] {
+    LockWaitWarning warning(callbacks_, batch.front().held->content.id, "settling the batch");
+    const auto ran = db::capture_error([&] {
         settle(*session, batch, errors, warning);
         return session->run({}, {.commit = true, .lock_wait = &warning});
     });
@@ -136,7 +138,7 @@ std::optional<Error> RowLockBatches::commit(std::span<const Finished> batch, Err
 // Settles all rows under one savepoint. On failure, bisects them, so that only the jobs that cause
 // the error return to the queue.
 void RowLockBatches::settle(
-    db::Connection& session, std::span<const Finished> rows, Errors errors,
+    db::Connection& session, std::span<const FinishedJob> rows, Errors errors,
     LockWaitWarning& warning) {
     std::vector<db::Call> calls;
     std::vector<std::size_t> first; // index of each row's first call
@@ -157,7 +159,7 @@ void RowLockBatches::settle(
         }
         return;
     }
-    if (db::ran([&] { return session.rollback_to_savepoint(), db::Results(); }).error)
+    if (db::capture_error([&] { return session.rollback_to_savepoint(), db::Results(); }).error)
         throw Error(*settled.error); // the error aborted the whole transaction
     if (rows.size() == 1) {
         errors[0] = settlement_error(
@@ -170,17 +172,19 @@ void RowLockBatches::settle(
 }
 
 std::optional<Error> RowLockBatches::check(
-    db::Connection& session, const Finished& row, const db::Result& changed) const {
+    db::Connection& session, const FinishedJob& row, const db::Result& changed) const {
     if (changed.affected > 0) return std::nullopt;
     const Id& id = row.held->content.id;
-    return unchanged_error(queue_, row.settlement.kind, id, session.run(look_at(queue_, id)));
+    return unchanged_error(
+        queue_, row.settlement.kind, id, session.run(find_row_calls(queue_, id)));
 }
 
 } // namespace
 
 std::unique_ptr<Claims> row_lock_batches(
-    const Queue& queue, const sql::RowLockPlan& plan, DisconnectMonitor& monitor, Reports reports) {
-    return std::make_unique<RowLockBatches>(queue, plan, monitor, std::move(reports));
+    const Queue& queue, const sql::RowLockPlan& plan, DisconnectMonitor& monitor,
+    ClaimCallbacks callbacks) {
+    return std::make_unique<RowLockBatches>(queue, plan, monitor, std::move(callbacks));
 }
 
 } // namespace rowq::detail::claim

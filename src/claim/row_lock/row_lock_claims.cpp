@@ -15,49 +15,50 @@ namespace rowq::detail::claim {
 
 namespace {
 
-class RowLockClaims final : public SettledAtOnce {
+class RowLockClaims final : public SessionClaims {
 public:
     RowLockClaims(
         const Queue& queue, const sql::RowLockPlan& plan, DisconnectMonitor& monitor,
-        Reports reports)
-        : queue_(queue), monitor_(monitor), reports_(std::move(reports)), locks_(queue, plan) {}
+        ClaimCallbacks callbacks)
+        : queue_(queue), monitor_(monitor), callbacks_(std::move(callbacks)), locks_(queue, plan) {}
 
-    Claimed claim(const ClaimRequest& request) override;
-    std::optional<Claimed> settle_and_claim(Finished finished, std::stop_token stop) override;
-    void settle_now(Held& held, const Settlement& settlement) override;
-    void release(Held& held, bool unstarted) override;
+    ClaimResult claim(const ClaimRequest& request) override;
+    std::optional<ClaimResult> settle_and_claim(
+        FinishedJob finished, std::stop_token stop) override;
+    void settle_now(ClaimedJob& held, const Settlement& settlement) override;
+    void release(ClaimedJob& held, bool unstarted) override;
     void wake(std::string_view group) override { locks_.wake(group); }
     void poll_all_groups() override { locks_.poll_all_groups(); }
 
 private:
-    [[nodiscard]] db::Ran settle_again(
+    [[nodiscard]] db::RunResult settle_again(
         db::Connection& session, const SessionClaim& held, std::span<const db::Call> settling,
         LockWaitWarning& warning);
-    [[nodiscard]] Claimed to_jobs(RowLocks::Locked locked, WatchedSession session);
+    [[nodiscard]] ClaimResult to_jobs(RowLocks::Locked locked, WatchedSession session);
 
     const Queue& queue_;
     DisconnectMonitor& monitor_;
-    Reports reports_;
+    ClaimCallbacks callbacks_;
     std::mutex acquire_mutex_; // serializes waiting for a pooled connection
     RowLocks locks_;
 };
 
 // Claims at most one job, because each job in flight needs its own transaction.
-Claimed RowLockClaims::claim(const ClaimRequest& request) {
+ClaimResult RowLockClaims::claim(const ClaimRequest& request) {
     WatchedSession session(
         queue_.database.pool()->acquire_spare(acquire_mutex_, request.stop), monitor_);
     auto locked = locks_.lock(*session);
     return to_jobs(std::move(locked), std::move(session));
 }
 
-Claimed RowLockClaims::to_jobs(RowLocks::Locked locked, WatchedSession session) {
-    Claimed claimed;
-    claimed.everywhere = locked.everywhere;
-    claimed.full = locked.everywhere ? !locked.rows.empty() : locks_.more();
+ClaimResult RowLockClaims::to_jobs(RowLocks::Locked locked, WatchedSession session) {
+    ClaimResult claimed;
+    claimed.searched_all = locked.searched_all;
+    claimed.full = locked.searched_all ? !locked.rows.empty() : locks_.more();
     if (locked.rows.empty()) return claimed;
     auto& row = locked.rows.front();
     auto held =
-        std::make_unique<SessionClaim>(std::move(row.content), std::move(session), reports_.lost);
+        std::make_unique<SessionClaim>(std::move(row.content), std::move(session), callbacks_.lost);
     held->version = std::move(row.version);
     claimed.rows.push_back(std::move(held));
     return claimed;
@@ -65,22 +66,23 @@ Claimed RowLockClaims::to_jobs(RowLocks::Locked locked, WatchedSession session) 
 
 // Sends the settlement, COMMIT, BEGIN and the next claim in one round trip where possible. If
 // another thread is waiting for a connection, returns this one to the pool instead.
-std::optional<Claimed> RowLockClaims::settle_and_claim(Finished finished, std::stop_token stop) {
+std::optional<ClaimResult> RowLockClaims::settle_and_claim(
+    FinishedJob finished, std::stop_token stop) {
     const Id& id = finished.held->content.id;
     const auto kind = finished.settlement.kind;
     if (queue_.database.pool()->waiting() > 0 || !locks_.takes_one_round_trip() ||
         finished.held->wrote())
-        return SettledAtOnce::settle_and_claim(std::move(finished), std::move(stop));
+        return SessionClaims::settle_and_claim(std::move(finished), std::move(stop));
     WatchedSession session;
-    db::Ran claimed;
+    db::RunResult claimed;
     if (kind == Outcome::Kind::retry) locks_.wake("");
     auto scan = locks_.begin();
     const auto failure = failure_of([&] {
         const auto settling = settlement_calls(queue_, finished.held->content, finished.settlement);
         session = static_cast<SessionClaim&>(*finished.held).take_session(queue_, kind);
         const auto claiming = locks_.calls(scan);
-        db::Ran settled;
-        LockWaitWarning warning(reports_, id, event_name(kind));
+        db::RunResult settled;
+        LockWaitWarning warning(callbacks_, id, event_name(kind));
         std::tie(settled, claimed) = session->run_both(
             {settling, {.commit = true, .lock_wait = &warning}},
             {claiming, {.begin = true, .limits = queue_.limits()}});
@@ -102,12 +104,12 @@ std::optional<Claimed> RowLockClaims::settle_and_claim(Finished finished, std::s
     return to_jobs(std::move(locked), std::move(session));
 }
 
-void RowLockClaims::settle_now(Held& held, const Settlement& settlement) {
+void RowLockClaims::settle_now(ClaimedJob& held, const Settlement& settlement) {
     auto session = static_cast<SessionClaim&>(held).take_session(queue_, settlement.kind);
     const auto calls = settlement_calls(queue_, held.content, settlement);
     if (calls.empty()) return session->rollback();
     const bool commits_writes = held.wrote() && settlement.kind == Outcome::Kind::ack;
-    LockWaitWarning warning(reports_, held.content.id, event_name(settlement.kind));
+    LockWaitWarning warning(callbacks_, held.content.id, event_name(settlement.kind));
     auto settled = commits_writes
                        ? ack_with_writes(queue_, *session, calls, held.content.id, &warning)
                        : session->try_run({calls, {.commit = true, .lock_wait = &warning}});
@@ -119,13 +121,13 @@ void RowLockClaims::settle_now(Held& held, const Settlement& settlement) {
 
 // Recovers after a conflict aborted the claim's transaction: locks the row again and repeats the
 // settlement. In the rare case that another worker claims the row first, the job runs again.
-db::Ran RowLockClaims::settle_again(
+db::RunResult RowLockClaims::settle_again(
     db::Connection& session, const SessionClaim& held, std::span<const db::Call> settling,
     LockWaitWarning& warning) {
     constexpr int tries = 5;
     for (int attempt = 1;; ++attempt) {
-        queue_.database.met_conflict();
-        auto settled = db::ran([&] {
+        queue_.database.count_conflict();
+        auto settled = db::capture_error([&] {
             auto locked = locks_.lock_by_id(session, held.content.id, held.version);
             const auto& statement = locks_.plan().claim.from_head;
             if (locked.back().rows() == 0 ||
@@ -142,15 +144,16 @@ db::Ran RowLockClaims::settle_again(
     }
 }
 
-void RowLockClaims::release(Held& held, bool) {
+void RowLockClaims::release(ClaimedJob& held, bool) {
     static_cast<SessionClaim&>(held).take_session(queue_)->rollback();
 }
 
 } // namespace
 
 std::unique_ptr<Claims> row_lock_claims(
-    const Queue& queue, const sql::RowLockPlan& plan, DisconnectMonitor& monitor, Reports reports) {
-    return std::make_unique<RowLockClaims>(queue, plan, monitor, std::move(reports));
+    const Queue& queue, const sql::RowLockPlan& plan, DisconnectMonitor& monitor,
+    ClaimCallbacks callbacks) {
+    return std::make_unique<RowLockClaims>(queue, plan, monitor, std::move(callbacks));
 }
 
 } // namespace rowq::detail::claim

@@ -6,6 +6,7 @@
 namespace rowq::detail::claim {
 
 [[nodiscard]] std::unique_ptr<Claims> row_lock_claims(
-    const Queue& queue, const sql::RowLockPlan& plan, DisconnectMonitor& monitor, Reports reports);
+    const Queue& queue, const sql::RowLockPlan& plan, DisconnectMonitor& monitor,
+    ClaimCallbacks callbacks);
 
 } // namespace rowq::detail::claim

@@ -31,23 +31,24 @@ std::span<const sql::Statement> statements_for(const Queue& queue, const Settlem
 } // namespace
 
 // Skips the claim if the settlement failed, because the subscription then backs off.
-std::optional<Claimed> SettledAtOnce::settle_and_claim(Finished finished, std::stop_token stop) {
+std::optional<ClaimResult> SessionClaims::settle_and_claim(
+    FinishedJob finished, std::stop_token stop) {
     if (!settled(std::move(finished))) return std::nullopt;
     return claim({1, std::move(stop)});
 }
 
-bool SettledAtOnce::settled(Finished finished) {
-    std::exception_ptr refused;
+bool SessionClaims::settled(FinishedJob finished) {
+    std::exception_ptr failure;
     try {
         if (finished.settlement.unstarted && finished.settlement.kind == Outcome::Kind::retry)
             release(*finished.held, true);
         else
             settle_now(*finished.held, finished.settlement);
     } catch (...) {
-        refused = std::current_exception();
+        failure = std::current_exception();
     }
-    finished.owner->settled(refused);
-    return refused == nullptr;
+    finished.owner->settled(failure);
+    return failure == nullptr;
 }
 
 std::string_view event_name(Outcome::Kind kind) noexcept {
@@ -62,8 +63,8 @@ std::string_view event_name(Outcome::Kind kind) noexcept {
 }
 
 void LockWaitWarning::blocked() {
-    if (std::exchange(warned_, true) || !reports_.warning) return;
-    reports_.warning(
+    if (std::exchange(warned_, true) || !callbacks_.warning) return;
+    callbacks_.warning(
         id_, std::string(action_) +
                  " is waiting for a lock held by another session and will commit "
                  "when the lock is released; look for long-running transactions");
@@ -79,7 +80,7 @@ SettlementCalls settlement_calls(
     inputs.due_at = settlement.due_at;
     // A release undoes the claim exactly, so the evidence of a crash stays for the next claim.
     if (content.lease_expired) inputs.released_lease = inputs.now - queue.lease;
-    inputs.refunds_attempt = !content.attempt_spared;
+    inputs.refunds_attempt = !content.attempt_uncounted;
     if (token) inputs.token = *token;
     SettlementCalls calls;
     for (const auto& statement : statements_for(queue, settlement)) {
@@ -98,14 +99,14 @@ bool changed_nothing(const db::Results& results) noexcept {
     return !results.empty() && results.front().affected == 0;
 }
 
-std::vector<db::Call> look_at(const Queue& queue, const Id& id) {
+std::vector<db::Call> find_row_calls(const Queue& queue, const Id& id) {
     Inputs inputs;
     inputs.id = id;
     return {query::bind(queue.plan.inspection.find_row, inputs)};
 }
 
 Error unchanged_error(
-    const Queue& queue, Outcome::Kind kind, const Id& id, db::Results looked,
+    const Queue& queue, Outcome::Kind kind, const Id& id, db::Results found_rows,
     std::span<const Timestamp> tokens) {
     const bool lease = queue.table.strategy() == ClaimStrategy::lease;
     const auto error = [&](ErrorCode code, std::string_view why) {
@@ -113,8 +114,8 @@ Error unchanged_error(
         return queue.located(Error(code, text + std::string(why)), id);
     };
     const auto lost = lease ? ErrorCode::lease_lost : ErrorCode::lock_lost;
-    if (looked.front().rows() == 0) return error(lost, "the row is gone");
-    const auto row = read_claimed(queue.plan.inspection.find_row, looked.front(), 0);
+    if (found_rows.front().rows() == 0) return error(lost, "the row is gone");
+    const auto row = read_claimed(queue.plan.inspection.find_row, found_rows.front(), 0);
     if (lease &&
         (!row.token || std::find(tokens.begin(), tokens.end(), *row.token) == tokens.end()))
         return error(lost, "the lease expired and another worker claimed the job");

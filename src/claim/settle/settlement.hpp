@@ -13,14 +13,17 @@ namespace rowq::detail::claim {
 
 // Base class for strategies that must settle on the connection that holds the claim. They commit
 // synchronously on the caller's thread.
-class SettledAtOnce : public Claims {
+class SessionClaims : public Claims {
 public:
-    void settle(Finished finished, bool) final { static_cast<void>(settled(std::move(finished))); }
-    std::optional<Claimed> settle_and_claim(Finished finished, std::stop_token stop) override;
+    void settle(FinishedJob finished, bool) final {
+        static_cast<void>(settled(std::move(finished)));
+    }
+    std::optional<ClaimResult> settle_and_claim(
+        FinishedJob finished, std::stop_token stop) override;
 
 private:
-    [[nodiscard]] bool settled(Finished finished);
-    virtual void settle_now(Held& held, const Settlement& settlement) = 0; // throws Error
+    [[nodiscard]] bool settled(FinishedJob finished);
+    virtual void settle_now(ClaimedJob& held, const Settlement& settlement) = 0; // throws Error
 };
 
 [[nodiscard]] std::string_view event_name(Outcome::Kind kind) noexcept;
@@ -29,12 +32,12 @@ private:
 class LockWaitWarning final : public db::LockWaitObserver {
 public:
     // `action` names what is blocked, such as "ack".
-    LockWaitWarning(const Reports& reports, const Id& id, std::string_view action) noexcept
-        : reports_(reports), id_(id), action_(action) {}
+    LockWaitWarning(const ClaimCallbacks& callbacks, const Id& id, std::string_view action) noexcept
+        : callbacks_(callbacks), id_(id), action_(action) {}
     void blocked() override;
 
 private:
-    const Reports& reports_;
+    const ClaimCallbacks& callbacks_;
     const Id& id_;
     std::string_view action_;
     bool warned_ = false;
@@ -61,13 +64,13 @@ using SettlementCalls = SmallVector<db::Call, 2>;
 [[nodiscard]] bool changed_nothing(const db::Results& results) noexcept;
 
 // Builds the query that inspects a row after its settlement changed nothing.
-[[nodiscard]] std::vector<db::Call> look_at(const Queue& queue, const Id& id);
+[[nodiscard]] std::vector<db::Call> find_row_calls(const Queue& queue, const Id& id);
 
-// Explains why a settlement changed nothing, given the result of look_at(). The code is `lock_lost`
+// Explains why a settlement changed nothing, given the result of find_row_calls(). The code is `lock_lost`
 // or `lease_lost` if the row is gone or has another token, and `database` if the database ignored
 // the change. `tokens` are the lease tokens that were tried.
 [[nodiscard]] Error unchanged_error(
-    const Queue& queue, Outcome::Kind kind, const Id& id, db::Results looked,
+    const Queue& queue, Outcome::Kind kind, const Id& id, db::Results found_rows,
     std::span<const Timestamp> tokens = {});
 
 } // namespace rowq::detail::claim

@@ -1,8 +1,9 @@
 // Commits batches of outcomes, and isolates and retries those that fail.
 #include "claim/settle/settler.hpp"
 
+#include "base/backoff.hpp"
 #include "claim/custom_statements.hpp"
-#include "db/retrying.hpp"
+#include "db/conflict_retry.hpp"
 
 #include <algorithm>
 #include <array>
@@ -20,16 +21,17 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::size_t max_together = 1'000;
+constexpr std::size_t max_batch_size = 1'000;
+constexpr int max_lock_timeouts = 3; // tolerated per table and round
 
 // Maximum retry delay for rows that stay locked. Retries back off because each costs a query.
-constexpr auto max_until_unlocked = 500ms;
+constexpr auto max_blocked_delay = 500ms;
 
 // Reports the result of a settlement. Releases the claim first, because the owner may immediately
 // try to claim the next job with the same key.
-void tell(Finished& item, const std::exception_ptr& refused) noexcept {
+void report_result(FinishedJob& item, const std::exception_ptr& failure) noexcept {
     item.held.reset();
-    item.owner->settled(refused);
+    item.owner->settled(failure);
 }
 
 bool is_unreachable(const Error& error) {
@@ -37,7 +39,7 @@ bool is_unreachable(const Error& error) {
 }
 
 // Converts the current exception to an Error. Call from a catch block.
-Error database_error() {
+Error current_error() {
     try {
         throw;
     } catch (const Error& error) {
@@ -49,25 +51,25 @@ Error database_error() {
 
 } // namespace
 
-void Settler::SettleQueue::enqueue(Arrival outcome) {
+void Settler::SettleQueue::enqueue(Submission outcome) {
     Item item{std::move(outcome.finished), this, std::move(outcome.tokens), outcome.lease};
     item.alone = confirms_token(queue_, item.settlement);
     item.slow = item.settlement.kind == Outcome::Kind::dead_letter &&
                 (item.alone || !queue_.table.moves_dead_letters_to_queue());
-    ++open_;
+    ++pending_;
     if (item.slow)
         settler_.schedule(std::move(item));
     else
         settler_.fast_.waiting.push_back(std::move(item));
 }
 
-void Settler::SettleQueue::add(Arrival outcome, bool flush_now) {
+void Settler::SettleQueue::add(Submission outcome, bool flush_now) {
     Lock lock(settler_.mutex_);
     enqueue(std::move(outcome));
     arrived(lock, flush_now);
 }
 
-void Settler::SettleQueue::add(std::vector<Arrival> outcomes, bool flush_now) {
+void Settler::SettleQueue::add(std::vector<Submission> outcomes, bool flush_now) {
     Lock lock(settler_.mutex_);
     for (auto& outcome : outcomes) enqueue(std::move(outcome));
     arrived(lock, flush_now);
@@ -116,15 +118,15 @@ bool Settler::start_slow_lane() noexcept try {
 // Requires the mutex.
 void Settler::schedule(Item item) {
     Lane& lane = item.slow && start_slow_lane() ? slow_ : fast_;
-    lane.next = std::min(lane.next, item.again_at);
+    lane.next = std::min(lane.next, item.retry_at);
     lane.waiting.push_back(std::move(item));
     lane.arrived.notify_one();
 }
 
-void Settler::finish(SettleQueue& line) noexcept {
-    line.abandon();
+void Settler::finish(SettleQueue& source) noexcept {
+    source.abandon();
     Lock lock(mutex_);
-    answered_.wait(lock, [&] { return line.open_ == 0; });
+    round_finished_.wait(lock, [&] { return source.pending_ == 0; });
 }
 
 void Settler::run(Lane& lane) {
@@ -145,37 +147,37 @@ void Settler::run(Lane& lane) {
 void Settler::settle_waiting(Lane& lane, Lock& lock) {
     lane.busy = true;
     auto due = take_due(lane, lock);
-    std::vector<SettleQueue*> lines;
-    for (const auto& item : due) lines.push_back(item.line);
+    std::vector<SettleQueue*> sources;
+    for (const auto& item : due) sources.push_back(item.source);
     lock.unlock();
     Round round{lane};
     settle_due(due, round);
     due.clear(); // destroy the settled jobs outside the mutex
     lock.lock();
-    for (auto* line : lines) --line->open_;
-    for (auto& item : round.again) {
-        ++item.line->open_;
+    for (auto* source : sources) --source->pending_;
+    for (auto& item : round.retries) {
+        ++item.source->pending_;
         schedule(std::move(item));
     }
     lane.busy = false;
-    answered_.notify_all();
+    round_finished_.notify_all();
 }
 
 // Removes the due outcomes from the lane and keeps the rest in order. Stops scanning after
-// `max_together`, because thousands may be waiting.
+// `max_batch_size`, because thousands may be waiting.
 Settler::Items Settler::take_due(Lane& lane, Lock&) {
     const auto now = std::chrono::steady_clock::now();
     Items due;
-    due.reserve(std::min(lane.waiting.size(), max_together));
+    due.reserve(std::min(lane.waiting.size(), max_batch_size));
     lane.next = Time::max();
     auto kept = lane.waiting.begin();
     auto item = lane.waiting.begin();
-    for (; item != lane.waiting.end() && due.size() < max_together; ++item) {
-        if (item->again_at <= now || item->line->abandoned_) {
+    for (; item != lane.waiting.end() && due.size() < max_batch_size; ++item) {
+        if (item->retry_at <= now || item->source->abandoned_) {
             due.push_back(std::move(*item));
             continue;
         }
-        lane.next = std::min(lane.next, item->again_at);
+        lane.next = std::min(lane.next, item->retry_at);
         if (kept != item) *kept = std::move(*item);
         ++kept;
     }
@@ -189,19 +191,20 @@ Settler::Items Settler::take_due(Lane& lane, Lock&) {
 // Outcomes that were blocked before run alone, so that they cannot fail a batch again.
 void Settler::settle_due(std::span<Item> due, Round& round) {
     const auto closed = std::stable_partition(due.begin(), due.end(), [](const Item& item) {
-        return item.line->abandoned_ || !item.line->queue_.gate->closed();
+        return item.source->abandoned_ || !item.source->queue_.gate->closed();
     });
     postpone({closed, due.end()}, round);
     due = {due.begin(), closed};
-    const auto kind = [](const Item& item) { return std::pair(item.alone, item.line); };
+    const auto kind = [](const Item& item) { return std::pair(item.alone, item.source); };
     if (!std::ranges::is_sorted(due, {}, kind)) std::ranges::stable_sort(due, {}, kind);
-    const auto fresh = static_cast<std::size_t>(
+    const auto batchable = static_cast<std::size_t>(
         std::count_if(due.begin(), due.end(), [](const Item& item) { return !item.alone; }));
-    const bool several = fresh > 0 && due[0].line != due[fresh - 1].line;
-    const bool same_isolation = std::ranges::all_of(due.first(fresh), [&](const Item& item) {
-        return item.line->queue_.table.isolation() == due[0].line->queue_.table.isolation();
+    const bool several = batchable > 0 && due[0].source != due[batchable - 1].source;
+    const bool same_isolation = std::ranges::all_of(due.first(batchable), [&](const Item& item) {
+        return item.source->queue_.table.isolation() == due[0].source->queue_.table.isolation();
     });
-    if (several && same_isolation && !commit(due.first(fresh), round)) due = due.subspan(fresh);
+    if (several && same_isolation && !commit(due.first(batchable), round))
+        due = due.subspan(batchable);
     while (!due.empty()) {
         const auto end = std::find_if(
             due.begin(), due.end(), [&](const Item& item) { return kind(item) != kind(due[0]); });
@@ -218,14 +221,14 @@ void Settler::settle_due(std::span<Item> due, Round& round) {
 // bad row takes a logarithmic number of commits.
 void Settler::settle(std::span<Item> items, Round& round) {
     if (items.size() == 1) return settle_alone(items[0], round);
-    if (waits_too_long(*items[0].line, round)) return postpone(items, round);
-    const auto refused = commit(items, round);
-    if (!refused) return;
-    if (refused->cause() == ErrorCause::lock_not_available) {
-        const auto free = pass_locked(items, std::make_shared<const Error>(*refused), round);
+    if (out_of_lock_waits(*items[0].source, round)) return postpone(items, round);
+    const auto failure = commit(items, round);
+    if (!failure) return;
+    if (failure->cause() == ErrorCause::lock_not_available) {
+        const auto free = postpone_locked(items, std::make_shared<const Error>(*failure), round);
         if (free.size() < items.size()) return free.empty() ? void() : settle(free, round);
         // Something other than the jobs' rows is locked. Single attempts show which jobs need it.
-        if (items[0].line->abandoned_) return settle_one_by_one(items, round);
+        if (items[0].source->abandoned_) return settle_one_by_one(items, round);
         for (auto& item : items) {
             item.alone = item.slow = true;
             retry_blocked(item, 0ms, round);
@@ -237,13 +240,13 @@ void Settler::settle(std::span<Item> items, Round& round) {
 }
 
 // Settles each job in its own transaction. Skips jobs whose rows are still locked, unless
-// is_exposed(). A round allows only a few lock waits, so the least recently tried go first.
+// expired_while_blocked(). A round allows only a few lock waits, so the least recently tried go first.
 void Settler::settle_one_by_one(std::span<Item> items, Round& round) {
     const auto known = std::stable_partition(items.begin(), items.end(), [](const Item& item) {
-        return !item.locked || is_exposed(item);
+        return !item.locked || expired_while_blocked(item);
     });
     auto count = static_cast<std::size_t>(known - items.begin());
-    if (count < items.size()) count += pass_locked(items.subspan(count), nullptr, round).size();
+    if (count < items.size()) count += postpone_locked(items.subspan(count), nullptr, round).size();
     items = items.first(count);
     std::stable_sort(items.begin(), items.end(), [](const Item& a, const Item& b) {
         return a.tried_at < b.tried_at;
@@ -256,97 +259,98 @@ void Settler::settle_one_by_one(std::span<Item> items, Round& round) {
 std::optional<Error> Settler::commit(std::span<Item> items, Round& round) {
     std::vector<bool> committed;
     try {
-        secure_leases(items);
-        committed = commit_together(items, round.lane.gathered);
+        prepare_leases(items);
+        committed = commit_batch(items, round.lane.batch);
     } catch (...) {
-        auto error = database_error();
+        auto error = current_error();
         const bool locked = error.cause() == ErrorCause::lock_not_available;
-        if (locked) ++round.waits[items[0].line->queue_.table.name()].rows;
+        if (locked) ++round.lock_timeouts[items[0].source->queue_.table.name()].rows;
         if (!is_unreachable(error) || locked) {
             for (auto& item : items) {
-                if (item.line->leases_ != nullptr) item.line->leases_->resume(item.lease);
+                if (item.source->leases_ != nullptr) item.source->leases_->resume(item.lease);
             }
             return error;
         }
-        for (auto& item : items) failed(item, error, round);
+        for (auto& item : items) retry_or_fail(item, error, round);
         return std::nullopt;
     }
     for (std::size_t i = 0; i < items.size(); ++i) {
         if (committed[i])
-            tell(items[i], nullptr);
+            report_result(items[i], nullptr);
         else
             settle_alone(items[i], round);
     }
     return std::nullopt;
 }
 
-std::vector<bool> Settler::commit_together(std::span<const Item> items, SettlementBatch& gathered) {
-    gathered.clear();
+std::vector<bool> Settler::commit_batch(std::span<const Item> items, SettlementBatch& batch) {
+    batch.clear();
     for (std::size_t i = 0; i < items.size(); ++i)
-        gathered.add(
-            i, items[i].line->queue_, items[i].held->content, items[i].settlement,
+        batch.add(
+            i, items[i].source->queue_, items[i].held->content, items[i].settlement,
             items[i].tokens.front());
-    const auto calls = gathered.calls();
-    auto limits = items.front().line->queue_.limits();
-    limits.lock = wait_for_lock;
-    return gathered.changed(
-        db::retrying(database_, [&] { return database_.write(calls, limits); }));
+    const auto calls = batch.calls();
+    auto limits = items.front().source->queue_.limits();
+    limits.lock = settlement_lock_timeout;
+    return batch.changed(
+        db::retry_on_conflict(database_, [&] { return database_.write(calls, limits); }));
 }
 
 // Tries each possible lease token. Returns true if one matched and the row was settled.
 bool Settler::commit_alone(const Item& item) {
-    auto limits = item.line->queue_.limits();
-    limits.lock = is_exposed(item) ? max_until_unlocked : wait_for_lock;
+    auto limits = item.source->queue_.limits();
+    limits.lock = expired_while_blocked(item) ? max_blocked_delay : settlement_lock_timeout;
     return std::any_of(item.tokens.begin(), item.tokens.end(), [&](Timestamp token) {
-        if (confirms_token(item.line->queue_, item.settlement))
-            return commit_own(item, token, limits);
+        if (confirms_token(item.source->queue_, item.settlement))
+            return commit_custom(item, token, limits);
         const auto calls =
-            settlement_calls(item.line->queue_, item.held->content, item.settlement, token);
+            settlement_calls(item.source->queue_, item.held->content, item.settlement, token);
         return !changed_nothing(
-            db::retrying(database_, [&] { return database_.write(calls, limits); }));
+            db::retry_on_conflict(database_, [&] { return database_.write(calls, limits); }));
     });
 }
 
-bool Settler::commit_own(const Item& item, Timestamp token, const db::Limits& limits) {
+bool Settler::commit_custom(const Item& item, Timestamp token, const db::Limits& limits) {
     bool settled = false;
     const auto work = [&](db::Transaction& transaction) {
         const auto ask = [&](const db::Call& call) {
             return std::move(transaction.run(std::span(&call, 1)).front());
         };
         settled = settle_with_custom_sql(
-            item.line->queue_, item.held->content, item.settlement, token, ask);
+            item.source->queue_, item.held->content, item.settlement, token, ask);
         return transaction.finish({});
     };
-    db::retrying(database_, [&] { return database_.transact(work, limits); });
+    db::retry_on_conflict(database_, [&] { return database_.transact(work, limits); });
     return settled;
 }
 
 void Settler::settle_alone(Item& item, Round& round) {
-    if (waits_too_long(*item.line, round)) return postpone({&item, 1}, round);
-    const auto& queue = item.line->queue_;
+    if (out_of_lock_waits(*item.source, round)) return postpone({&item, 1}, round);
+    const auto& queue = item.source->queue_;
     const Id& id = item.held->content.id;
     item.tried_at = std::chrono::steady_clock::now();
     try {
-        secure_leases({&item, 1});
-        if (commit_alone(item)) return tell(item, nullptr);
+        prepare_leases({&item, 1});
+        if (commit_alone(item)) return report_result(item, nullptr);
     } catch (const Error& error) {
-        if (error.cause() == ErrorCause::lock_not_available) ++round.waits[queue.table.name()].rows;
-        return failed(item, error, round);
+        if (error.cause() == ErrorCause::lock_not_available)
+            ++round.lock_timeouts[queue.table.name()].rows;
+        return retry_or_fail(item, error, round);
     } catch (...) {
-        return tell(item, std::current_exception());
+        return report_result(item, std::current_exception());
     }
     try {
-        tell(
-            item, verdict(
+        report_result(
+            item, resolve_unchanged(
                       item, unchanged_error(
-                                queue, item.settlement.kind, id, database_.read(look_at(queue, id)),
-                                item.tokens)));
+                                queue, item.settlement.kind, id,
+                                database_.read(find_row_calls(queue, id)), item.tokens)));
     } catch (const Error& error) {
         auto details = error.details();
         details.outcome_unknown = false; // the failed statement was only a read
-        failed(item, Error(error.code(), error.text(), std::move(details)), round);
+        retry_or_fail(item, Error(error.code(), error.text(), std::move(details)), round);
     } catch (...) {
-        tell(item, std::current_exception());
+        report_result(item, std::current_exception());
     }
 }
 
@@ -355,11 +359,11 @@ void Settler::settle_alone(Item& item, Round& round) {
 // If an earlier commit's reply was lost and the token is gone while the lease is still valid, that
 // commit succeeded, because no other worker could have claimed the row. After expiry the result is
 // unknown. The earliest token counts, since an unconfirmed renewal may have failed.
-std::exception_ptr Settler::verdict(const Item& item, const Error& unchanged) {
+std::exception_ptr Settler::resolve_unchanged(const Item& item, const Error& unchanged) {
     const bool gone =
         unchanged.code() == ErrorCode::lease_lost || unchanged.code() == ErrorCode::lock_lost;
-    if (!gone || !item.unknown) return std::make_exception_ptr(unchanged);
-    const auto& queue = item.line->queue_;
+    if (!gone || !item.outcome_unknown) return std::make_exception_ptr(unchanged);
+    const auto& queue = item.source->queue_;
     const auto end = *std::min_element(item.tokens.begin(), item.tokens.end());
     if (queue.clock.now() < end) return nullptr;
     Error::Details details;
@@ -375,65 +379,59 @@ std::exception_ptr Settler::verdict(const Item& item, const Error& unchanged) {
 
 // Retries or reports a failed settlement. An unreachable database is retried until the lease
 // expires. A locked row is retried indefinitely, because no other worker can claim it meanwhile.
-void Settler::failed(Item& item, const Error& error, Round& round) {
-    const auto& queue = item.line->queue_;
+void Settler::retry_or_fail(Item& item, const Error& error, Round& round) {
+    const auto& queue = item.source->queue_;
     const auto end = *std::max_element(item.tokens.begin(), item.tokens.end());
     const bool locked = error.cause() == ErrorCause::lock_not_available;
-    item.unknown = item.unknown || error.outcome_unknown();
+    item.outcome_unknown = item.outcome_unknown || error.outcome_unknown();
     if ((!locked && (!is_unreachable(error) || queue.clock.now() >= end)) ||
-        item.line->abandoned_) {
+        item.source->abandoned_) {
         auto details = error.details();
-        details.outcome_unknown = item.unknown; // includes earlier tries
+        details.outcome_unknown = item.outcome_unknown; // includes earlier tries
         const auto why = settlement_error(
             queue, Error(error.code(), error.text(), std::move(details)), item.settlement.kind,
             item.held->content.id);
-        return tell(item, std::make_exception_ptr(why));
+        return report_result(item, std::make_exception_ptr(why));
     }
-    item.alone = locked || item.unknown || confirms_token(queue, item.settlement);
+    item.alone = locked || item.outcome_unknown || confirms_token(queue, item.settlement);
     item.locked = locked ? std::make_shared<const Error>(error) : nullptr;
     ++item.tries;
-    const std::chrono::milliseconds pause =
-        locked
-            ? std::min<std::chrono::milliseconds>(max_until_unlocked, until_unlocked * item.tries)
-            : std::min<std::chrono::milliseconds>(2s, 100ms * (1 << std::min(item.tries, 5)));
     if (locked) {
         item.slow = true;
-        return retry_blocked(item, is_exposed(item) ? 1ms : pause, round);
+        return retry_blocked(
+            item,
+            expired_while_blocked(item) ? 1ms
+                                        : std::min(max_blocked_delay, blocked_delay * item.tries),
+            round);
     }
-    item.again_at = std::chrono::steady_clock::now() + pause;
-    round.again.push_back(std::move(item));
+    item.retry_at = std::chrono::steady_clock::now() + Backoff{200ms, 2s}.delay(item.tries);
+    round.retries.push_back(std::move(item));
 }
-
-namespace {
-
-constexpr int max_waits = 3; // lock timeouts tolerated per table and round
-
-} // namespace
 
 // Postpones the items whose rows are still locked, since waiting for each would delay all others,
 // and returns the rest. All items belong to one subscription. `locked` is the lock error of the
 // batch; if it is null, each item's own is used.
-std::span<Settler::Item> Settler::pass_locked(
+std::span<Settler::Item> Settler::postpone_locked(
     std::span<Item> items, const std::shared_ptr<const Error>& locked, Round& round) {
-    const SettleQueue& line = *items[0].line;
+    const SettleQueue& source = *items[0].source;
     if (std::holds_alternative<sql::SettlementPlan::RowByRow>(
-            line.queue_.plan.settlement.batching) ||
-        line.abandoned_)
+            source.queue_.plan.settlement.batching) ||
+        source.abandoned_)
         return items;
-    std::vector<bool> are;
+    std::vector<bool> row_locked;
     try {
-        are = are_locked(items);
+        row_locked = are_locked(items);
     } catch (const Error& error) {
         if (error.cause() != ErrorCause::lock_not_available)
             return items; // the next commit handles the error if it persists
-        round.waits[line.queue_.table.name()].table = true;
+        round.lock_timeouts[source.queue_.table.name()].table = true;
         postpone(items, round);
         return {};
     }
     std::size_t free = 0;
     for (std::size_t i = 0; i < items.size(); ++i) {
-        if (are[i])
-            failed(items[i], locked ? *locked : *items[i].locked, round);
+        if (row_locked[i])
+            retry_or_fail(items[i], locked ? *locked : *items[i].locked, round);
         else if (free++ != i)
             items[free - 1] = std::move(items[i]);
     }
@@ -443,7 +441,7 @@ std::span<Settler::Item> Settler::pass_locked(
 // For each item, whether its row exists but is locked by another session. Throws if the whole table
 // is locked.
 std::vector<bool> Settler::are_locked(std::span<const Item> items) const {
-    const auto& queue = items[0].line->queue_;
+    const auto& queue = items[0].source->queue_;
     const auto& renewable =
         std::get<sql::SettlementPlan::ByList>(queue.plan.settlement.batching).lock_rows;
     std::vector<Id> ids;
@@ -451,67 +449,69 @@ std::vector<bool> Settler::are_locked(std::span<const Item> items) const {
     auto inputs = queue.inputs();
     inputs.ids = queue.dialect.list_of(ids);
     auto limits = queue.limits();
-    limits.lock = wait_for_lock;
+    limits.lock = settlement_lock_timeout;
     auto found =
         std::move(database_.write(std::array{query::bind(renewable, inputs)}, limits).back());
     std::set<Id> free;
     for (std::size_t i = 0; i < found.rows(); ++i)
         free.insert(read_claimed(renewable, found, i).content.id);
     std::vector<bool> locked;
-    std::vector<db::Call> looks;
+    std::vector<db::Call> lookups;
     for (const auto& id : ids) {
         locked.push_back(!free.contains(id));
-        if (locked.back()) std::ranges::move(look_at(queue, id), std::back_inserter(looks));
+        if (locked.back())
+            std::ranges::move(find_row_calls(queue, id), std::back_inserter(lookups));
     }
-    if (looks.empty()) return locked;
-    const auto looked = database_.read(looks);
-    auto answer = looked.begin();
+    if (lookups.empty()) return locked;
+    const auto found_rows = database_.read(lookups);
+    auto lookup = found_rows.begin();
     for (std::size_t i = 0; i < ids.size(); ++i)
-        if (locked[i]) locked[i] = (answer++)->rows() > 0;
+        if (locked[i]) locked[i] = (lookup++)->rows() > 0;
     return locked;
 }
 
-bool Settler::waits_too_long(const SettleQueue& line, const Round& round) {
-    const auto found = round.waits.find(line.queue_.table.name());
-    return found != round.waits.end() && !line.abandoned_ &&
-           (found->second.table || found->second.rows > max_waits);
+bool Settler::out_of_lock_waits(const SettleQueue& source, const Round& round) {
+    const auto found = round.lock_timeouts.find(source.queue_.table.name());
+    return found != round.lock_timeouts.end() && !source.abandoned_ &&
+           (found->second.table || found->second.rows > max_lock_timeouts);
 }
 
 void Settler::postpone(std::span<Item> items, Round& round) {
-    for (auto& item : items) retry_blocked(item, until_unlocked, round);
+    for (auto& item : items) retry_blocked(item, blocked_delay, round);
 }
 
 void Settler::retry_blocked(Item& item, std::chrono::milliseconds delay, Round& round) {
-    if (item.line->leases_ != nullptr) item.line->leases_->resume(item.lease);
+    if (item.source->leases_ != nullptr) item.source->leases_->resume(item.lease);
     const auto now = std::chrono::steady_clock::now();
     if (!item.warn_at) item.warn_at = now + std::chrono::seconds(1);
-    if (now >= *item.warn_at && (item.locked || !item.alone || item.line->queue_.gate->locked())) {
+    if (now >= *item.warn_at &&
+        (item.locked || !item.alone || item.source->queue_.gate->locked())) {
         item.warn_at = Time::max();
         LockWaitWarning(
-            item.line->reports_, item.held->content.id, event_name(item.settlement.kind))
+            item.source->callbacks_, item.held->content.id, event_name(item.settlement.kind))
             .blocked();
     }
-    item.again_at = now + delay;
-    round.again.push_back(std::move(item));
+    item.retry_at = now + delay;
+    round.retries.push_back(std::move(item));
 }
 
 // True if a lock has also prevented renewal and the lease has expired. Other brokers can claim the
 // job once the lock ends, so its settlement waits in the server's lock queue instead of polling.
-bool Settler::is_exposed(const Item& item) {
-    const SettleQueue& line = *item.line;
-    return item.locked && !line.abandoned_ && line.leases_ != nullptr &&
-           line.queue_.database.pool() != nullptr &&
-           line.leases_->ended(item.lease, line.queue_.clock.now());
+bool Settler::expired_while_blocked(const Item& item) {
+    const SettleQueue& source = *item.source;
+    return item.locked && !source.abandoned_ && source.leases_ != nullptr &&
+           source.queue_.database.pool() != nullptr &&
+           source.leases_->ended(item.lease, source.queue_.clock.now());
 }
 
 // Suspends renewal for one attempt and fetches the current tokens. Leases that could expire during
 // the attempt's lock wait are extended first.
-void Settler::secure_leases(std::span<Item> items) const {
-    const auto margin = database_.max_lock_wait(wait_for_lock);
-    const auto needed_until = items.front().line->queue_.clock.now() + margin;
+void Settler::prepare_leases(std::span<Item> items) const {
+    const auto margin = database_.max_lock_wait(settlement_lock_timeout);
+    const auto needed_until = items.front().source->queue_.clock.now() + margin;
     std::map<LeaseRenewer::LeaseSet*, std::vector<LeaseTable::Number>> expiring;
     for (auto& item : items) {
-        auto* const leases = item.line->leases_;
+        auto* const leases = item.source->leases_;
         if (leases == nullptr) continue;
         item.tokens = leases->begin_settling(item.lease);
         if (item.tokens.front() < needed_until) expiring[leases].push_back(item.lease);
@@ -525,8 +525,8 @@ void Settler::secure_leases(std::span<Item> items) const {
         }
     }
     for (auto& item : items) {
-        if (item.line->leases_ != nullptr)
-            item.tokens = item.line->leases_->begin_settling(item.lease);
+        if (item.source->leases_ != nullptr)
+            item.tokens = item.source->leases_->begin_settling(item.lease);
     }
 }
 

@@ -43,39 +43,39 @@ public:
     public:
         // `leases` is null for strategies without leases. All arguments must outlive this object.
         SettleQueue(
-            Settler& settler, const Queue& queue, const Reports& reports,
+            Settler& settler, const Queue& queue, const ClaimCallbacks& callbacks,
             LeaseRenewer::LeaseSet* leases = nullptr)
-            : settler_(settler), queue_(queue), reports_(reports), leases_(leases) {}
+            : settler_(settler), queue_(queue), callbacks_(callbacks), leases_(leases) {}
         ~SettleQueue() { settler_.finish(*this); }
         SettleQueue(const SettleQueue&) = delete;
         SettleQueue& operator=(const SettleQueue&) = delete;
 
-        struct Arrival {
-            Finished finished;
+        struct Submission {
+            FinishedJob finished;
             LeaseTable::Tokens tokens; // without a lease: holds the deadline for retries
             LeaseTable::Number lease = 0;
         };
 
         // Queues an outcome. With `flush_now`, the calling thread commits all waiting outcomes
         // unless a commit is already in progress.
-        void add(Arrival outcome, bool flush_now);
+        void add(Submission outcome, bool flush_now);
 
         // Queues several outcomes at once, so that they can share a commit.
-        void add(std::vector<Arrival> outcomes, bool flush_now);
+        void add(std::vector<Submission> outcomes, bool flush_now);
 
         // Disables retries: from now on, a failed settlement is reported immediately.
         void abandon() noexcept;
 
     private:
         friend class Settler;
-        void enqueue(Arrival outcome);
+        void enqueue(Submission outcome);
         void arrived(std::unique_lock<std::mutex>& lock, bool flush_now);
 
         Settler& settler_;
         const Queue& queue_;
-        const Reports& reports_;
+        const ClaimCallbacks& callbacks_;
         LeaseRenewer::LeaseSet* leases_;
-        std::size_t open_ = 0; // pending outcomes; guarded by the settler's mutex
+        std::size_t pending_ = 0; // pending outcomes; guarded by the settler's mutex
         std::atomic<bool> abandoned_{false};
     };
 
@@ -88,14 +88,15 @@ private:
     using Time = std::chrono::steady_clock::time_point;
     using Lock = std::unique_lock<std::mutex>;
 
-    struct Item : Finished {
-        SettleQueue* line;
+    struct Item : FinishedJob {
+        SettleQueue* source;
         LeaseTable::Tokens tokens;
         LeaseTable::Number lease = 0;
         int tries = 0;
-        bool unknown = false; // an earlier commit may have succeeded, but its reply was lost
-        bool alone = false;   // to be tried in a transaction of its own
-        Time again_at{};
+        bool outcome_unknown =
+            false;          // an earlier commit may have succeeded, but its reply was lost
+        bool alone = false; // to be tried in a transaction of its own
+        Time retry_at{};
         bool slow = false; // belongs in the slow lane
         Time tried_at{};
         std::optional<Time> warn_at = {}; // set when first blocked; max() after the warning
@@ -104,15 +105,15 @@ private:
     };
     using Items = std::vector<Item>;
 
-    // A queue of outcomes, with one commit at a time. Guarded by the mutex, except `gathered`,
+    // A queue of outcomes, with one commit at a time. Guarded by the mutex, except `batch`,
     // which belongs to the thread that set `busy`.
     struct Lane {
         std::condition_variable arrived;
         std::pmr::unsynchronized_pool_resource entries; // avoids a heap allocation per job
         std::pmr::deque<Item> waiting{&entries};
-        Time next = Time::max();  // when the earliest waiting outcome is due
-        bool busy = false;        // a commit is under way
-        SettlementBatch gathered; // the statements of that commit
+        Time next = Time::max(); // when the earliest waiting outcome is due
+        bool busy = false;       // a commit is under way
+        SettlementBatch batch;   // the statements of that commit
         std::jthread thread;
     };
 
@@ -121,45 +122,46 @@ private:
     void schedule(Item item);
     void settle_waiting(Lane& lane, Lock& lock);
     [[nodiscard]] static Items take_due(Lane& lane, Lock& lock);
-    void finish(SettleQueue& line) noexcept;
+    void finish(SettleQueue& source) noexcept;
 
     // The lock timeout of a settlement, and the base delay before a blocked one is retried.
-    static constexpr std::chrono::milliseconds wait_for_lock{50}, until_unlocked{100};
+    static constexpr std::chrono::milliseconds settlement_lock_timeout{50}, blocked_delay{100};
     // Lock timeouts on one table in a round. They are limited because they delay other tables.
-    struct Waits {
+    struct LockTimeouts {
         int rows = 0;
         bool table = false; // the whole table is locked
     };
-    // One pass over a lane's due outcomes. `again` collects those to retry; `waits` is by table.
+    // One pass over a lane's due outcomes. `retries` collects those to retry; `lock_timeouts` is by table.
     struct Round {
         Lane& lane;
-        Items again = {};
-        std::map<std::string_view, Waits> waits = {};
+        Items retries = {};
+        std::map<std::string_view, LockTimeouts> lock_timeouts = {};
     };
     void settle_due(std::span<Item> due, Round& round);
     void settle(std::span<Item> items, Round& round);
     void settle_one_by_one(std::span<Item> items, Round& round);
     [[nodiscard]] std::optional<Error> commit(std::span<Item> items, Round& round);
     void settle_alone(Item& item, Round& round);
-    [[nodiscard]] static std::exception_ptr verdict(const Item& item, const Error& unchanged);
-    [[nodiscard]] std::span<Item> pass_locked(
+    [[nodiscard]] static std::exception_ptr resolve_unchanged(
+        const Item& item, const Error& unchanged);
+    [[nodiscard]] std::span<Item> postpone_locked(
         std::span<Item> items, const std::shared_ptr<const Error>& locked, Round& round);
     [[nodiscard]] std::vector<bool> are_locked(std::span<const Item> items) const;
-    [[nodiscard]] static bool waits_too_long(const SettleQueue& line, const Round& round);
+    [[nodiscard]] static bool out_of_lock_waits(const SettleQueue& source, const Round& round);
     static void postpone(std::span<Item> items, Round& round);
     static void retry_blocked(Item& item, std::chrono::milliseconds delay, Round& round);
-    [[nodiscard]] static bool is_exposed(const Item& item);
-    void secure_leases(std::span<Item> items) const;
-    void failed(Item& item, const Error& error, Round& round);
+    [[nodiscard]] static bool expired_while_blocked(const Item& item);
+    void prepare_leases(std::span<Item> items) const;
+    void retry_or_fail(Item& item, const Error& error, Round& round);
 
-    [[nodiscard]] std::vector<bool> commit_together(
-        std::span<const Item> items, SettlementBatch& gathered);
+    [[nodiscard]] std::vector<bool> commit_batch(
+        std::span<const Item> items, SettlementBatch& batch);
     [[nodiscard]] bool commit_alone(const Item& item);
-    [[nodiscard]] bool commit_own(const Item& item, Timestamp token, const db::Limits& limits);
+    [[nodiscard]] bool commit_custom(const Item& item, Timestamp token, const db::Limits& limits);
 
     db::Database& database_;
     std::mutex mutex_;
-    std::condition_variable answered_;
+    std::condition_variable round_finished_;
     bool stopping_ = false;
     Lane slow_; // its thread starts on first use
     Lane fast_;

@@ -1,10 +1,10 @@
 // Statements whose values are sent to MySQL or MariaDB as server-side parameters.
 #pragma once
 
-#include "db/call.hpp"
 #include "db/mysql/error.hpp"
 #include "db/mysql/handle.hpp"
 #include "db/prepared_statements.hpp"
+#include "db/query.hpp"
 
 #include <variant>
 #include <vector>

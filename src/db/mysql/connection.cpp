@@ -38,7 +38,7 @@ bool moves_rows(const Run& run) {
 // Whether a short statement timeout has to leave time for the server's lock timeout to fire.
 bool expects_lock_timeout(const Frame& frame) {
     return frame.lock_wait != nullptr ||
-           (frame.limits.lock.count() > 0 && frame.limits.answer == Limits().answer);
+           (frame.limits.lock.count() > 0 && frame.limits.response == Limits().response);
 }
 
 bool retries_lock_wait(const Frame& frame, const Error& error) {
@@ -91,7 +91,7 @@ Results MysqlConnection::retry_while_locked(const Run& blocked, bool resumes, Er
         frame.lock_wait->blocked();
         std::this_thread::sleep_for(std::chrono::milliseconds(20)); // custom SQL may use NOWAIT
         auto remaining =
-            ran([&] { return run_once(blocked.calls.subspan(results.size()), frame); });
+            capture_error([&] { return run_once(blocked.calls.subspan(results.size()), frame); });
         for (auto& result : remaining.results) results.push_back(std::move(result));
         if (!remaining.error) break;
         error = std::move(*remaining.error);
@@ -115,7 +115,7 @@ Results MysqlConnection::run_once(std::span<const Call> calls, Frame frame) {
     const bool late_commit = frame.commit && moves_rows({calls, frame});
     try {
         return with_timeout(
-            frame.limits.answer,
+            frame.limits.response,
             [&] {
                 message_.clear();
                 bool open = was_in_transaction;
@@ -146,22 +146,22 @@ Results MysqlConnection::run_once(std::span<const Call> calls, Frame frame) {
     }
 }
 
-std::pair<Ran, Ran> MysqlConnection::run_both(const Run& first, const Run& second) {
+std::pair<RunResult, RunResult> MysqlConnection::run_both(const Run& first, const Run& second) {
     if (!handle_ || moves_rows(first) || moves_rows(second) || session_state_.active())
         return Connection::run_both(first, second);
-    std::pair<Ran, Ran> both;
+    std::pair<RunResult, RunResult> both;
     const bool resumes = is_open();
     try {
         with_timeout(
-            first.frame.limits.answer,
+            first.frame.limits.response,
             [&] {
                 message_.clear();
                 bool open = is_open();
                 const RunLayout before = append_run(first, open);
                 const RunLayout after = append_run(second, open, true);
                 send();
-                both.first = ran([&] { return receive(before); });
-                if (!both.first.error) both.second = ran([&] { return receive(after); });
+                both.first = capture_error([&] { return receive(before); });
+                if (!both.first.error) both.second = capture_error([&] { return receive(after); });
             },
             first.frame.lock_wait != nullptr);
     } catch (const Error& error) { // building the message failed
@@ -169,7 +169,8 @@ std::pair<Ran, Ran> MysqlConnection::run_both(const Run& first, const Run& secon
     }
     if (both.first.error && retries_lock_wait(first.frame, *both.first.error)) {
         lock_timeouts_.invalidate();
-        both.first = ran([&] { return retry_while_locked(first, resumes, *both.first.error); });
+        both.first =
+            capture_error([&] { return retry_while_locked(first, resumes, *both.first.error); });
         if (!both.first.error) both.second = try_run(second);
     }
     if (both.first.error)
@@ -295,7 +296,7 @@ Results MysqlConnection::run_one_by_one(std::span<const Call> calls, Frame frame
             names_locked_ |= call.locks_names;
             if (needs_binding(call))
                 results.push_back(
-                    with_timeout(frame.limits.answer, [&] { return run_bound(call); }));
+                    with_timeout(frame.limits.response, [&] { return run_bound(call); }));
             else
                 results.push_back(std::move(run({&call, 1}, {.limits = frame.limits}).front()));
         }

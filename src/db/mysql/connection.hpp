@@ -2,8 +2,8 @@
 #pragma once
 
 #include "db/connection.hpp"
+#include "db/database_kind.hpp"
 #include "db/fork.hpp"
-#include "db/kind.hpp"
 #include "db/mysql/bound_statements.hpp"
 #include "db/mysql/handle.hpp"
 #include "db/mysql/lock_timeouts.hpp"
@@ -34,7 +34,8 @@ public:
         : shared_(shared), handle_(std::move(handle)) {}
 
     Results run(std::span<const Call> calls, Frame frame) override;
-    [[nodiscard]] std::pair<Ran, Ran> run_both(const Run& first, const Run& second) override;
+    [[nodiscard]] std::pair<RunResult, RunResult> run_both(
+        const Run& first, const Run& second) override;
     Result run_user(std::span<const Call> calls) override;
     void rollback() noexcept override;
     void savepoint() override;
@@ -50,7 +51,7 @@ public:
         return is_open() || names_locked_;
     }
 
-    [[nodiscard]] bool keeps_writes() const noexcept override {
+    [[nodiscard]] bool transaction_intact() const noexcept override {
         return is_open() && !session_state_.transaction_ended();
     }
 

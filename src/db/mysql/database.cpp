@@ -23,11 +23,11 @@ public:
     Kind kind() const noexcept override { return url_.kind; }
     std::string name() const override { return shared_.name; }
     ConnectedSession connect() override;
-    std::unique_ptr<UserSession> borrow(void* handle) override {
+    std::unique_ptr<UserSession> wrap_connection(void* handle) override {
         return wrap_mysql_connection(handle);
     }
-    void end_waits_at(std::chrono::steady_clock::time_point at) noexcept override {
-        shared_.watchdog.end_waits_at(at);
+    void set_shutdown_deadline(std::chrono::steady_clock::time_point at) noexcept override {
+        shared_.watchdog.set_shutdown_deadline(at);
     }
 
 private:

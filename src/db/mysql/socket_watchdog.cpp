@@ -33,7 +33,7 @@ bool SocketWatchdog::Timeout::expired() const {
     return expired_;
 }
 
-void SocketWatchdog::end_waits_at(Time at) noexcept {
+void SocketWatchdog::set_shutdown_deadline(Time at) noexcept {
     const std::lock_guard lock(mutex_);
     end_ = at;
     next_ = Time::min();

@@ -39,7 +39,7 @@ public:
     };
 
     // Caps the deadline of all current and future timeouts at `at`.
-    void end_waits_at(Time at) noexcept;
+    void set_shutdown_deadline(Time at) noexcept;
 
 private:
     void run();

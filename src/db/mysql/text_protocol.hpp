@@ -1,8 +1,8 @@
 // MySQL's text protocol: inlines parameters into statements and decodes results.
 #pragma once
 
-#include "db/call.hpp"
 #include "db/mysql/handle.hpp"
+#include "db/query.hpp"
 
 #include <optional>
 #include <string>

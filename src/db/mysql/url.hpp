@@ -1,7 +1,7 @@
 // A parsed MySQL or MariaDB connection URL.
 #pragma once
 
-#include "db/kind.hpp"
+#include "db/database_kind.hpp"
 #include "db/url.hpp"
 
 #include <chrono>

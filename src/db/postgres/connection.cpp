@@ -84,23 +84,23 @@ Results PostgresConnection::run_directly(std::span<const Call> calls, Frame fram
     }
 }
 
-std::pair<Ran, Ran> PostgresConnection::run_both(const Run& first, const Run& second) {
+std::pair<RunResult, RunResult> PostgresConnection::run_both(const Run& first, const Run& second) {
     if (session_state_.active()) return Connection::run_both(first, second);
     const Run one{first.calls, effective_frame(first, in_transaction())};
     const bool stays_open = (one.frame.begin || in_transaction()) && !one.frame.commit;
     const Run other{second.calls, effective_frame(second, stays_open)};
-    std::pair<Ran, Ran> both;
+    std::pair<RunResult, RunResult> both;
     std::optional<SentRun> sent;
     try {
         restore_pipeline_mode();
         const Deadline deadline = prepare_runs({one, other});
         sent = send_run(one, deadline, in_transaction(), true);
         SentRun next = send_run(other, deadline, stays_open, false);
-        both.first = ran([&] { return receive(*sent); });
+        both.first = capture_error([&] { return receive(*sent); });
         // Unread results of the first run would be mistaken for those of the second.
         if (reading_) close();
         if (one.frame.lock_wait != nullptr) next.deadline.restart();
-        both.second = ran([&] { return receive(next); });
+        both.second = capture_error([&] { return receive(next); });
     } catch (const Error& error) { // preparing or sending failed
         both.second.error = error;
         auto details = error.details();
@@ -123,7 +123,7 @@ Frame PostgresConnection::effective_frame(const Run& run, bool in_transaction) c
 
 Deadline PostgresConnection::deadline_of(const Frame& frame) const {
     return deadline_after(
-        std::min(frame.limits.answer, shared_.statement_timeout), shared_.shutdown_timer);
+        std::min(frame.limits.response, shared_.statement_timeout), shared_.shutdown_timer);
 }
 
 // Prepares the statements that the runs need, and returns the deadline for executing them.

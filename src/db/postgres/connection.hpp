@@ -2,8 +2,8 @@
 #pragma once
 
 #include "db/connection.hpp"
+#include "db/database_kind.hpp"
 #include "db/fork.hpp"
-#include "db/kind.hpp"
 #include "db/postgres/pipeline.hpp"
 #include "db/postgres/session_state.hpp"
 #include "db/postgres/statement_cache.hpp"
@@ -20,10 +20,11 @@ public:
     PostgresConnection(PgHandle handle, PgShared& shared);
 
     Results run(std::span<const Call> calls, Frame frame) override;
-    [[nodiscard]] std::pair<Ran, Ran> run_both(const Run& first, const Run& second) override;
+    [[nodiscard]] std::pair<RunResult, RunResult> run_both(
+        const Run& first, const Run& second) override;
     Result run_user(std::span<const Call> calls) override;
     void reset_session() noexcept override { session_state_.release(); }
-    [[nodiscard]] bool keeps_writes() const noexcept override {
+    [[nodiscard]] bool transaction_intact() const noexcept override {
         return in_transaction() && !session_state_.transaction_ended();
     }
     void rollback() noexcept override;

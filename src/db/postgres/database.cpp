@@ -26,10 +26,10 @@ public:
     Kind kind() const noexcept override { return Kind::postgres; }
     std::string name() const override { return shared_.url.name(); }
     ConnectedSession connect() override;
-    std::unique_ptr<UserSession> borrow(void* handle) override {
+    std::unique_ptr<UserSession> wrap_connection(void* handle) override {
         return wrap_postgres_connection(handle, shared_.dialect.get());
     }
-    void end_waits_at(std::chrono::steady_clock::time_point at) noexcept override {
+    void set_shutdown_deadline(std::chrono::steady_clock::time_point at) noexcept override {
         shared_.shutdown_timer.set(at);
     }
 

@@ -35,7 +35,7 @@ void PgLockMonitor::refresh() {
     const std::int64_t handshake_pid = PQbackendPID(handle.get());
     PostgresConnection connection(std::move(handle), shared_);
     const auto results =
-        connection.run(std::array{Call{&query, {}}}, {.limits = {.answer = timeout}});
+        connection.run(std::array{Call{&query, {}}}, {.limits = {.response = timeout}});
     const auto& found = results.front();
     waiting_.clear();
     for (std::size_t row = 0; row < found.rows(); ++row) {

@@ -1,7 +1,7 @@
 // Encodes statement parameters for libpq.
 #pragma once
 
-#include "db/call.hpp"
+#include "db/query.hpp"
 
 #include <libpq-fe.h>
 

@@ -1,7 +1,7 @@
 // Decodes column values from PostgreSQL's binary and text formats.
 #pragma once
 
-#include "db/call.hpp"
+#include "db/query.hpp"
 
 #include <rowq/value.hpp>
 

@@ -1,7 +1,7 @@
 // The SQL that configures rowq's PostgreSQL sessions.
 #pragma once
 
-#include "db/call.hpp"
+#include "db/query.hpp"
 
 #include <string>
 #include <string_view>

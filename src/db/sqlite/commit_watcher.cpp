@@ -19,7 +19,7 @@ namespace rowq::detail::db {
 
 namespace {
 
-// How long any() waits for the write lock. Exceeds both a typical commit and the interval at which
+// How long poll() waits for the write lock. Exceeds both a typical commit and the interval at which
 // another process's busy SqliteWriter yields the lock.
 constexpr std::chrono::milliseconds max_wait{250};
 
@@ -41,13 +41,13 @@ SqliteCommitWatcher::SqliteCommitWatcher(Database& database, const std::string& 
 
 SqliteCommitWatcher::~SqliteCommitWatcher() { close(notifications_); }
 
-bool SqliteCommitWatcher::any() noexcept {
+bool SqliteCommitWatcher::poll() noexcept {
     maybe_changed_ |= written();
     if (!maybe_changed_) return false;
     try {
         static const Query data_version{"PRAGMA data_version"};
         const std::array calls{Call{&data_version, {}}};
-        const auto answer = database_.write(calls, {.answer = max_wait});
+        const auto answer = database_.write(calls, {.response = max_wait});
         const std::int64_t version = as_integer(answer.front().at(0, 0)).value();
         maybe_changed_ = false;
         return std::exchange(version_, version) != version;

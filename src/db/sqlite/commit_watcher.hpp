@@ -10,10 +10,10 @@ namespace rowq::detail::db {
 
 // Watches the write-ahead log, which exists for as long as this process has the database open. An
 // inotify event alone is not enough: it also fires for rowq's own writes, and it arrives before
-// SQLite makes the commit visible in shared memory. any() therefore takes the write lock, which
+// SQLite makes the commit visible in shared memory. poll() therefore takes the write lock, which
 // waits for the other transaction to end, and reads the writer's `data_version`, which only other
 // connections' commits change.
-class SqliteCommitWatcher final : public Changes {
+class SqliteCommitWatcher final : public CommitWatcher {
 public:
     // `log` is the path of the write-ahead log. Throws `listen` if it cannot be watched, for
     // example because of an inotify limit.
@@ -21,7 +21,7 @@ public:
     ~SqliteCommitWatcher() override;
 
     [[nodiscard]] int descriptor() const noexcept override { return notifications_; }
-    [[nodiscard]] bool any() noexcept override;
+    [[nodiscard]] bool poll() noexcept override;
 
 private:
     [[nodiscard]] bool written() const noexcept;

@@ -3,7 +3,7 @@
 
 #include "base/unique_handle.hpp"
 #include "db/connection.hpp"
-#include "db/kind.hpp"
+#include "db/database_kind.hpp"
 #include "db/prepared_statements.hpp"
 #include "db/sqlite/session_state.hpp"
 #include "db/sqlite/timeouts.hpp"

@@ -51,7 +51,7 @@ Results SqliteDatabase::transact(const Work& work, Limits requested) {
     check_open();
     check_writable();
     SqliteLimits shortened = limits();
-    shortened.lock = std::min(shortened.lock, requested.answer);
+    shortened.lock = std::min(shortened.lock, requested.response);
     return writer().write(
         this,
         [&work](SqliteConnection& session) {
@@ -61,16 +61,16 @@ Results SqliteDatabase::transact(const Work& work, Limits requested) {
         shortened);
 }
 
-std::unique_ptr<Changes> SqliteDatabase::changes() {
+std::unique_ptr<CommitWatcher> SqliteDatabase::watch_commits() {
     check_open();
-    if (url_.in_memory()) return std::make_unique<Changes>();
+    if (url_.in_memory()) return std::make_unique<CommitWatcher>();
     return std::make_unique<SqliteCommitWatcher>(*this, file().path() + "-wal");
 }
 
-std::unique_ptr<PooledTransaction> SqliteDatabase::lend(Limits) {
+std::unique_ptr<PooledTransaction> SqliteDatabase::open_transaction(Limits) {
     check_open();
     check_writable();
-    return writer().lend(this, limits(), shutdown_deadline_);
+    return writer().open_transaction(this, limits(), shutdown_deadline_);
 }
 
 void SqliteDatabase::prepare(std::span<const Query> queries) {

@@ -32,19 +32,19 @@ public:
     [[nodiscard]] Server server() override;
     Results read(std::span<const Call> calls, Limits limits) override;
     Results transact(const Work& work, Limits limits) override;
-    [[nodiscard]] std::unique_ptr<PooledTransaction> lend(Limits limits) override;
+    [[nodiscard]] std::unique_ptr<PooledTransaction> open_transaction(Limits limits) override;
     void check_writable() const override;
     void check_may_wait() const override;
     void shrink_cache() override;
     [[nodiscard]] bool held_write_lock_within(std::chrono::milliseconds period) override;
     void prepare(std::span<const Query> queries) override;
-    [[nodiscard]] std::unique_ptr<Changes> changes() override;
-    [[nodiscard]] std::unique_ptr<UserSession> borrow(void* handle) override {
+    [[nodiscard]] std::unique_ptr<CommitWatcher> watch_commits() override;
+    [[nodiscard]] std::unique_ptr<UserSession> wrap_connection(void* handle) override {
         return wrap_sqlite_connection(handle);
     }
     [[nodiscard]] FileLocks* file_locks() noexcept override { return this; }
     void reserve(std::size_t connections) override { readers_.reserve(connections); }
-    void end_waits_at(std::chrono::steady_clock::time_point at) noexcept override {
+    void set_shutdown_deadline(std::chrono::steady_clock::time_point at) noexcept override {
         shutdown_deadline_ = at;
     }
     void close() noexcept override;
@@ -67,7 +67,7 @@ private:
     const Options options_;
     const SqliteLimits limits_;
     std::atomic<bool> closed_{false};
-    // The deadline for lock waits, set by end_waits_at().
+    // The deadline for lock waits, set by set_shutdown_deadline().
     std::atomic<std::chrono::steady_clock::time_point> shutdown_deadline_{
         std::chrono::steady_clock::time_point::max()};
     std::mutex mutex_;

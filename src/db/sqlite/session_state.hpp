@@ -1,7 +1,7 @@
 // Keeps a handler's SQLite connection state away from rowq's statements and from the next job.
 #pragma once
 
-#include "db/call.hpp"
+#include "db/query.hpp"
 
 #include <optional>
 #include <span>

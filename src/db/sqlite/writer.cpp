@@ -401,7 +401,7 @@ private:
     bool returned_ = false;
 };
 
-std::unique_ptr<PooledTransaction> SqliteWriter::lend(
+std::unique_ptr<PooledTransaction> SqliteWriter::open_transaction(
     const void* owner, SqliteLimits limits, const SharedDeadline& end) {
     return std::make_unique<InteractiveTransaction>(*this, owner, limits, end);
 }

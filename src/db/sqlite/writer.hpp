@@ -62,7 +62,7 @@ public:
     // interactive transaction can last arbitrarily long, so a batch commits its ordinary writes
     // first. Meanwhile, ordinary writes wait up to their lock timeout, and other interactive ones
     // until their `end`. `end` may change and must live as long as `owner`.
-    [[nodiscard]] std::unique_ptr<PooledTransaction> lend(
+    [[nodiscard]] std::unique_ptr<PooledTransaction> open_transaction(
         const void* owner, SqliteLimits limits, const SharedDeadline& end);
 
     // Fails the requests of `owner` that have not started with `closed`.

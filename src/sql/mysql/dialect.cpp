@@ -27,7 +27,7 @@ public:
     IndexFeatures index_features() const noexcept override {
         return {.ordered_after_null = true, .hints = true};
     }
-    Version oldest_server() const noexcept override { return oldest_; }
+    Version min_server_version() const noexcept override { return oldest_; }
     std::string placeholder(std::size_t number) const override {
         return "?" + std::to_string(number);
     }
@@ -41,7 +41,7 @@ public:
     }
     // Bulk changes use one statement per id. With a list, the server may scan the whole table and
     // wait for every row that other sessions have locked.
-    BulkSyntax bulk_words() const noexcept override {
+    BulkSyntax bulk_syntax() const noexcept override {
         return {" = ", Parameter::id, "", " FOR UPDATE SKIP LOCKED", ""};
     }
 

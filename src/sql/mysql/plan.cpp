@@ -234,9 +234,9 @@ ClaimPlan claim_plan(const TableSql& t, bool row_lock_cursor) {
 
 Sql due_queues(const TableSql& t) {
     const std::string rows = t.hinted_if_skewed(t.claim_index());
-    if (t.table.named_column().empty())
+    if (t.table.filter_column().empty())
         return "SELECT 0 FROM " + rows + where({in_subscription(t), is_claimable(t)}) + " LIMIT 1";
-    const std::string queue = t.dialect.quote(t.table.named_column());
+    const std::string queue = t.dialect.quote(t.table.filter_column());
     return "SELECT DISTINCT FIELD(" + queue + ", " + Parameter::ids + "...) - 1 FROM " + rows +
            where({queue + " IN (" + Parameter::ids + "...)", is_due(t)});
 }

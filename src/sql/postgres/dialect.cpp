@@ -24,7 +24,7 @@ public:
     IndexFeatures index_features() const noexcept override {
         return {.partial = true, .prefers_primary_key = true};
     }
-    Version oldest_server() const noexcept override { return {12, 0}; }
+    Version min_server_version() const noexcept override { return {12, 0}; }
     std::string_view lacks(Isolation level) const noexcept override {
         return level == Isolation::read_uncommitted
                    ? "PostgreSQL has three isolation levels: read_committed, repeatable_read and serializable"
@@ -46,7 +46,7 @@ public:
         return quoted(name, max_name, "PostgreSQL");
     }
 
-    BulkSyntax bulk_words() const noexcept override {
+    BulkSyntax bulk_syntax() const noexcept override {
         return {
             " = ANY(", Parameter::ids, ")", " FOR UPDATE SKIP LOCKED", " OVERRIDING SYSTEM VALUE"};
     }
@@ -84,14 +84,14 @@ public:
     std::string drop_schema(std::string_view name) const override {
         return Dialect::drop_schema(name) + " CASCADE";
     }
-    std::optional<Statement> announce() const override {
+    std::optional<Statement> notify() const override {
         return Statement("SELECT pg_notify($1, $2)", {Parameter::channel, Parameter::queue});
     }
     std::optional<Statement> listen(std::string_view channel) const override {
         return Statement("LISTEN " + quote(channel));
     }
-    std::optional<Statement> time_limits(ClaimStrategy strategy) const override;
-    std::string grant_to_look(const Table& table) const override {
+    std::optional<Statement> session_timeouts(ClaimStrategy strategy) const override;
+    std::string schema_usage_grant(const Table& table) const override {
         return table.schema().empty() ? "" : "GRANT USAGE ON SCHEMA " + quote(table.schema());
     }
     std::optional<Statement> missing_privileges(
@@ -108,7 +108,7 @@ public:
 
 // Row locks are held by an idle transaction, advisory locks by an idle session. Older servers
 // return no row for settings that they lack.
-std::optional<Statement> Postgres::time_limits(ClaimStrategy strategy) const {
+std::optional<Statement> Postgres::session_timeouts(ClaimStrategy strategy) const {
     if (strategy == ClaimStrategy::lease) return {};
     const std::string names = strategy == ClaimStrategy::advisory
                                   ? "'idle_session_timeout'"
@@ -147,7 +147,8 @@ std::vector<std::string> Postgres::init_ddl(const InitOptions& options) const {
             " autovacuum_vacuum_threshold = 1000, autovacuum_analyze_scale_factor = 0.02,"
             " autovacuum_vacuum_cost_delay = 0)";
     std::vector<std::string> statements{std::move(text), claim_index_ddl(table)};
-    if (options.announces) statements.push_back(postgres_announcing_ddl(*this, options.table));
+    if (options.notify_trigger)
+        statements.push_back(postgres_notify_trigger_ddl(*this, options.table));
     return statements;
 }
 

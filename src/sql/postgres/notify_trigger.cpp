@@ -8,7 +8,7 @@ namespace rowq::detail::sql {
 // An existing function is kept, because only its owner may replace it. The trigger fires once per
 // statement and notifies each queue once. It sends an empty payload, meaning all queues, if there
 // are many queues or a name is long: an oversized payload would fail the insert.
-std::string postgres_announcing_ddl(const Dialect& dialect, std::string_view table) {
+std::string postgres_notify_trigger_ddl(const Dialect& dialect, std::string_view table) {
     const auto dot = table.rfind('.');
     const std::string schema(dot == std::string_view::npos ? "" : table.substr(0, dot + 1));
     const std::string function = dialect.quote_table(schema + "rowq_announce");

@@ -10,6 +10,7 @@ namespace rowq::detail::sql {
 
 // Returns the trigger's DDL, which is idempotent and safe to run concurrently. The table must have
 // a column named `queue`.
-[[nodiscard]] std::string postgres_announcing_ddl(const Dialect& dialect, std::string_view table);
+[[nodiscard]] std::string postgres_notify_trigger_ddl(
+    const Dialect& dialect, std::string_view table);
 
 } // namespace rowq::detail::sql

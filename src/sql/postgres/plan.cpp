@@ -246,7 +246,7 @@ Statement move_to_dead_letter_table(const TableSql& t) {
 QueuePlan postgres_plan(const TableSql& t) {
     const Sql queues = "SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST(" +
                        Parameter::ids + " AS " +
-                       postgres_widest_type(t.catalog.find(t.table.named_column())) +
+                       postgres_widest_type(t.catalog.find(t.table.filter_column())) +
                        "[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)";
     ResultColumns row_columns;
     if (t.table.locks_separately()) row_columns.push_back(postgres::save_ctid());

@@ -21,7 +21,7 @@ public:
     IndexFeatures index_features() const noexcept override {
         return {.partial = true, .ordered_after_null = true};
     }
-    Version oldest_server() const noexcept override { return {3, 37}; }
+    Version min_server_version() const noexcept override { return {3, 37}; }
     std::string_view lacks(Isolation level) const noexcept override {
         return level == Isolation::serializable
                    ? ""
@@ -39,7 +39,7 @@ public:
         return {"SELECT value FROM json_each(", ")"};
     }
 
-    BulkSyntax bulk_words() const noexcept override {
+    BulkSyntax bulk_syntax() const noexcept override {
         return {" IN (SELECT value FROM json_each(", Parameter::ids, "))", "", ""};
     }
 

@@ -7,13 +7,13 @@
 
 namespace rowq::test { namespace {
 
-class Spellings : public QueueTest {};
+class QueueNames : public QueueTest {};
 
-ROWQ_CASES(Spellings, cases_where([](const Case& c) {
+ROWQ_CASES(QueueNames, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::advisory;
            }));
 
-TEST_P(Spellings, fifo_all_finds_queues_with_unusual_names) {
+TEST_P(QueueNames, fifo_all_finds_queues_with_unusual_names) {
     const std::vector<std::string> names{"",     " ",      "!", "#general", "$x",   "(none)",
                                          "*",    "+49170", "-", "-5",       "-Inf", "0",
                                          "NULL", "a",      "~", "\xC3\xBC"};
@@ -26,14 +26,14 @@ TEST_P(Spellings, fifo_all_finds_queues_with_unusual_names) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, names.size())) << recorder->troubles();
 }
 
-class SpellingsOnSqlite : public Spellings {};
+class QueueNamesOnSqlite : public QueueNames {};
 
-ROWQ_CASES(SpellingsOnSqlite, cases_where([](const Case& c) {
+ROWQ_CASES(QueueNamesOnSqlite, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy != ClaimStrategy::advisory;
            }));
 
 // A NOCASE column ignores case, as MySQL columns do by default.
-TEST_P(SpellingsOnSqlite, names_equal_under_the_collation_share_a_fifo_group) {
+TEST_P(QueueNamesOnSqlite, names_equal_under_the_collation_share_a_fifo_group) {
     auto table = session().one("SELECT sql FROM sqlite_master WHERE name = 'jobs'");
     const std::string plain = "queue TEXT";
     table.replace(table.find(plain), plain.size(), plain + " COLLATE NOCASE");

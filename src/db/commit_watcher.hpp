@@ -6,19 +6,19 @@ namespace rowq::detail::db {
 // Watches for commits by other processes and by connections of this process that the Database does
 // not own. The base class never reports any, which suits an in-memory database.
 // Not thread safe. Must be destroyed before its Database.
-class Changes {
+class CommitWatcher {
 public:
-    Changes() = default;
-    virtual ~Changes() = default;
-    Changes(const Changes&) = delete;
-    Changes& operator=(const Changes&) = delete;
+    CommitWatcher() = default;
+    virtual ~CommitWatcher() = default;
+    CommitWatcher(const CommitWatcher&) = delete;
+    CommitWatcher& operator=(const CommitWatcher&) = delete;
 
-    // A file descriptor that becomes readable when any() should be called, or -1 if there is none.
+    // A file descriptor that becomes readable when poll() should be called, or -1 if there is none.
     [[nodiscard]] virtual int descriptor() const noexcept { return -1; }
 
     // Returns true if an external commit has become visible since the last call. Also returns false
     // while another writer's transaction is still open, so call it again later.
-    [[nodiscard]] virtual bool any() noexcept { return false; }
+    [[nodiscard]] virtual bool poll() noexcept { return false; }
 };
 
 } // namespace rowq::detail::db

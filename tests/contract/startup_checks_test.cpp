@@ -7,7 +7,7 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-class Opening : public QueueTest {
+class Startup : public QueueTest {
 protected:
     static void ignore(const std::string&) {}
 
@@ -36,9 +36,9 @@ protected:
     }
 };
 
-ROWQ_EVERY_CASE(Opening);
+ROWQ_EVERY_CASE(Startup);
 
-TEST_P(Opening, valid_table_reports_an_opened_event) {
+TEST_P(Startup, valid_table_reports_an_opened_event) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", ignore);
     broker.start();
@@ -50,7 +50,7 @@ TEST_P(Opening, valid_table_reports_an_opened_event) {
         << recorder->all(Event::Kind::warning)[0].text;
 }
 
-TEST_P(Opening, a_missing_table_is_named) {
+TEST_P(Startup, a_missing_table_is_named) {
     const auto error = refused(describe(strategy(), {}, "jbos"));
     ASSERT_TRUE(error);
     EXPECT_EQ(error->code(), ErrorCode::schema);
@@ -59,7 +59,7 @@ TEST_P(Opening, a_missing_table_is_named) {
     EXPECT_TRUE(says(*error, "jbos")) << error->what();
 }
 
-TEST_P(Opening, a_failed_start_leaves_a_broker_that_can_be_started_again) {
+TEST_P(Startup, a_failed_start_leaves_a_broker_that_can_be_started_again) {
     Broker broker = this->broker();
     broker.subscribe(describe(strategy(), {}, "later"), "q", ignore).poll_interval(often);
     ASSERT_TRUE(start_error(broker));
@@ -69,7 +69,7 @@ TEST_P(Opening, a_failed_start_leaves_a_broker_that_can_be_started_again) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
 }
 
-TEST_P(Opening, a_failed_start_leaves_nothing_running) {
+TEST_P(Startup, a_failed_start_leaves_nothing_running) {
     const auto threads = [] {
         const std::filesystem::directory_iterator all("/proc/self/task");
         return std::distance(begin(all), end(all));
@@ -88,7 +88,7 @@ TEST_P(Opening, a_failed_start_leaves_nothing_running) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
 }
 
-TEST_P(Opening, the_second_subscription_that_fails_keeps_the_first_from_starting) {
+TEST_P(Startup, the_second_subscription_that_fails_keeps_the_first_from_starting) {
     add({.id = 1});
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", ignore).poll_interval(often);
@@ -98,7 +98,7 @@ TEST_P(Opening, the_second_subscription_that_fails_keeps_the_first_from_starting
     EXPECT_EQ(count(), 1);
 }
 
-TEST_P(Opening, all_missing_columns_are_named_with_their_roles) {
+TEST_P(Startup, all_missing_columns_are_named_with_their_roles) {
     session().run("ALTER TABLE jobs RENAME COLUMN payload TO body");
     session().run("ALTER TABLE jobs RENAME COLUMN attempt TO tries");
     const auto error = refused(jobs());
@@ -109,11 +109,11 @@ TEST_P(Opening, all_missing_columns_are_named_with_their_roles) {
     EXPECT_TRUE(says(*error, "jobs")) << error->what();
 }
 
-class OpeningWithKeys : public Opening {};
+class StartupWithKeys : public Startup {};
 
-ROWQ_CASES(OpeningWithKeys, cases_of(ClaimStrategy::advisory));
+ROWQ_CASES(StartupWithKeys, cases_of(ClaimStrategy::advisory));
 
-TEST_P(OpeningWithKeys, a_column_of_the_lock_key_that_is_missing_is_named) {
+TEST_P(StartupWithKeys, a_column_of_the_lock_key_that_is_missing_is_named) {
     session().run("ALTER TABLE jobs RENAME COLUMN account TO konto");
     const auto error = refused(jobs());
     ASSERT_TRUE(error);
@@ -121,7 +121,7 @@ TEST_P(OpeningWithKeys, a_column_of_the_lock_key_that_is_missing_is_named) {
     EXPECT_TRUE(says(*error, "account")) << error->what();
 }
 
-TEST_P(Opening, columns_of_the_wrong_type_are_all_named) {
+TEST_P(Startup, columns_of_the_wrong_type_are_all_named) {
     session().run(
         of("", "DROP INDEX jobs_claim;", "") +
         "ALTER TABLE jobs DROP COLUMN priority; ALTER TABLE jobs ADD COLUMN priority text; "
@@ -134,11 +134,11 @@ TEST_P(Opening, columns_of_the_wrong_type_are_all_named) {
     EXPECT_TRUE(says(*error, "retry_after")) << error->what();
 }
 
-class OpeningOnSqlite : public Opening {};
+class StartupOnSqlite : public Startup {};
 
-ROWQ_CASES(OpeningOnSqlite, cases_of(Server::sqlite));
+ROWQ_CASES(StartupOnSqlite, cases_of(Server::sqlite));
 
-TEST_P(OpeningOnSqlite, a_payload_column_that_turns_text_into_numbers_is_refused) {
+TEST_P(StartupOnSqlite, a_payload_column_that_turns_text_into_numbers_is_refused) {
     session().run("ALTER TABLE jobs DROP COLUMN payload; ALTER TABLE jobs ADD COLUMN payload JSON");
     const auto error = refused(jobs());
     ASSERT_TRUE(error);
@@ -146,13 +146,13 @@ TEST_P(OpeningOnSqlite, a_payload_column_that_turns_text_into_numbers_is_refused
     EXPECT_TRUE(says(*error, "payload")) << error->what();
 }
 
-class OpeningOnMysql : public Opening {};
+class StartupOnMysql : public Startup {};
 
-ROWQ_CASES(OpeningOnMysql, cases_where([](const Case& c) {
+ROWQ_CASES(StartupOnMysql, cases_where([](const Case& c) {
                return c.server == Server::mysql || c.server == Server::mariadb;
            }));
 
-TEST_P(OpeningOnMysql, unsafe_schema_is_rejected_with_a_fix) {
+TEST_P(StartupOnMysql, unsafe_schema_is_rejected_with_a_fix) {
     const std::vector<std::string> harm{
         "ALTER TABLE jobs ENGINE = MyISAM",
         "ALTER TABLE jobs MODIFY retry_after timestamp NOT NULL DEFAULT CURRENT_TIMESTAMP ON UPDATE "
@@ -170,7 +170,7 @@ TEST_P(OpeningOnMysql, unsafe_schema_is_rejected_with_a_fix) {
     }
 }
 
-TEST_P(OpeningOnMysql, dead_letter_table_must_be_transactional) {
+TEST_P(StartupOnMysql, dead_letter_table_must_be_transactional) {
     session().run("CREATE TABLE dead LIKE jobs; DROP INDEX jobs_claim ON dead; "
                   "ALTER TABLE dead ENGINE = MyISAM");
     const auto start = [&] {
@@ -188,7 +188,7 @@ TEST_P(OpeningOnMysql, dead_letter_table_must_be_transactional) {
     EXPECT_FALSE(start());
 }
 
-TEST_P(OpeningOnMysql, whole_second_timestamps_cause_a_warning) {
+TEST_P(StartupOnMysql, whole_second_timestamps_cause_a_warning) {
     session().run(
         "ALTER TABLE jobs MODIFY retry_after datetime NOT NULL DEFAULT (UTC_TIMESTAMP())");
     const auto before = warnings(jobs());
@@ -200,11 +200,11 @@ TEST_P(OpeningOnMysql, whole_second_timestamps_cause_a_warning) {
     EXPECT_TRUE(warnings(jobs()).empty());
 }
 
-class OpeningOnPostgres : public Opening {};
+class StartupOnPostgres : public Startup {};
 
-ROWQ_CASES(OpeningOnPostgres, cases_of(Server::postgres));
+ROWQ_CASES(StartupOnPostgres, cases_of(Server::postgres));
 
-TEST_P(OpeningOnPostgres, a_name_that_is_too_long_is_refused_before_any_statement) {
+TEST_P(StartupOnPostgres, a_name_that_is_too_long_is_refused_before_any_statement) {
     const std::string longest(63, 'n');
     session().run("CREATE TABLE " + longest + " (LIKE jobs INCLUDING ALL)");
     EXPECT_FALSE(refused(describe(strategy(), {}, longest)));
@@ -214,7 +214,7 @@ TEST_P(OpeningOnPostgres, a_name_that_is_too_long_is_refused_before_any_statemen
     EXPECT_TRUE(says(*error, "63")) << error->what();
 }
 
-TEST_P(Opening, without_an_index_for_the_claim_order_a_warning_prints_one) {
+TEST_P(Startup, without_an_index_for_the_claim_order_a_warning_prints_one) {
     drop_claim_index(database());
     const auto before = warnings(jobs());
     ASSERT_EQ(before.size(), 1U);
@@ -225,7 +225,7 @@ TEST_P(Opening, without_an_index_for_the_claim_order_a_warning_prints_one) {
     EXPECT_TRUE(warnings(jobs()).empty());
 }
 
-TEST_P(Opening, names_keep_their_case_and_may_be_anything) {
+TEST_P(Startup, names_keep_their_case_and_may_be_anything) {
     session().run("ALTER TABLE jobs RENAME TO \"Order \"\"x\"\" select\"");
     session().run("ALTER TABLE \"Order \"\"x\"\" select\" RENAME COLUMN payload TO \"From\"");
     auto table =
@@ -240,7 +240,7 @@ TEST_P(Opening, names_keep_their_case_and_may_be_anything) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
 }
 
-TEST_P(Opening, a_schema_may_be_named) {
+TEST_P(Startup, a_schema_may_be_named) {
     const std::string schema =
         mysql() ? session().one("SELECT DATABASE()") : of("public", "main", "");
     Broker broker = this->broker();
@@ -257,7 +257,7 @@ struct WrongOptions {
     Roles roles = {};
 };
 
-TEST_P(Opening, options_that_cannot_work_are_refused_with_their_reason) {
+TEST_P(Startup, options_that_cannot_work_are_refused_with_their_reason) {
     const std::vector<WrongOptions> wrong{
         {"max_attempts", [](Subscription& s) { s.dead_letter("failed"); }},
         {"dead_letter", [](Subscription& s) { s.max_attempts(3); }},
@@ -279,7 +279,7 @@ TEST_P(Opening, options_that_cannot_work_are_refused_with_their_reason) {
     }
 }
 
-TEST_P(Opening, a_dead_letter_table_that_is_missing_is_refused) {
+TEST_P(Startup, a_dead_letter_table_that_is_missing_is_refused) {
     Broker broker = this->broker();
     broker.subscribe(jobs({.queue = false}), ignore).max_attempts(3).dead_letter("graveyard");
     const auto error = start_error(broker);
@@ -288,7 +288,7 @@ TEST_P(Opening, a_dead_letter_table_that_is_missing_is_refused) {
     EXPECT_TRUE(says(*error, "graveyard")) << error->what();
 }
 
-TEST_P(Opening, a_queue_has_one_subscription_in_a_broker) {
+TEST_P(Startup, a_queue_has_one_subscription_in_a_broker) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", ignore);
     broker.subscribe(jobs(), "other", ignore);
@@ -298,7 +298,7 @@ TEST_P(Opening, a_queue_has_one_subscription_in_a_broker) {
     EXPECT_FALSE(start_error(broker));
 }
 
-TEST_P(Opening, queue_name_must_match_presence_of_queue_column) {
+TEST_P(Startup, queue_name_must_match_presence_of_queue_column) {
     Broker broker = this->broker();
     const auto without = error_of([&] { broker.subscribe(jobs(), ignore); });
     ASSERT_TRUE(without);
@@ -308,7 +308,7 @@ TEST_P(Opening, queue_name_must_match_presence_of_queue_column) {
     EXPECT_EQ(with->code(), ErrorCode::invalid_config);
 }
 
-TEST_P(Opening, subscribe_and_start_fail_after_start) {
+TEST_P(Startup, subscribe_and_start_fail_after_start) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", ignore);
     broker.start();
@@ -333,7 +333,7 @@ private:
     std::chrono::microseconds by_;
 };
 
-TEST_P(Opening, a_host_clock_that_is_off_is_refused) {
+TEST_P(Startup, a_host_clock_that_is_off_is_refused) {
     for (const auto skew : {std::chrono::minutes(10), std::chrono::minutes(-10)}) {
         Broker broker(database().url(), options().clock(std::make_shared<const SkewedClock>(skew)));
         broker.subscribe(jobs(), "q", ignore);
@@ -346,7 +346,7 @@ TEST_P(Opening, a_host_clock_that_is_off_is_refused) {
     }
 }
 
-TEST_P(Opening, a_clock_that_is_off_by_less_than_a_quarter_lease_is_fine) {
+TEST_P(Startup, a_clock_that_is_off_by_less_than_a_quarter_lease_is_fine) {
     Broker broker(
         database().url(),
         options().lease(60s).clock(std::make_shared<const SkewedClock>(std::chrono::seconds(5))));

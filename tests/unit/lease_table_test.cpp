@@ -15,155 +15,155 @@ using namespace std::chrono_literals;
 constexpr auto length = 40s;
 const Timestamp start{1'000'000s};
 
-std::vector<Timestamp> tokens(const LeaseTable& book, LeaseTable::Number number) {
-    const auto tokens = book.tokens(number);
+std::vector<Timestamp> tokens(const LeaseTable& leases, LeaseTable::Number number) {
+    const auto tokens = leases.tokens(number);
     return {tokens.begin(), tokens.end()};
 }
 
-struct Book : testing::Test {
-    LeaseTable book{length};
+struct LeaseTableTest : testing::Test {
+    LeaseTable leases{length};
     LeaseTable::Number add(std::int64_t id, Timestamp token = start + length) {
-        return book.add(id, token, std::make_shared<Cancellation>());
+        return leases.add(id, token, std::make_shared<Cancellation>());
     }
-    static std::vector<std::int64_t> ids(const std::vector<LeaseTable::Concerned>& concerned) {
+    static std::vector<std::int64_t> ids(const std::vector<LeaseTable::Holder>& holder) {
         std::vector<std::int64_t> ids;
-        for (const auto& each : concerned) ids.push_back(std::get<std::int64_t>(each.id));
+        for (const auto& each : holder) ids.push_back(std::get<std::int64_t>(each.id));
         std::sort(ids.begin(), ids.end());
         return ids;
     }
 };
 
-TEST_F(Book, ReportsNoExpiryWhenTheClockStepsBack) {
+TEST_F(LeaseTableTest, ReportsNoExpiryWhenTheClockStepsBack) {
     add(1);
     add(2, start + 2 * length);
-    EXPECT_EQ(ids(book.ended(start + length)), std::vector<std::int64_t>{1});
-    EXPECT_TRUE(book.ended(start).empty());
+    EXPECT_EQ(ids(leases.ended(start + length)), std::vector<std::int64_t>{1});
+    EXPECT_TRUE(leases.ended(start).empty());
     add(3, start + 10s);
-    EXPECT_EQ(ids(book.ended(start + 10s)), std::vector<std::int64_t>{3});
+    EXPECT_EQ(ids(leases.ended(start + 10s)), std::vector<std::int64_t>{3});
 }
 
 // After two renewals with unknown outcomes, the row may hold any of three tokens.
-TEST_F(Book, KeepsAllPossibleTokensAfterUnknownOutcomes) {
+TEST_F(LeaseTableTest, KeepsAllPossibleTokensAfterUnknownOutcomes) {
     const auto number = add(1);
     for (const auto end : {70s, 80s}) {
-        EXPECT_FALSE(book.begin_round(start + 30s).empty());
-        book.failed(number, start + end);
-        book.end_round(start);
+        EXPECT_FALSE(leases.begin_round(start + 30s).empty());
+        leases.failed(number, start + end);
+        leases.end_round(start);
     }
     const std::vector<Timestamp> all{start + length, start + 70s, start + 80s};
-    EXPECT_EQ(tokens(book, number), all);
-    EXPECT_EQ(book.begin_round(start + 30s).size(), 3U);
-    book.renewed(number, start + 90s);
-    EXPECT_EQ(tokens(book, number), std::vector<Timestamp>{start + 90s});
+    EXPECT_EQ(tokens(leases, number), all);
+    EXPECT_EQ(leases.begin_round(start + 30s).size(), 3U);
+    leases.renewed(number, start + 90s);
+    EXPECT_EQ(tokens(leases, number), std::vector<Timestamp>{start + 90s});
 }
 
-TEST_F(Book, RenewsHalfALeaseBeforeTheEnd) {
-    EXPECT_FALSE(book.next_round());
+TEST_F(LeaseTableTest, RenewsHalfALeaseBeforeTheEnd) {
+    EXPECT_FALSE(leases.next_round());
     add(1);
-    EXPECT_EQ(book.next_round(), start + 20s);
+    EXPECT_EQ(leases.next_round(), start + 20s);
 }
 
-TEST_F(Book, ARoundRenewsLeasesPastAQuarterOfTheirLength) {
+TEST_F(LeaseTableTest, ARoundRenewsLeasesPastAQuarterOfTheirLength) {
     add(1);
     add(2, start + 49s); // due at 29 s, but old enough to join the round at 20 s
     add(3, start + 51s); // due at 31 s: too recent to join
-    EXPECT_EQ(book.begin_round(start + 20s).size(), 2U);
+    EXPECT_EQ(leases.begin_round(start + 20s).size(), 2U);
 }
 
-TEST_F(Book, ARenewedLeaseHasItsNewToken) {
+TEST_F(LeaseTableTest, ARenewedLeaseHasItsNewToken) {
     const auto number = add(1);
-    static_cast<void>(book.begin_round(start + 20s));
-    EXPECT_FALSE(book.next_round()) << "one round at a time";
-    book.renewed(number, start + 60s);
-    book.end_round(start + 21s);
-    EXPECT_EQ(book.next_round(), start + 40s);
-    EXPECT_EQ(tokens(book, number), std::vector{start + 60s});
+    static_cast<void>(leases.begin_round(start + 20s));
+    EXPECT_FALSE(leases.next_round()) << "one round at a time";
+    leases.renewed(number, start + 60s);
+    leases.end_round(start + 21s);
+    EXPECT_EQ(leases.next_round(), start + 40s);
+    EXPECT_EQ(tokens(leases, number), std::vector{start + 60s});
 }
 
-TEST_F(Book, SettlingWaitsForTheRoundOrGoesFirst) {
+TEST_F(LeaseTableTest, SettlingWaitsForTheRoundOrGoesFirst) {
     const auto number = add(1);
-    static_cast<void>(book.begin_round(start + 20s));
-    EXPECT_FALSE(book.begin_settling(number));
-    book.renewed(number, start + 60s);
-    EXPECT_TRUE(book.begin_settling(number));
-    book.end_round(start);
-    EXPECT_TRUE(book.begin_round(start + 60s).empty()) << "a lease being settled is not renewed";
+    static_cast<void>(leases.begin_round(start + 20s));
+    EXPECT_FALSE(leases.begin_settling(number));
+    leases.renewed(number, start + 60s);
+    EXPECT_TRUE(leases.begin_settling(number));
+    leases.end_round(start);
+    EXPECT_TRUE(leases.begin_round(start + 60s).empty()) << "a lease being settled is not renewed";
 }
 
-TEST_F(Book, AFailedRenewalKeepsTheOldTokenAndIsTriedAgainAfterAPause) {
+TEST_F(LeaseTableTest, AFailedRenewalKeepsTheOldTokenAndIsTriedAgainAfterAPause) {
     const auto number = add(1);
-    static_cast<void>(book.begin_round(start + 20s));
-    book.failed(number);
-    book.end_round(start + 21s);
-    EXPECT_EQ(book.next_round(), start + 21s);
-    EXPECT_EQ(tokens(book, number), std::vector{start + 40s});
+    static_cast<void>(leases.begin_round(start + 20s));
+    leases.failed(number);
+    leases.end_round(start + 21s);
+    EXPECT_EQ(leases.next_round(), start + 21s);
+    EXPECT_EQ(tokens(leases, number), std::vector{start + 40s});
 }
 
-TEST_F(Book, AnUnknownOutcomeLeavesTwoPossibleTokens) {
+TEST_F(LeaseTableTest, AnUnknownOutcomeLeavesTwoPossibleTokens) {
     const auto number = add(1);
-    static_cast<void>(book.begin_round(start + 20s));
-    book.failed(number, start + 60s);
-    book.end_round(start + 21s);
-    EXPECT_EQ(tokens(book, number), (std::vector{start + 40s, start + 60s}));
-    EXPECT_EQ(book.begin_round(start + 21s).size(), 2U) << "asked for by either";
-    book.renewed(number, start + 61s);
-    EXPECT_EQ(tokens(book, number), std::vector{start + 61s});
+    static_cast<void>(leases.begin_round(start + 20s));
+    leases.failed(number, start + 60s);
+    leases.end_round(start + 21s);
+    EXPECT_EQ(tokens(leases, number), (std::vector{start + 40s, start + 60s}));
+    EXPECT_EQ(leases.begin_round(start + 21s).size(), 2U) << "asked for by either";
+    leases.renewed(number, start + 61s);
+    EXPECT_EQ(tokens(leases, number), std::vector{start + 61s});
 }
 
-TEST_F(Book, ALostLeaseIsReportedOnceAndKeepsItsToken) {
+TEST_F(LeaseTableTest, ALostLeaseIsReportedOnceAndKeepsItsToken) {
     const auto number = add(1);
-    static_cast<void>(book.begin_round(start + 20s));
-    EXPECT_TRUE(book.lost(number));
-    EXPECT_FALSE(book.lost(number));
-    book.end_round(start);
-    EXPECT_FALSE(book.next_round());
-    EXPECT_TRUE(book.begin_settling(number));
-    EXPECT_EQ(tokens(book, number), std::vector{start + 40s});
+    static_cast<void>(leases.begin_round(start + 20s));
+    EXPECT_TRUE(leases.lost(number));
+    EXPECT_FALSE(leases.lost(number));
+    leases.end_round(start);
+    EXPECT_FALSE(leases.next_round());
+    EXPECT_TRUE(leases.begin_settling(number));
+    EXPECT_EQ(tokens(leases, number), std::vector{start + 40s});
 }
 
-TEST_F(Book, ARowClaimedAgainLosesItsOlderLease) {
+TEST_F(LeaseTableTest, ARowClaimedAgainLosesItsOlderLease) {
     const auto older = add(1);
-    static_cast<void>(book.begin_round(start + 20s));
-    ASSERT_TRUE(book.supersede(Id{std::int64_t{1}}));
-    EXPECT_FALSE(book.supersede(Id{std::int64_t{1}}));
+    static_cast<void>(leases.begin_round(start + 20s));
+    ASSERT_TRUE(leases.supersede(Id{std::int64_t{1}}));
+    EXPECT_FALSE(leases.supersede(Id{std::int64_t{1}}));
     const auto newer = add(1, start + 60s);
-    book.renewed(older, start + 70s);
-    EXPECT_EQ(tokens(book, older), std::vector{start + 40s}) << "what comes late changes nothing";
-    EXPECT_EQ(tokens(book, newer), std::vector{start + 60s});
-    EXPECT_TRUE(book.supersede(Id{std::int64_t{1}}));
-    book.remove(newer);
-    book.remove(older);
-    EXPECT_EQ(book.size(), 0U);
+    leases.renewed(older, start + 70s);
+    EXPECT_EQ(tokens(leases, older), std::vector{start + 40s}) << "what comes late changes nothing";
+    EXPECT_EQ(tokens(leases, newer), std::vector{start + 60s});
+    EXPECT_TRUE(leases.supersede(Id{std::int64_t{1}}));
+    leases.remove(newer);
+    leases.remove(older);
+    EXPECT_EQ(leases.size(), 0U);
 }
 
-TEST_F(Book, ASettlingLeaseIsNotSuperseded) {
-    EXPECT_TRUE(book.begin_settling(add(1)));
-    EXPECT_FALSE(book.supersede(Id{std::int64_t{1}}));
+TEST_F(LeaseTableTest, ASettlingLeaseIsNotSuperseded) {
+    EXPECT_TRUE(leases.begin_settling(add(1)));
+    EXPECT_FALSE(leases.supersede(Id{std::int64_t{1}}));
 }
 
-TEST_F(Book, EachExpiryIsReportedOnceEvenDuringARound) {
+TEST_F(LeaseTableTest, EachExpiryIsReportedOnceEvenDuringARound) {
     add(1);
     add(2, start + 45s);
     add(3, start + 80s);
-    static_cast<void>(book.begin_round(start + 20s));
-    EXPECT_EQ(book.next_end(), start + 40s);
-    EXPECT_EQ(ids(book.ended(start + 50s)), (std::vector<std::int64_t>{1, 2}));
-    EXPECT_EQ(ids(book.ended(start + 50s)), (std::vector<std::int64_t>{}));
-    EXPECT_EQ(book.next_end(), start + 80s);
+    static_cast<void>(leases.begin_round(start + 20s));
+    EXPECT_EQ(leases.next_expiry(), start + 40s);
+    EXPECT_EQ(ids(leases.ended(start + 50s)), (std::vector<std::int64_t>{1, 2}));
+    EXPECT_EQ(ids(leases.ended(start + 50s)), (std::vector<std::int64_t>{}));
+    EXPECT_EQ(leases.next_expiry(), start + 80s);
 }
 
-TEST_F(Book, ForgetsWhatIsRemoved) {
+TEST_F(LeaseTableTest, ForgetsWhatIsRemoved) {
     const auto number = add(1);
-    static_cast<void>(book.begin_round(start + 20s));
-    book.remove(number);
-    book.renewed(number, start + 60s);
-    EXPECT_FALSE(book.lost(number));
-    book.failed(number);
-    book.end_round(start);
-    EXPECT_EQ(book.size(), 0U);
-    EXPECT_FALSE(book.next_round());
-    EXPECT_FALSE(book.next_end());
-    EXPECT_TRUE(book.begin_settling(number));
+    static_cast<void>(leases.begin_round(start + 20s));
+    leases.remove(number);
+    leases.renewed(number, start + 60s);
+    EXPECT_FALSE(leases.lost(number));
+    leases.failed(number);
+    leases.end_round(start);
+    EXPECT_EQ(leases.size(), 0U);
+    EXPECT_FALSE(leases.next_round());
+    EXPECT_FALSE(leases.next_expiry());
+    EXPECT_TRUE(leases.begin_settling(number));
 }
 
 // Compares LeaseTable with a naive reference model that scans all leases.
@@ -254,7 +254,7 @@ private:
             end = std::min(end.value_or(lease.token), lease.token);
             if (!round_) round = std::max(not_before_, *end - length / 2);
         }
-        return good_ && lease_table_.next_round() == round && lease_table_.next_end() == end;
+        return good_ && lease_table_.next_round() == round && lease_table_.next_expiry() == end;
     }
 
     LeaseTable lease_table_{length};
@@ -265,7 +265,7 @@ private:
     bool good_ = true;
 };
 
-TEST(BookAndAccount, LeaseTableMatchesTheModelForAllSequences) {
+TEST(LeaseTableModel, LeaseTableMatchesTheModelForAllSequences) {
     EXPECT_TRUE(Account().all_orders(8));
 }
 

@@ -58,9 +58,9 @@ struct Refused {
     const char* because;
 };
 
-class SqliteAddressRefuses : public testing::TestWithParam<Refused> {};
+class InvalidSqliteUrl : public testing::TestWithParam<Refused> {};
 
-TEST_P(SqliteAddressRefuses, invalid_urls) {
+TEST_P(InvalidSqliteUrl, invalid_urls) {
     const auto error = error_of([&] { (void)parse_sqlite_url(GetParam().url); });
     ASSERT_TRUE(error) << GetParam().url;
     EXPECT_EQ(error->code(), ErrorCode::connect);
@@ -69,7 +69,7 @@ TEST_P(SqliteAddressRefuses, invalid_urls) {
 }
 
 INSTANTIATE_TEST_SUITE_P(
-    All, SqliteAddressRefuses,
+    All, InvalidSqliteUrl,
     testing::Values(
         Refused{"postgres:a", "does not start with sqlite:"}, Refused{"sqlite:", "names no file"},
         Refused{"sqlite://", "names no file"}, Refused{"sqlite:?mode=ro", "names no file"},

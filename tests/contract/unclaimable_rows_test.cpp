@@ -7,7 +7,7 @@
 
 namespace rowq::test { namespace {
 
-class RefusedClaims : public QueueTest {
+class RejectedClaims : public QueueTest {
 protected:
     void refuse_updates_of(const std::string& which) {
         session().run(
@@ -30,11 +30,11 @@ protected:
     }
 };
 
-ROWQ_CASES(RefusedClaims, cases_where([](const Case& c) {
+ROWQ_CASES(RejectedClaims, cases_where([](const Case& c) {
                return c.strategy != ClaimStrategy::row_lock;
            }));
 
-TEST_P(RefusedClaims, are_reported_once_and_do_not_block_other_jobs) {
+TEST_P(RejectedClaims, are_reported_once_and_do_not_block_other_jobs) {
     insert_range(session(), 1, 50);
     refuse_updates_of("old.id IN (1, 2, 20)");
     Broker broker = this->broker();
@@ -50,7 +50,7 @@ TEST_P(RefusedClaims, are_reported_once_and_do_not_block_other_jobs) {
 }
 
 // A constraint that is added to a populated table can reject many rows at once.
-TEST_P(RefusedClaims, do_not_block_other_jobs_even_in_large_numbers) {
+TEST_P(RejectedClaims, do_not_block_other_jobs_even_in_large_numbers) {
     insert_range(session(), 1, 310);
     refuse_updates_of("old.id <= 300");
     Broker broker = this->broker();
@@ -64,7 +64,7 @@ TEST_P(RefusedClaims, do_not_block_other_jobs_even_in_large_numbers) {
     EXPECT_EQ(count(), 300);
 }
 
-TEST_P(RefusedClaims, do_not_block_batches) {
+TEST_P(RejectedClaims, do_not_block_batches) {
     insert_range(session(), 1, 10);
     refuse_updates_of("old.id IN (1, 5)");
     Broker broker = this->broker();
@@ -76,7 +76,7 @@ TEST_P(RefusedClaims, do_not_block_batches) {
     EXPECT_EQ(refused(), (std::set<std::string>{"1", "5"}));
 }
 
-TEST_P(RefusedClaims, do_not_block_other_partition_keys) {
+TEST_P(RejectedClaims, do_not_block_other_partition_keys) {
     insert_range(session(), 1, 10);
     refuse_updates_of("old.id = 1");
     Broker broker = this->broker();
@@ -89,7 +89,7 @@ TEST_P(RefusedClaims, do_not_block_other_partition_keys) {
     EXPECT_EQ(refused(), std::set<std::string>{"1"});
 }
 
-TEST_P(RefusedClaims, do_not_block_a_table_with_nullable_sort_columns) {
+TEST_P(RejectedClaims, do_not_block_a_table_with_nullable_sort_columns) {
     if (!sqlite())
         session().run(
             of("ALTER TABLE jobs ALTER priority DROP NOT NULL", "",
@@ -103,12 +103,12 @@ TEST_P(RefusedClaims, do_not_block_a_table_with_nullable_sort_columns) {
     EXPECT_EQ(refused(), (std::set<std::string>{"1", "5"}));
 }
 
-class RefusedFifoClaims : public RefusedClaims {};
+class RejectedFifoClaims : public RejectedClaims {};
 
-ROWQ_CASES(RefusedFifoClaims, cases_of(ClaimStrategy::lease));
+ROWQ_CASES(RejectedFifoClaims, cases_of(ClaimStrategy::lease));
 
 // A rejected job blocks the rest of its FIFO group, but no other group.
-TEST_P(RefusedFifoClaims, do_not_block_other_fifo_groups) {
+TEST_P(RejectedFifoClaims, do_not_block_other_fifo_groups) {
     insert_range(session(), 1, 60);
     session().run(
         "UPDATE jobs SET queue = " +
@@ -128,14 +128,14 @@ TEST_P(RefusedFifoClaims, do_not_block_other_fifo_groups) {
     })) << recorder->troubles();
 }
 
-class SilentlyKeptRows : public QueueTest {};
+class IgnoredClaimUpdates : public QueueTest {};
 
-ROWQ_CASES(SilentlyKeptRows, cases_where([](const Case& c) {
+ROWQ_CASES(IgnoredClaimUpdates, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
 // A trigger leaves some rows unchanged without raising an error.
-TEST_P(SilentlyKeptRows, do_not_block_other_jobs) {
+TEST_P(IgnoredClaimUpdates, do_not_block_other_jobs) {
     for (const auto* result : {"NULL", "old"}) {
         session().run(
             std::string("CREATE OR REPLACE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS "

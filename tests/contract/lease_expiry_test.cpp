@@ -11,13 +11,13 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-class LeaseEnds : public QueueTest {};
+class LeaseExpiry : public QueueTest {};
 
-ROWQ_CASES(LeaseEnds, cases_of(ClaimStrategy::lease));
+ROWQ_CASES(LeaseExpiry, cases_of(ClaimStrategy::lease));
 
 // Two brokers. Whatever happens to the lease of job 1, the first broker must keep renewing job 2 so
 // that the second broker never claims it.
-class LeasesSideBySide : public QueueTest {
+class ConcurrentLeases : public QueueTest {
 protected:
     void SetUp() override {
         QueueTest::SetUp();
@@ -73,15 +73,15 @@ private:
     std::optional<Broker> other_;
 };
 
-ROWQ_CASES(LeasesSideBySide, cases_of(ClaimStrategy::lease));
+ROWQ_CASES(ConcurrentLeases, cases_of(ClaimStrategy::lease));
 
-TEST_P(LeasesSideBySide, lost_lease_does_not_block_other_renewals) {
+TEST_P(ConcurrentLeases, lost_lease_does_not_block_other_renewals) {
     session().run("UPDATE jobs SET locked_until = " + instant_from_now(database(), 3'600));
     ASSERT_TRUE(eventually_reported(Event::Kind::lost));
     expect_row_2_is_kept();
 }
 
-class LeasesBesideLocks : public LeasesSideBySide {};
+class LeasesBesideLocks : public ConcurrentLeases {};
 
 ROWQ_CASES(LeasesBesideLocks, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
@@ -102,7 +102,7 @@ TEST_P(LeasesBesideLocks, locked_row_does_not_block_other_renewals) {
     unlock_table(*foreign);
 }
 
-TEST_P(LeaseEnds, expiry_is_reported_and_the_job_can_still_be_settled) {
+TEST_P(LeaseExpiry, expiry_is_reported_and_the_job_can_still_be_settled) {
     add({.id = 1});
     Gate gate;
     std::atomic<bool> stopped{false};
@@ -147,7 +147,7 @@ private:
     std::unique_ptr<Session> session_;
 };
 
-TEST_P(LeaseEnds, expiry_during_the_claim_releases_jobs_without_spending_an_attempt) {
+TEST_P(LeaseExpiry, expiry_during_the_claim_releases_jobs_without_spending_an_attempt) {
     add({.id = 1});
     Broker broker(
         database().url(), options().clock(std::make_shared<ClockOfASlowAnswer>(database())));

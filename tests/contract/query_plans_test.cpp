@@ -32,7 +32,7 @@ protected:
     [[nodiscard]] std::vector<std::vector<std::string>> claims_of(std::size_t n) {
         Claiming claims(database(), jobs());
         std::vector<std::vector<std::string>> found;
-        std::vector<detail::claim::Claimed> kept;
+        std::vector<detail::claim::ClaimResult> kept;
         for (;;) {
             kept.push_back(claims.claim(n));
             if (kept.back().rows.empty()) return found;

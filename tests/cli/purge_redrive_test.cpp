@@ -5,7 +5,7 @@
 
 namespace rowq::test { namespace {
 
-class Redrive : public ProgramTest {
+class Redrive : public CliTest {
 protected:
     // Creates dead letters with the payloads 1..rows by running a failing command on them.
     void add_dead(int rows) {
@@ -85,7 +85,7 @@ TEST_P(RedriveBesideWorkers, skips_running_jobs) {
 }
 
 // Uses custom tables without a queue column, whose dead letters go to a second table.
-class Bulk : public ProgramTest {
+class Bulk : public CliTest {
 protected:
     [[nodiscard]] std::string of(
         const char* postgres, const char* sqlite, const char* mysql) const {

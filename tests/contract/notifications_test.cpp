@@ -12,7 +12,7 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-class Announcements : public QueueTest {
+class Notifications : public QueueTest {
 protected:
     // Sends a notification with plain SQL, like a producer that does not use rowq.
     void announce(const std::string& group) {
@@ -24,9 +24,9 @@ protected:
     }
 };
 
-ROWQ_CASES(Announcements, cases_of(Server::postgres));
+ROWQ_CASES(Notifications, cases_of(Server::postgres));
 
-TEST_P(Announcements, notification_starts_jobs_without_polling) {
+TEST_P(Notifications, notification_starts_jobs_without_polling) {
     Broker broker = this->broker();
     never_poll(broker);
     broker.start();
@@ -39,7 +39,7 @@ TEST_P(Announcements, notification_starts_jobs_without_polling) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
 }
 
-TEST_P(Announcements, listener_reconnects_after_each_terminated_session) {
+TEST_P(Notifications, listener_reconnects_after_each_terminated_session) {
     Broker broker = this->broker();
     never_poll(broker);
     broker.start();
@@ -52,14 +52,14 @@ TEST_P(Announcements, listener_reconnects_after_each_terminated_session) {
     }
 }
 
-class SilentLines : public Announcements {};
+class SilentConnections : public Notifications {};
 
-ROWQ_CASES(SilentLines, cases_where([](const Case& c) {
+ROWQ_CASES(SilentConnections, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
 // Simulates a firewall that drops the listener's connection without informing either end.
-TEST_P(SilentLines, unresponsive_listener_connection_is_replaced) {
+TEST_P(SilentConnections, unresponsive_listener_connection_is_replaced) {
     RelayTo between(database());
     Broker broker(between.url(), options().connect_timeout(3s));
     never_poll(broker);
@@ -75,7 +75,7 @@ TEST_P(SilentLines, unresponsive_listener_connection_is_replaced) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
 }
 
-TEST_P(Announcements, notifications_are_coalesced_and_omit_long_queue_names) {
+TEST_P(Notifications, notifications_are_coalesced_and_omit_long_queue_names) {
     const auto beside = detail::db::open_database(database().url(), {});
     const auto listener = beside->connect_unpooled();
     const detail::db::Query listen("LISTEN jobs");

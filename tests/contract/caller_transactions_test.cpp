@@ -16,7 +16,7 @@ namespace rowq::test { namespace {
 
 using namespace std::chrono_literals;
 
-class OwnTransactions : public QueueTest {
+class CallerTransactions : public QueueTest {
 protected:
     void SetUp() override {
         QueueTest::SetUp();
@@ -70,9 +70,9 @@ private:
     std::optional<Publisher<std::string>> publisher_;
 };
 
-ROWQ_CASES(OwnTransactions, cases_of(ClaimStrategy::lease));
+ROWQ_CASES(CallerTransactions, cases_of(ClaimStrategy::lease));
 
-TEST_P(OwnTransactions, push_many_takes_a_braced_list) {
+TEST_P(CallerTransactions, push_many_takes_a_braced_list) {
     with_handle([&](auto* handle) {
         publisher().push_many(handle, {"a"});
         publisher().push_many(handle, {"b", "c"});
@@ -82,7 +82,7 @@ TEST_P(OwnTransactions, push_many_takes_a_braced_list) {
     EXPECT_EQ(count("priority = 3"), 3);
 }
 
-TEST_P(OwnTransactions, job_is_visible_after_commit) {
+TEST_P(CallerTransactions, job_is_visible_after_commit) {
     own().run("BEGIN");
     const Id id = push("work", {.priority = 3});
     const auto more = push_many({"a", "b"});
@@ -96,7 +96,7 @@ TEST_P(OwnTransactions, job_is_visible_after_commit) {
             {to_string(more.at(1)), "b", "0"}}));
 }
 
-TEST_P(OwnTransactions, leave_nothing_when_they_are_rolled_back) {
+TEST_P(CallerTransactions, leave_nothing_when_they_are_rolled_back) {
     own().run("BEGIN");
     static_cast<void>(push("work"));
     static_cast<void>(push_many({"a", "b"}));
@@ -105,7 +105,7 @@ TEST_P(OwnTransactions, leave_nothing_when_they_are_rolled_back) {
     EXPECT_EQ(own().number("SELECT count(*) FROM jobs"), 0);
 }
 
-TEST_P(OwnTransactions, stay_usable_after_a_rejected_push) {
+TEST_P(CallerTransactions, stay_usable_after_a_rejected_push) {
     refuse_bad_ones();
     own().run("BEGIN");
     own().run("INSERT INTO jobs (id, payload) VALUES (1000, 'before')");
@@ -119,7 +119,7 @@ TEST_P(OwnTransactions, stay_usable_after_a_rejected_push) {
         (std::vector<std::string>{"before", "behind", "good"}));
 }
 
-TEST_P(OwnTransactions, push_is_atomic_without_an_open_transaction) {
+TEST_P(CallerTransactions, push_is_atomic_without_an_open_transaction) {
     refuse_bad_ones();
     static_cast<void>(push("work"));
     EXPECT_EQ(count(), 1);
@@ -134,7 +134,7 @@ TEST_P(OwnTransactions, push_is_atomic_without_an_open_transaction) {
     EXPECT_EQ(count(), 5'001);
 }
 
-TEST_P(OwnTransactions, may_hold_any_text) {
+TEST_P(CallerTransactions, may_hold_any_text) {
     const std::string text = R"(it's a \ and a "ü" \')";
     own().run(of("SET standard_conforming_strings = off", "SELECT 1", "SET sql_mode = ''"));
     static_cast<void>(push(text));
@@ -157,7 +157,7 @@ std::string settings_of(Session& session, Server server) {
 }
 
 // Stored timestamps, including column defaults, do not depend on the session's time zone.
-TEST_P(OwnTransactions, have_right_times_in_every_time_zone) {
+TEST_P(CallerTransactions, have_right_times_in_every_time_zone) {
     session().run(
         "CREATE TABLE stamped (payload text NOT NULL, id " +
         of("bigint GENERATED ALWAYS AS IDENTITY, due timestamp NOT NULL DEFAULT now(), "
@@ -189,7 +189,7 @@ TEST_P(OwnTransactions, have_right_times_in_every_time_zone) {
     EXPECT_NEAR(seconds("made", "later"), 0, 300);
 }
 
-TEST_P(OwnTransactions, wake_workers_when_they_are_committed) {
+TEST_P(CallerTransactions, wake_workers_when_they_are_committed) {
     Broker broker = this->broker();
     broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(1h);
     broker.start();
@@ -203,7 +203,7 @@ TEST_P(OwnTransactions, wake_workers_when_they_are_committed) {
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
 }
 
-TEST_P(OwnTransactions, of_another_kind_of_database_are_refused) {
+TEST_P(CallerTransactions, of_another_kind_of_database_are_refused) {
     Broker other(postgres() ? "sqlite::memory:" : "postgresql://nobody@localhost/none");
     Publisher<std::string> publisher(other, jobs(), "q");
     const auto error = error_of([&] {
@@ -231,7 +231,7 @@ TEST_P(OwnTransactions, of_another_kind_of_database_are_refused) {
     EXPECT_EQ(count(), 0);
 }
 
-TEST_P(OwnTransactions, busy_or_aborted_connection_is_rejected) {
+TEST_P(CallerTransactions, busy_or_aborted_connection_is_rejected) {
     const auto expect_refused = [&] {
         const auto error = error_of([&] { static_cast<void>(push("work")); });
         ASSERT_TRUE(error);
@@ -259,13 +259,13 @@ TEST_P(OwnTransactions, busy_or_aborted_connection_is_rejected) {
     EXPECT_EQ(count(), 1);
 }
 
-class OwnTransactionsOnPostgres : public OwnTransactions {};
-ROWQ_CASES(OwnTransactionsOnPostgres, cases_where([](const Case& c) {
+class CallerTransactionsOnPostgres : public CallerTransactions {};
+ROWQ_CASES(CallerTransactionsOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
 // rowq rejects text with a zero byte before it reaches the server.
-TEST_P(OwnTransactionsOnPostgres, stay_usable_after_a_zero_byte_is_rejected) {
+TEST_P(CallerTransactionsOnPostgres, stay_usable_after_a_zero_byte_is_rejected) {
     session().run("ALTER TABLE jobs ALTER payload TYPE jsonb USING '{}'");
     own().run("BEGIN");
     expect_refused_text(std::string("\"a\0b\"", 5));
@@ -274,7 +274,7 @@ TEST_P(OwnTransactionsOnPostgres, stay_usable_after_a_zero_byte_is_rejected) {
     EXPECT_EQ(count(), 1);
 }
 
-TEST_P(OwnTransactionsOnPostgres, push_many_rolls_back_if_a_trigger_skips_a_row) {
+TEST_P(CallerTransactionsOnPostgres, push_many_rolls_back_if_a_trigger_skips_a_row) {
     session().run(
         "CREATE FUNCTION keep_out() RETURNS trigger LANGUAGE plpgsql AS "
         "$$BEGIN IF new.payload = 'twice' THEN RETURN NULL; END IF; RETURN new; END$$;"
@@ -284,12 +284,12 @@ TEST_P(OwnTransactionsOnPostgres, push_many_rolls_back_if_a_trigger_skips_a_row)
     EXPECT_EQ(count(), 0);
 }
 
-class OwnAnnouncements : public OwnTransactions {};
-ROWQ_CASES(OwnAnnouncements, cases_where([](const Case& c) {
+class CallerNotifications : public CallerTransactions {};
+ROWQ_CASES(CallerNotifications, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
            }));
 
-TEST_P(OwnAnnouncements, notify_is_sent_only_on_commit) {
+TEST_P(CallerNotifications, notify_is_sent_only_on_commit) {
     own().run("LISTEN jobs");
     auto* const session = static_cast<PGconn*>(own().handle());
     const auto heard = [&] {
@@ -312,13 +312,13 @@ TEST_P(OwnAnnouncements, notify_is_sent_only_on_commit) {
     EXPECT_EQ(heard(), (std::vector<std::string>{"q"}));
 }
 
-class OwnCounts : public OwnTransactions {};
-ROWQ_CASES(OwnCounts, cases_where([](const Case& c) {
+class CallerRoundTrips : public CallerTransactions {};
+ROWQ_CASES(CallerRoundTrips, cases_where([](const Case& c) {
                return of(c.server, false, false, true) && c.strategy == ClaimStrategy::lease;
            }));
 
 // Multi-primary setups use an auto-increment step above 1, so ids are not consecutive.
-TEST_P(OwnCounts, returned_ids_respect_auto_increment_increment) {
+TEST_P(CallerRoundTrips, returned_ids_respect_auto_increment_increment) {
     own().run("SET SESSION auto_increment_increment = 7");
     std::vector<std::string> rows(250);
     for (std::size_t i = 0; i < rows.size(); ++i) rows[i] = std::to_string(i);

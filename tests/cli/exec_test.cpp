@@ -9,7 +9,7 @@
 
 namespace rowq::test { namespace {
 
-class Commands : public ProgramTest {
+class Commands : public CliTest {
 protected:
     static constexpr const char* push_3_mb =
         "head -c 3000000 /dev/zero | tr '\\0' x | rowq push -q";

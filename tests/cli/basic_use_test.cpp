@@ -6,9 +6,9 @@
 
 namespace rowq::test { namespace {
 
-ROWQ_EVERY_CASE(ProgramTest);
+ROWQ_EVERY_CASE(CliTest);
 
-TEST_P(ProgramTest, work_runs_pushed_jobs) {
+TEST_P(CliTest, work_runs_pushed_jobs) {
     const auto push = run("printf 'one\\ntwo\\n\\n' | rowq push --lines && rowq push 'thr ee'");
     ASSERT_EQ(push.status, 0) << push.err;
     EXPECT_EQ(push.out, "1\n2\n3\n4\n");
@@ -26,7 +26,7 @@ TEST_P(ProgramTest, work_runs_pushed_jobs) {
     EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 0);
 }
 
-TEST_P(ProgramTest, commands_get_job_metadata_in_the_environment) {
+TEST_P(CliTest, commands_get_job_metadata_in_the_environment) {
     static_cast<void>(run("rowq push --queue g --header to=ada --header 'a b=c\"d' x"));
     const auto work = run(this->work(
         "--drain --queue g --exec 'echo \"$ROWQ_ID $ROWQ_ATTEMPT $ROWQ_QUEUE $ROWQ_HEADERS\" >seen'"));
@@ -38,7 +38,7 @@ TEST_P(ProgramTest, commands_get_job_metadata_in_the_environment) {
     EXPECT_NE(line.find(R"(c\"d)"), std::string::npos) << line;
 }
 
-TEST_P(ProgramTest, batches_are_lines_of_json) {
+TEST_P(CliTest, batches_are_lines_of_json) {
     static_cast<void>(run("printf 'a \"b\"\\nc\\n' | rowq push --lines --queue g"));
     const auto work = run(
         this->work("--drain --queue g --batch 5 --exec 'echo $ROWQ_ROWS rows >>seen; cat >>seen'"));
@@ -51,7 +51,7 @@ TEST_P(ProgramTest, batches_are_lines_of_json) {
             R"({"id":2,"attempt":1,"queue":"g","headers":{},"payload":"c"})"}));
 }
 
-TEST_P(ProgramTest, config_file_defines_routes_and_subscriptions) {
+TEST_P(CliTest, config_file_defines_routes_and_subscriptions) {
     folder.write(
         "rowq.toml", "[[route]]\nprefix = 'mail.'\ntable = 'rowq_jobs'\n"
                      "[[subscription]]\nroute = 'mail.welcome'\nexec = 'cat >>welcome'\n"
@@ -66,7 +66,7 @@ TEST_P(ProgramTest, config_file_defines_routes_and_subscriptions) {
     EXPECT_EQ(lines("images"), (std::vector<std::string>{"moon"}));
 }
 
-TEST_P(ProgramTest, fifo_all_keeps_each_queue_in_order) {
+TEST_P(CliTest, fifo_all_keeps_each_queue_in_order) {
     for (const char* group : {"a", "b"})
         static_cast<void>(
             run(std::string("printf '1\\n2\\n3\\n' | rowq push --lines --queue ") + group));
@@ -85,7 +85,7 @@ TEST_P(ProgramTest, fifo_all_keeps_each_queue_in_order) {
     EXPECT_EQ(run(this->work("--fifo-all --queue a --exec true")).status, 2);
 }
 
-TEST_P(ProgramTest, exit_codes_are_outcomes) {
+TEST_P(CliTest, exit_codes_are_outcomes) {
     static_cast<void>(run("printf '0\\n65\\n75\\n3\\nkill\\n' | rowq push --lines"));
     const auto work = run(this->work(
         "--drain --max-attempts 1 --dead-letter failed --exec 'read code; echo $code >>seen; "
@@ -108,7 +108,7 @@ TEST_P(ProgramTest, exit_codes_are_outcomes) {
         << dead.out;
 }
 
-TEST_P(ProgramTest, ls_reads_a_separate_dead_letter_table) {
+TEST_P(CliTest, ls_reads_a_separate_dead_letter_table) {
     session().run("CREATE TABLE flat (id INTEGER PRIMARY KEY, payload TEXT)");
     session().run("CREATE TABLE graveyard (id INTEGER PRIMARY KEY, payload TEXT)");
     session().run("INSERT INTO flat VALUES (1, 'a')");
@@ -120,7 +120,7 @@ TEST_P(ProgramTest, ls_reads_a_separate_dead_letter_table) {
     EXPECT_EQ(dead.out, "{\"id\":2,\"queue\":\"\",\"state\":\"dead\"}\n") << dead.err;
 }
 
-TEST_P(ProgramTest, events_are_json_lines_whatever_the_commands_write) {
+TEST_P(CliTest, events_are_json_lines_whatever_the_commands_write) {
     static_cast<void>(run("rowq push -q x"));
     const auto work = run(this->work("--drain --json --exec 'echo noise'"));
     EXPECT_EQ(work.status, 0) << work.err;
@@ -131,7 +131,7 @@ TEST_P(ProgramTest, events_are_json_lines_whatever_the_commands_write) {
     EXPECT_NE(work.err.find("noise"), std::string::npos) << work.err;
 }
 
-TEST_P(ProgramTest, a_stop_lets_commands_finish_and_leaves_the_rest) {
+TEST_P(CliTest, a_stop_lets_commands_finish_and_leaves_the_rest) {
     static_cast<void>(run("printf '1\\n2\\n3\\n' | rowq push -q --lines"));
     const auto worker = start(
         "exec " +
@@ -148,7 +148,7 @@ TEST_P(ProgramTest, a_stop_lets_commands_finish_and_leaves_the_rest) {
     EXPECT_EQ(session().number("SELECT max(attempt) FROM rowq_jobs"), 1);
 }
 
-TEST_P(ProgramTest, commands_that_outlast_the_grace_period_are_ended_and_their_rows_return) {
+TEST_P(CliTest, commands_that_outlast_the_grace_period_are_ended_and_their_rows_return) {
     static_cast<void>(run("rowq push -q x"));
     const auto worker =
         start("exec " + work("--grace 100ms --exec 'echo $$ >>seen; exec sleep 1000'"));
@@ -162,7 +162,7 @@ TEST_P(ProgramTest, commands_that_outlast_the_grace_period_are_ended_and_their_r
     EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 1);
 }
 
-TEST_P(ProgramTest, a_time_out_ends_a_command_and_all_it_started) {
+TEST_P(CliTest, a_time_out_ends_a_command_and_all_it_started) {
     static_cast<void>(run("rowq push -q x"));
     const auto work = run(this->work(
         "--drain --timeout 2s --max-attempts 1 --dead-letter failed --exec 'sleep 1000 & echo $! >seen; "
@@ -173,7 +173,7 @@ TEST_P(ProgramTest, a_time_out_ends_a_command_and_all_it_started) {
     expect_eventually_gone("seen");
 }
 
-TEST_P(ProgramTest, commands_end_with_a_killed_worker) {
+TEST_P(CliTest, commands_end_with_a_killed_worker) {
     static_cast<void>(run("rowq push -q x"));
     const auto worker =
         start("exec " + work("--exec 'sleep 1000 & echo $! >>seen; echo $$ >>seen; wait'"));
@@ -185,7 +185,7 @@ TEST_P(ProgramTest, commands_end_with_a_killed_worker) {
 }
 
 // coreutils' timeout makes a process group of its own.
-TEST_P(ProgramTest, commands_that_made_process_groups_end_like_all_others) {
+TEST_P(CliTest, commands_that_made_process_groups_end_like_all_others) {
     static_cast<void>(run("rowq push -q x"));
     const std::string command = "timeout 1000 sh -c \"echo \\$\\$ >>seen; sleep 1000\"; true";
     const auto limited = run(this->work(
@@ -199,7 +199,7 @@ TEST_P(ProgramTest, commands_that_made_process_groups_end_like_all_others) {
     expect_eventually_gone("seen");
 }
 
-TEST_P(ProgramTest, a_standard_error_that_cannot_be_written_stops_nothing) {
+TEST_P(CliTest, a_standard_error_that_cannot_be_written_stops_nothing) {
     static_cast<void>(run("printf '1\\n2\\n' | rowq push -q --lines"));
     EXPECT_EQ(run(work("--drain --exec 'exit 65' 2>/dev/full")).status, 0);
     EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 0);
@@ -208,7 +208,7 @@ TEST_P(ProgramTest, a_standard_error_that_cannot_be_written_stops_nothing) {
     EXPECT_EQ(run("rowq ls --colour 2>/dev/full").status, 2);
 }
 
-TEST_P(ProgramTest, control_characters_in_names_are_not_printed) {
+TEST_P(CliTest, control_characters_in_names_are_not_printed) {
     static_cast<void>(run("rowq push -q --queue \"$(printf 'a\\nforged\\033[2J')\" x"));
     for (const std::string command : {"rowq ls", "rowq stats"}) {
         const auto ended = run(command);
@@ -217,7 +217,7 @@ TEST_P(ProgramTest, control_characters_in_names_are_not_printed) {
     }
 }
 
-TEST_P(ProgramTest, init_trigger_wakes_workers_on_plain_inserts) {
+TEST_P(CliTest, init_trigger_wakes_workers_on_plain_inserts) {
     const std::string init = "exec rowq init --trigger --claim " + strategy_option();
     if (GetParam().server != Server::postgres) {
         const auto refused = run(init);
@@ -244,7 +244,7 @@ TEST_P(ProgramTest, init_trigger_wakes_workers_on_plain_inserts) {
     EXPECT_TRUE(eventually([&] { return lines("seen") == std::vector<std::string>{"plain"}; }));
 }
 
-TEST_P(ProgramTest, init_is_idempotent_and_safe_to_run_concurrently) {
+TEST_P(CliTest, init_is_idempotent_and_safe_to_run_concurrently) {
     session().run("DROP TABLE rowq_jobs");
     std::vector<std::unique_ptr<Program>> all;
     for (int i = 0; i < 8; ++i) all.push_back(start("exec rowq init --claim " + strategy_option()));
@@ -258,7 +258,7 @@ TEST_P(ProgramTest, init_is_idempotent_and_safe_to_run_concurrently) {
     EXPECT_TRUE(print.out.starts_with("CREATE TABLE IF NOT EXISTS")) << print.out;
 }
 
-TEST_P(ProgramTest, large_payloads_reach_commands_whether_they_read_them_or_not) {
+TEST_P(CliTest, large_payloads_reach_commands_whether_they_read_them_or_not) {
     static_cast<void>(run("head -c 3000000 /dev/zero | tr '\\0' x | rowq push -q; rowq push -q y"));
     static_cast<void>(run(work("--drain --exec 'wc -c >>seen'")));
     EXPECT_EQ(lines("seen"), (std::vector<std::string>{"3000000", "1"}));
@@ -267,7 +267,7 @@ TEST_P(ProgramTest, large_payloads_reach_commands_whether_they_read_them_or_not)
     EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 0);
 }
 
-class OtherProcesses : public ProgramTest {};
+class OtherProcesses : public CliTest {};
 ROWQ_CASES(OtherProcesses, cases_where([](const Case& c) {
                return c.server == Server::postgres || c.server == Server::sqlite;
            }));
@@ -282,7 +282,7 @@ TEST_P(OtherProcesses, are_notified_of_a_push_without_polling) {
     }
 }
 
-class FirstProcess : public ProgramTest {};
+class FirstProcess : public CliTest {};
 ROWQ_CASES(FirstProcess, cases_where([](const Case& c) {
                return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
            }));

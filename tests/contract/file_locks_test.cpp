@@ -259,7 +259,7 @@ TEST_F(FileLocks, a_number_is_never_held_by_two_threads) {
     EXPECT_EQ(entered, threads * 200);
 }
 
-TEST(HoldsInMemory, locks_are_per_database_and_create_no_files) {
+TEST(FileLocksInMemory, locks_are_per_database_and_create_no_files) {
     const DatabasePtr one = open_file(":memory:");
     const DatabasePtr two = open_file(":memory:");
     const std::optional<FileLock> hold = one->file_locks()->try_lock(1);

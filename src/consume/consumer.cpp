@@ -255,7 +255,7 @@ void Consumer::dispatch(Time now) noexcept {
     if (scheduler_.stopping())
         changed_.notify_all();
     else
-        workers_.dispatch(scheduler_.next_action_time(now), now, scheduler_.busy_workers());
+        workers_.dispatch(scheduler_.next_action_time(now), now, scheduler_.occupied_workers());
 }
 
 void Consumer::unlock_and_release(Lock& lock) noexcept {

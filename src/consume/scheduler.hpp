@@ -134,6 +134,11 @@ public:
     [[nodiscard]] PollPacer& pacer() noexcept { return pacer_; }
     [[nodiscard]] const PollPacer& pacer() const noexcept { return pacer_; }
     [[nodiscard]] std::size_t busy_workers() const noexcept { return busy_workers_; }
+    // Under a backlog this includes workers that are claiming, and perhaps connecting first, so that
+    // further workers start without waiting for them.
+    [[nodiscard]] std::size_t occupied_workers() const noexcept {
+        return busy_workers_ + (pacer_.has_backlog() && !prefetches() ? claims_ : 0);
+    }
     [[nodiscard]] std::size_t pending_claims() const noexcept { return claims_ + chained_claims_; }
     // No job is in flight and no handler is running.
     [[nodiscard]] bool has_no_work() const noexcept {

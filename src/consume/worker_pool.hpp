@@ -38,7 +38,7 @@ public:
     void start_worker();
     void worker_exited() noexcept;
 
-    // Sees to it that a worker is available at time `due`, given that `busy` workers run handlers.
+    // Sees to it that a worker is available at time `due`, given that `busy` workers are occupied.
     void dispatch(Time due, Time now, std::size_t busy) noexcept;
     void wake_all() noexcept;
 

@@ -1,7 +1,7 @@
 // Buffers lines of text in bounded memory by spilling them to a temporary file.
 #pragma once
 
-#include "descriptor.hpp"
+#include "file_descriptor.hpp"
 
 #include <cstddef>
 #include <string>

@@ -1,7 +1,7 @@
 // The CLI's entry point: global options, command dispatch and exit codes.
-#include "base/one_line.hpp"
+#include "base/sanitize_text.hpp"
 #include "commands/commands.hpp"
-#include "container_init.hpp"
+#include "pid1.hpp"
 
 #include <rowq/error.hpp>
 

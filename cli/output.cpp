@@ -1,7 +1,7 @@
 // Prints lines, JSON and tables.
 #include "output.hpp"
 
-#include "base/one_line.hpp"
+#include "base/sanitize_text.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>

@@ -1,9 +1,10 @@
 // Resolves --db, --table, --queue and --route, using --config or the catalog.
 #include "table_lookup.hpp"
 
-#include "admin/inspect.hpp"
+#include "admin/stats_and_list.hpp"
 #include "config.hpp"
 #include "query/server_clock.hpp"
+#include "sql/create_table.hpp"
 #include "sql/dialect.hpp"
 
 #include <rowq/error.hpp>

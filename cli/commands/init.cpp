@@ -1,6 +1,9 @@
 // rowq init: creates the recommended table or prints its DDL.
-#include "admin/inspect.hpp"
+#include "admin/init.hpp"
+
+#include "admin/stats_and_list.hpp"
 #include "commands/commands.hpp"
+#include "sql/create_table.hpp"
 
 #include <rowq/error.hpp>
 

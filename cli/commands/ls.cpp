@@ -1,6 +1,6 @@
 // rowq ls: lists jobs in claim order.
-#include "admin/inspect.hpp"
-#include "base/one_line.hpp"
+#include "admin/stats_and_list.hpp"
+#include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
 #include "commands/commands.hpp"
 

@@ -1,5 +1,5 @@
 // rowq stats: shows the size and age of each queue's backlog.
-#include "admin/inspect.hpp"
+#include "admin/stats_and_list.hpp"
 #include "commands/commands.hpp"
 
 #include <rowq/clock.hpp>

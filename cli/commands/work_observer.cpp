@@ -1,7 +1,7 @@
 // Counts broker events and prints them as text or JSON.
 #include "commands/work_observer.hpp"
 
-#include "base/one_line.hpp"
+#include "base/sanitize_text.hpp"
 #include "output.hpp"
 
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
 // Creates the file that a command reads as its standard input.
 #pragma once
 
-#include "descriptor.hpp"
+#include "file_descriptor.hpp"
 
 #include <string_view>
 

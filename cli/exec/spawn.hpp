@@ -1,8 +1,8 @@
 // Spawns the process for a command.
 #pragma once
 
-#include "descriptor.hpp"
 #include "exec/run_command.hpp"
+#include "file_descriptor.hpp"
 
 namespace rowq::cli {
 

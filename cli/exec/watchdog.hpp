@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/event_fd.hpp"
-#include "descriptor.hpp"
+#include "file_descriptor.hpp"
 
 #include <sys/types.h>
 

@@ -2,11 +2,12 @@
 // in batches.
 #include "admin/purge_redrive.hpp"
 
-#include "admin/inspect.hpp"
+#include "admin/stats_and_list.hpp"
 #include "base/value_conversions.hpp"
 #include "db/conflict_retry.hpp"
 #include "query/bind.hpp"
 #include "sql/dialect.hpp"
+#include "sql/purge_redrive.hpp"
 #include "sql/text.hpp"
 
 #include <rowq/error.hpp>
@@ -153,7 +154,8 @@ private:
 std::int64_t purge(
     db::Database& database, const Table& table, const Purge& purge, const Progress& progress) try {
     const query::Inputs inputs{.queue = purge.queue.value_or(""), .now = purge.finished_until};
-    auto statements = sql::dialect_for(database.kind()).purge(table, purge.queue.has_value());
+    auto statements =
+        sql::purge_statements(sql::dialect_for(database.kind()), table, purge.queue.has_value());
     return BulkChange(database, std::move(statements), inputs, progress).apply_to_all(purge.limit);
 } catch (const Error& error) {
     throw error.at(table.name(), "");
@@ -166,9 +168,10 @@ std::int64_t redrive(
     const auto between_tables = [&] {
         const auto from = table.named(redrive.from);
         require_table(database, from);
-        return dialect.redrive(from, table, require_table(database, table));
+        return sql::redrive_statements(dialect, from, table, require_table(database, table));
     };
-    auto statements = table.has(Role::queue) ? dialect.redrive(table) : between_tables();
+    auto statements =
+        table.has(Role::queue) ? sql::redrive_statements(dialect, table) : between_tables();
     const query::Inputs inputs{.queue = redrive.from, .now = now, .destination = redrive.to};
     BulkChange bulk(database, std::move(statements), inputs, progress);
     return redrive.ids.empty() ? bulk.apply_to_all(redrive.limit) : bulk.apply_to(redrive.ids);

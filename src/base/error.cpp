@@ -1,5 +1,5 @@
 // Formats rowq::Error as one line: the message, its context and the server's error text.
-#include "base/one_line.hpp"
+#include "base/sanitize_text.hpp"
 
 #include <rowq/error.hpp>
 

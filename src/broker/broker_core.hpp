@@ -3,7 +3,7 @@
 
 #include "broker/wake_router.hpp"
 #include "claim/lease/lease_renewer.hpp"
-#include "claim/settle/settler.hpp"
+#include "claim/settle/group_commit_settler.hpp"
 #include "consume/consumer.hpp"
 #include "db/database.hpp"
 #include "db/fork.hpp"

@@ -1,5 +1,5 @@
 // The default observer. Logs events that matter to operators to standard error, one line each.
-#include "base/one_line.hpp"
+#include "base/sanitize_text.hpp"
 
 #include <rowq/observer.hpp>
 

@@ -4,7 +4,7 @@
 #include "claim/cancellation.hpp"
 #include "claim/disconnect_monitor.hpp"
 #include "claim/queue.hpp"
-#include "db/open_transaction.hpp"
+#include "db/handler_transaction.hpp"
 
 #include <rowq/detail/delivery_state.hpp>
 #include <rowq/outcome.hpp>
@@ -40,7 +40,7 @@ public:
     // Creates `transaction` for the handler. An ack commits its writes; any other outcome rolls
     // them back.
     virtual void open_transaction() = 0;
-    std::shared_ptr<db::OpenTransaction> transaction;
+    std::shared_ptr<db::HandlerTransaction> transaction;
     [[nodiscard]] bool wrote() const { return transaction && transaction->begun(); }
 
     Content content;
@@ -56,8 +56,8 @@ struct ClaimRequest {
 struct ClaimResult {
     SmallVector<std::unique_ptr<ClaimedJob>, 1> rows; // in claim order
     bool full = false;                                // more jobs may be due, so claim again
-    bool searched_all = true; // false: only the FIFO groups passed to wake() were searched
-    bool blocked = false;     // jobs were skipped for locks that our in-flight jobs may hold
+    bool whole_queue = true; // false: only the FIFO groups passed to wake() were searched
+    bool blocked = false;    // jobs were skipped for locks that our in-flight jobs may hold
     // Set if the head of the queue was not searched: claim again by this time.
     std::optional<std::chrono::steady_clock::time_point> rescan_at = {};
 };

@@ -36,7 +36,7 @@ void ack(
 } // namespace
 
 void DetachedClaim::open_transaction() {
-    transaction = std::make_shared<db::OpenTransaction>([this]() -> db::Connection& {
+    transaction = std::make_shared<db::HandlerTransaction>([this]() -> db::Connection& {
         if (queue_.database.file_locks() != nullptr) before_write_lock();
         pooled_transaction = queue_.database.open_transaction(queue_.limits());
         return pooled_transaction->session();

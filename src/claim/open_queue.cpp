@@ -17,7 +17,7 @@ namespace {
 
 // Returns the batch size. It is 1 for FIFO groups, whose jobs run one at a time, and at isolation
 // levels where the claim's transaction may read only its own row.
-std::size_t batch_of(const Request& request, const Table& table) {
+std::size_t batch_size_of(const Request& request, const Table& table) {
     constexpr std::size_t by_default = 100;
     const bool several = request.batches && !table.fifo() && !table.locks_separately();
     return several ? request.options.batch.value_or(by_default) : 1;
@@ -40,7 +40,7 @@ void apply_default_isolation(
 }
 
 // Returns the precision of the lease column, such as 1 ms for "timestamp(3) with time zone".
-std::chrono::microseconds step_of_leases(const Table& table, const sql::Catalog& catalog) {
+std::chrono::microseconds lease_precision(const Table& table, const sql::Catalog& catalog) {
     std::chrono::microseconds step{1};
     const auto* column =
         table.has(Role::locked_until) ? catalog.find(table.column(Role::locked_until)) : nullptr;
@@ -66,8 +66,8 @@ Opened open_queue(
     plan.custom = custom_statements(request.options.custom, table, catalog, dialect);
     auto findings = checks.check_operation(table, sql::list_statements(plan), clock);
     preflight::throw_errors(findings);
-    const std::size_t batch = batch_of(request, table);
-    const auto step = step_of_leases(table, catalog);
+    const std::size_t batch = batch_size_of(request, table);
+    const auto step = lease_precision(table, catalog);
     Queue queue{database,         dialect,       clock,
                 std::move(table), request.queue, request.options.dead_letter,
                 request.lease,    batch,         std::move(plan)};

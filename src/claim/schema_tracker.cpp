@@ -1,6 +1,8 @@
 // Keeps a subscription's statements valid while its table is migrated.
 #include "claim/schema_tracker.hpp"
 
+#include "sql/recommended_indexes.hpp"
+
 #include <optional>
 #include <utility>
 #include <vector>
@@ -77,7 +79,7 @@ void SchemaTracker::regenerate(const Queue& queue) const {
 
 void SchemaTracker::schedule_index_poll(const Queue& queue) {
     const bool missing = queue.dialect.index_features().hints &&
-                         !queue.dialect.index_advice(queue.table, catalog_).empty();
+                         !sql::index_advice(queue.dialect, queue.table, catalog_).empty();
     next_index_poll_ = missing ? Time::clock::now() + catalog_poll_interval : Time::max();
 }
 

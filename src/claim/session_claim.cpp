@@ -64,7 +64,7 @@ void SessionClaim::free_resources() noexcept {
 
 // With row locks, the claim's transaction is already open, so the handler gets a savepoint in it.
 void SessionClaim::open_transaction() {
-    transaction = std::make_shared<db::OpenTransaction>([this]() -> db::Connection& {
+    transaction = std::make_shared<db::HandlerTransaction>([this]() -> db::Connection& {
         if (!session_)
             throw Error(ErrorCode::lock_lost, "the connection that held the job's lock was lost");
         if (lock)

@@ -20,7 +20,7 @@ public:
     SharedClaimCursor(const Queue& queue, bool can_resume) noexcept
         : always_at_head_(queue.table.keyed() || !can_resume) {}
 
-    // A claim in progress. Destroying it without calling found() records that it found nothing.
+    // A claim in progress. Destroying it without a result records that it found nothing.
     class Scan {
     public:
         Scan(SharedClaimCursor& cursor, ClaimCursor::Start start)
@@ -67,12 +67,12 @@ private:
     template <class Step>
     std::invoke_result_t<Step, ClaimCursor&> with(Step step) {
         const std::lock_guard lock(mutex_);
-        return step(start_);
+        return step(shared_);
     }
 
     const bool always_at_head_;
     std::mutex mutex_;
-    ClaimCursor start_;
+    ClaimCursor shared_;
 };
 
 } // namespace rowq::detail::claim

@@ -54,7 +54,7 @@ Consumer::Consumer(const SubscriptionConfig& config, claim::Queue queue, BrokerC
       context_(std::move(context)),
       queue_(std::move(queue)),
       claims_(claim::make_claims(
-          queue_, context_.monitor, context_.settler, context_.renewer, strategy_reports())),
+          queue_, context_.monitor, context_.settler, context_.renewer, claim_callbacks())),
       redeliveries_(queue_, config.options->max_attempts.has_value(), reporter_),
       policy_(queue_, *config.options, redeliveries_, reporter_, shutdown_.get_token()),
       completer_(queue_, *config.options, *claims_, policy_, redeliveries_, reporter_, *this),
@@ -75,7 +75,7 @@ Consumer::~Consumer() {
     claims_.reset(); // first, because its callbacks use the other members
 }
 
-claim::ClaimCallbacks Consumer::strategy_reports() {
+claim::ClaimCallbacks Consumer::claim_callbacks() {
     return {
         .renewed =
             [this](std::size_t count) {
@@ -187,7 +187,7 @@ Consumer::ClaimReply Consumer::send_claim(
     if (!claimed) return Scheduler::ClaimFailure::not_sent;
     Scheduler::ClaimResult result{
         .full = claimed->full,
-        .whole_queue = claimed->searched_all,
+        .whole_queue = claimed->whole_queue,
         .blocked = claimed->blocked,
         .rescan_at = claimed->rescan_at};
     for (auto& held : claimed->rows) {

@@ -86,7 +86,7 @@ private:
     using Lock = std::unique_lock<std::mutex>;
     using ClaimReply = std::variant<Scheduler::ClaimResult, Scheduler::ClaimFailure>;
 
-    [[nodiscard]] claim::ClaimCallbacks strategy_reports();
+    [[nodiscard]] claim::ClaimCallbacks claim_callbacks();
 
     // Members that take a Lock are called with it held and release it while they do I/O.
     void work();

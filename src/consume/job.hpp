@@ -115,7 +115,7 @@ private:
     mutable std::mutex mutex_; // guards writes to all that follows
     mutable std::condition_variable result_published_;
     std::unique_ptr<claim::ClaimedJob> held_;
-    std::shared_ptr<db::OpenTransaction> transaction_;
+    std::shared_ptr<db::HandlerTransaction> transaction_;
     Decision decision_;
     SettledCallback callback_;
     bool attempt_was_raised_ = false;

@@ -1,7 +1,7 @@
 // From a handler's result to the decision that is settled.
 #include "consume/outcome_policy.hpp"
 
-#include "base/one_line.hpp"
+#include "base/sanitize_text.hpp"
 #include "consume/retry_policy.hpp"
 
 #include <algorithm>

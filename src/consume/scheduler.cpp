@@ -88,7 +88,7 @@ std::size_t Scheduler::free_slots() const noexcept {
 }
 
 // How many tasks could start right now.
-std::size_t Scheduler::free_workers() const noexcept {
+std::size_t Scheduler::startable_tasks() const noexcept {
     const std::size_t free = config_.workers - busy_workers_;
     return batches() ? free : std::min(free, free_slots());
 }
@@ -104,14 +104,15 @@ std::size_t Scheduler::claim_budget() const noexcept {
     if (config_.single_fifo_group) return jobs_.empty() && pending_claims() == 0 ? 1 : 0;
     const std::size_t supply = jobs_.ready_tasks() + claims_;
     if (batches() || !prefetches())
-        return supply < free_workers() ? std::min(next_batch_size_, prefetch_.jobs_that_fit()) : 0;
+        return supply < startable_tasks() ? std::min(next_batch_size_, prefetch_.jobs_that_fit())
+                                          : 0;
 
     // Jobs that wait behind their key use up the prefetch window, but never a free worker's share.
     const std::size_t waiting = jobs_.partitions().waiting();
     const bool fills_slots =
         config_.max_in_flight && !prefetch_.was_reset() && poison_.allows_prefetch();
     const std::size_t demand =
-        fills_slots ? free_slots() : free_workers() + saturating_sub(prefetch_target(), waiting);
+        fills_slots ? free_slots() : startable_tasks() + saturating_sub(prefetch_target(), waiting);
     const std::size_t budget = std::min(saturating_sub(demand, supply), prefetch_.max_claim());
     return waiting < max_waiting_for_keys ? budget : std::min(budget, config_.workers);
 }
@@ -194,7 +195,7 @@ std::size_t Scheduler::admit_jobs(const JobList& jobs, std::size_t limit, Time n
         const auto& job = jobs[i];
         const bool may_wait = poison_.allows_prefetch() && !poison_.is_last_attempt(job->attempt());
         if (prefetches() && !may_wait &&
-            (jobs_.ready_tasks() >= free_workers() || jobs_.partitions().has_key_of(*job)))
+            (jobs_.ready_tasks() >= startable_tasks() || jobs_.partitions().has_key_of(*job)))
             return i;
         jobs_.add(job, now);
     }

@@ -151,7 +151,7 @@ private:
     [[nodiscard]] bool prefetches() const noexcept { return config_.max_prefetch > 0; }
     [[nodiscard]] bool batches() const noexcept { return config_.batch_size > 1; }
     [[nodiscard]] std::size_t free_slots() const noexcept;
-    [[nodiscard]] std::size_t free_workers() const noexcept;
+    [[nodiscard]] std::size_t startable_tasks() const noexcept;
     [[nodiscard]] std::size_t prefetch_target() const noexcept;
     [[nodiscard]] std::size_t claim_budget() const noexcept;
     [[nodiscard]] Time next_isolated_claim_time() const noexcept;

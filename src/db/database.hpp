@@ -36,9 +36,9 @@ struct Server {
     Kind kind = Kind::postgres;
     int major = 0; // 15 in 15.13; 3 in SQLite 3.40.1
     int minor = 0;
-    std::string version;          // as reported by the server
-    bool shares_sessions = false; // behind a transaction-pooling proxy
-    bool locks_names = true;      // false: advisory lock functions do not really lock
+    std::string version;           // as reported by the server
+    bool shares_sessions = false;  // behind a transaction-pooling proxy
+    bool takes_named_locks = true; // false: advisory lock functions do not really lock
     bool notifies = true;
 };
 

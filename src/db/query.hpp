@@ -49,7 +49,7 @@ struct Call {
     bool completes_move = false;
     // MySQL only: the statement takes named locks that the driver must release when the transaction
     // ends. Other servers have transaction-scoped locks.
-    bool locks_names = false;
+    bool takes_named_locks = false;
     // The user wrote the statement: it may use $1 on every database, and gets column names.
     bool from_user = false;
 };

@@ -71,7 +71,8 @@ Findings check_options(const Request& request, db::Kind kind) {
             "key run one at a time");
     if (options.ordered_by_key && level && level != Isolation::read_committed)
         reject(fifo_isolation);
-    if (const auto why = level ? sql::dialect_for(kind).lacks(*level) : ""; !why.empty())
+    if (const auto why = level ? sql::dialect_for(kind).isolation_problem(*level) : "";
+        !why.empty())
         reject(fmt::format("the isolation level {} is not supported: {}", to_string(*level), why));
     if (request.writes && table.strategy() == ClaimStrategy::lease &&
         level > Isolation::read_committed && kind != db::Kind::sqlite)
@@ -93,7 +94,7 @@ Findings check_server(const Request& request, const db::Server& server) {
              "connect directly to the server, enable session pooling (PgBouncer: pool_mode = "
              "session), or use the row-lock or lease strategy"});
     const bool ordered = request.table.fifo() || request.options.ordered_by_key;
-    if (!server.locks_names && (ordered || strategy == ClaimStrategy::advisory))
+    if (!server.takes_named_locks && (ordered || strategy == ClaimStrategy::advisory))
         findings.push_back(
             {ErrorCode::invalid_config,
              std::string(ordered ? "ordered delivery" : "the advisory strategy") +

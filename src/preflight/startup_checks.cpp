@@ -24,8 +24,9 @@ Findings StartupChecks::check_table() {
         if (findings_.empty()) read_catalog();
         if (!findings_.empty()) return findings_;
         findings_ = check_columns(request_, dialect_, catalog_);
-        const auto obstacles = read(dialect_.obstacles(table, dead_letter_destination(request_)));
-        for (const auto& obstacle : obstacles.values)
+        const auto unsafe_settings =
+            read(dialect_.unsafe_settings(table, dead_letter_destination(request_)));
+        for (const auto& obstacle : unsafe_settings.values)
             findings_.push_back({ErrorCode::schema, as_text(obstacle).value_or("")});
     } catch (const Error& error) {
         findings_.push_back({error.code(), error.text(), {}, Severity::error, error.details()});
@@ -44,7 +45,7 @@ Findings StartupChecks::check_operation(
     } catch (const Error& error) {
         findings_.push_back({error.code(), error.text(), {}, Severity::error, error.details()});
     }
-    for (const auto& advice : dialect_.advice(table, catalog_))
+    for (const auto& advice : dialect_.schema_warnings(table, catalog_))
         findings_.push_back({ErrorCode::schema, advice, {}, Severity::warning});
     return findings_;
 }

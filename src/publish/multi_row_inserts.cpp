@@ -1,6 +1,8 @@
 // Combines the jobs of one push into multi-row inserts.
 #include "publish/multi_row_inserts.hpp"
 
+#include "sql/insert.hpp"
+
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -12,7 +14,7 @@ const sql::Statement& InsertCache::get(
     const std::lock_guard lock(mutex_);
     auto& insert =
         inserts_[{shape.priority, shape.due_at, shape.headers, shape.partition_key, rows}];
-    if (!insert) insert = dialect.insert(table_, shape, rows);
+    if (!insert) insert = sql::insert_jobs(dialect, table_, shape, rows);
     return *insert;
 }
 

@@ -3,6 +3,7 @@
 
 #include "query/bind.hpp"
 #include "sql/dialect.hpp"
+#include "sql/insert.hpp"
 #include "table/description.hpp"
 
 #include <cstddef>

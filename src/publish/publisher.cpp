@@ -3,11 +3,12 @@
 #include "db/conflict_retry.hpp"
 #include "db/database.hpp"
 #include "db/fork.hpp"
-#include "db/open_transaction.hpp"
+#include "db/handler_transaction.hpp"
 #include "notify/notifier.hpp"
 #include "publish/multi_row_inserts.hpp"
 #include "query/bind.hpp"
 #include "sql/dialect.hpp"
+#include "sql/insert.hpp"
 #include "table/description.hpp"
 
 #include <rowq/publisher.hpp>
@@ -324,7 +325,7 @@ std::vector<Id> PublisherCore::push(
 
 std::vector<Id> PublisherCore::push(
     TxState& tx, std::size_t count, const EncodeJob& encode, const PushOptions& options) {
-    auto& transaction = static_cast<db::OpenTransaction&>(tx); // the only TxState implementation
+    auto& transaction = static_cast<db::HandlerTransaction&>(tx); // the only TxState implementation
     auto ids = state_->write({count, encode, options}, [&](auto& database, const auto& work) {
         transaction.run(db::library_of(database.kind()), work);
     });
@@ -357,7 +358,9 @@ InsertStatement PublisherCore::insert_statement(const PushOptions& options) cons
     state_->check(options);
     const auto shape = shape_of(options);
     const auto& dialect = sql::dialect_for(state_->open()->kind());
-    InsertStatement text{dialect.plain(dialect.insert(state_->table, shape, 1).text()), {}};
+    InsertStatement text{
+        dialect.with_native_placeholders(sql::insert_jobs(dialect, state_->table, shape, 1).text()),
+        {}};
     for (const auto& column : sql::written_columns(state_->table, shape))
         text.columns.emplace_back(column.name);
     return text;

@@ -121,7 +121,7 @@ void read_output(ClaimedRow& row, sql::Output output, Value& value) {
 } // namespace
 
 db::Call bind(const sql::Statement& statement, const Inputs& inputs) {
-    db::Call call{&statement.query(), {}, false, statement.locks_names};
+    db::Call call{&statement.query(), {}, false, statement.takes_named_locks};
     std::size_t written = 0;
     for (const auto parameter : statement.parameters)
         call.parameters.push_back(argument(parameter, inputs, written));

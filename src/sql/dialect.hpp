@@ -16,28 +16,6 @@
 
 namespace rowq::detail::sql {
 
-// Which optional values a push supplies. A generated column without a value gets its default.
-struct InsertShape {
-    bool priority = false;
-    bool due_at = false;
-    bool headers = false;
-    bool partition_key = false;
-};
-
-// True for parameters that all rows of a multi-row insert share.
-[[nodiscard]] constexpr bool same_in_all_rows(Parameter parameter) noexcept {
-    return parameter == Parameter::queue || parameter == Parameter::priority ||
-           parameter == Parameter::headers || parameter == Parameter::partition_key;
-}
-
-// A column that an insert writes, and the parameter that supplies its value.
-struct WrittenColumn {
-    std::string_view name;
-    Parameter value;
-};
-[[nodiscard]] std::vector<WrittenColumn> written_columns(
-    const Table& table, const InsertShape& shape);
-
 // Options for the recommended table that `rowq init` creates.
 struct InitOptions {
     std::string table = "rowq_jobs";
@@ -108,7 +86,9 @@ public:
     [[nodiscard]] std::string quote_table(std::string_view name) const;
 
     // Returns an error message if the isolation level is unsupported, otherwise an empty string.
-    [[nodiscard]] virtual std::string_view lacks(Isolation) const noexcept { return {}; }
+    [[nodiscard]] virtual std::string_view isolation_problem(Isolation) const noexcept {
+        return {};
+    }
     // Selects the name of the default isolation level that the application's own transactions use.
     // Empty if that level does not matter to rowq.
     [[nodiscard]] virtual std::optional<Statement> default_isolation() const { return {}; }
@@ -118,13 +98,10 @@ public:
     [[nodiscard]] virtual QueuePlan plan(
         const Table& table, const Catalog& catalog, std::string_view dead_letter) const = 0;
 
-    // Builds an insert of `rows` rows that returns their ids in order, if returns_rows(). The first
-    // row's parameters follow written_columns(). Later rows add only the parameters that are not
-    // same_in_all_rows(); a multi-row insert needs at least one of those.
-    [[nodiscard]] Statement insert(
-        const Table& table, const InsertShape& shape, std::size_t rows = 1) const;
     // Converts an insert's placeholders to the native syntax, so that other clients can run it.
-    [[nodiscard]] virtual std::string plain(std::string statement) const { return statement; }
+    [[nodiscard]] virtual std::string with_native_placeholders(std::string statement) const {
+        return statement;
+    }
 
     // The catalog queries whose results read_catalog() parses.
     [[nodiscard]] virtual Statement catalog_columns(const Table& table) const = 0;
@@ -173,24 +150,15 @@ public:
 
     // Selects one message, including the fix, for each server setting or table property that would
     // break rowq's guarantees. Empty if there is nothing to check.
-    [[nodiscard]] virtual std::optional<Statement> obstacles(
+    [[nodiscard]] virtual std::optional<Statement> unsafe_settings(
         const Table&, std::string_view /*dead_letter*/) const {
         return {};
     }
 
     // Returns warnings about a schema that works but could be better, each with the DDL to fix it.
-    [[nodiscard]] virtual std::vector<std::string> advice(
-        const Table& table, const Catalog& catalog) const {
-        return index_advice(table, catalog);
-    }
-    // The part of advice() that is about missing indexes.
-    [[nodiscard]] std::vector<std::string> index_advice(
+    [[nodiscard]] virtual std::vector<std::string> schema_warnings(
         const Table& table, const Catalog& catalog) const;
 
-    // DDL for the index that serves the claim order, and for the index that finds the leased job of
-    // a FIFO group.
-    [[nodiscard]] std::string claim_index_ddl(const Table& table) const;
-    [[nodiscard]] std::string in_flight_index_ddl(const Table& table) const;
     [[nodiscard]] virtual std::string index_ddl(
         const Table& table, const IndexParts& index) const = 0;
 
@@ -205,27 +173,6 @@ public:
     [[nodiscard]] virtual std::string drop_schema(std::string_view name) const {
         return "DROP SCHEMA " + quote(name);
     }
-
-    // Selects one row per queue: its name ("" without a queue column), the counts of due, delayed,
-    // running (NULL without leases) and done jobs, and the due time of the oldest due job (NULL
-    // without retry_after).
-    [[nodiscard]] Statement stats(const Table& table) const;
-
-    // Selects jobs in claim order: id, queue, state, attempt, due time and payload, with NULL for
-    // columns that the table lacks.
-    // `state` filters by "due", "delayed", "running" or "done"; empty selects all. "dead" selects
-    // the unfinished jobs of a dead letter and labels them so. Other values throw `invalid_config`.
-    [[nodiscard]] Statement list(const Table& table, std::string_view state) const;
-
-    // Deletes jobs that finished at or before Parameter::now; with `one_queue`, only in the queue
-    // Parameter::queue. The table must have processed_at.
-    [[nodiscard]] BulkStatements purge(const Table& table, bool one_queue) const;
-
-    // Requeues dead jobs with attempt 1, due at Parameter::now. The first overload moves them from
-    // the queue Parameter::queue to Parameter::destination; the second moves them between tables.
-    [[nodiscard]] BulkStatements redrive(const Table& table) const;
-    [[nodiscard]] BulkStatements redrive(
-        const Table& from, const Table& to, const Catalog& columns) const;
 
     [[nodiscard]] virtual BulkSyntax bulk_syntax() const noexcept = 0;
 
@@ -261,13 +208,7 @@ public:
 
     // "$3" or "?3": the placeholder of the n-th parameter, counted from 1.
     [[nodiscard]] virtual std::string placeholder(std::size_t number) const = 0;
-
-protected:
-    [[nodiscard]] IndexParts claim_index(const Table& table) const;
 };
-
-// The description of the recommended table.
-[[nodiscard]] Description init_description(const InitOptions& options);
 
 // Returns the dialect of a database. Callers use it instead of branching on the database kind.
 [[nodiscard]] const Dialect& dialect_for(db::Kind kind);

@@ -187,14 +187,4 @@ struct NamedStatement {
 // Switches a plan that is in use to the texts that were generated from a newer catalog.
 void replace_texts(const QueuePlan& plan, const QueuePlan& regenerated);
 
-// Statements that change many rows in small batches to keep locks short. `lock` and `change` run in
-// one transaction per batch, either on a list of ids or once per id.
-struct BulkStatements {
-    Statement find;       // selects the first `limit` matching ids in order, without locks
-    Statement find_after; // like `find`, but starts after Parameter::cursor_id
-    // Locks the rows that still match and that no other session holds, and returns their ids.
-    Statement lock;
-    std::vector<Statement> change; // each must change as many rows as the one before
-};
-
 } // namespace rowq::detail::sql

@@ -6,8 +6,8 @@ namespace rowq::detail::sql {
 namespace {
 
 // COALESCE accepts NULL as the empty list, and keeps planners from choosing an index by the list.
-Sql not_in_list(const Sql& value, ListSyntax words, const Sql& list) {
-    return "COALESCE(" + value + words.before + list + words.after + ", true)";
+Sql not_in_list(const Sql& value, ListSyntax syntax, const Sql& list) {
+    return "COALESCE(" + value + syntax.before + list + syntax.after + ", true)";
 }
 
 Sql id_not_in(const TableSql& t, Parameter list) {

@@ -1,4 +1,5 @@
-// The statements that ack, retry, release and dead-letter one job.
+// The statements that ack, retry, release and dead-letter one job. PostgreSQL replaces some of
+// them; see postgres/settle_and_renew.hpp.
 #pragma once
 
 #include "sql/table_sql.hpp"

@@ -88,7 +88,7 @@ public:
     std::vector<Output> outputs;
     // True if the statement takes session-level named locks (GET_LOCK), which must be released when
     // the transaction ends.
-    bool locks_names = false;
+    bool takes_named_locks = false;
 
 private:
     // Calls in flight point to their text, so every version lives as long as the statement.

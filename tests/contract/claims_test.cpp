@@ -1,5 +1,5 @@
 // Which jobs are claimed, in what order, and how many at a time.
-#include "admin/inspect.hpp"
+#include "admin/stats_and_list.hpp"
 #include "support/matrix.hpp"
 
 #include <rowq/json.hpp>

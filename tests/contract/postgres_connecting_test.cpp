@@ -54,7 +54,7 @@ TEST_F(PostgresConnecting, times_out_on_an_unresponsive_server) {
     ASSERT_TRUE(error);
     EXPECT_EQ(error->code(), ErrorCode::connect);
     EXPECT_TRUE(error->retryable());
-    EXPECT_NE(std::string(error->what()).find("no answer"), std::string::npos) << error->what();
+    EXPECT_NE(std::string(error->what()).find("no response"), std::string::npos) << error->what();
     EXPECT_EQ(std::string(error->what()).find("hunter2"), std::string::npos) << error->what();
 }
 

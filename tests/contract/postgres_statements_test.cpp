@@ -3,8 +3,10 @@
 
 #if ROWQ_WITH_POSTGRES
 
-#include "admin/inspect.hpp"
+#include "admin/init.hpp"
+#include "admin/stats_and_list.hpp"
 #include "db/prepared_statements.hpp"
+#include "sql/create_table.hpp"
 
 #include <limits>
 

@@ -1,7 +1,9 @@
 // The SQLite driver: opening, values, statements, reads.
-#include "admin/inspect.hpp"
+#include "admin/init.hpp"
+#include "admin/stats_and_list.hpp"
 #include "db/sqlite/database.hpp"
 #include "db/sqlite/shared_file.hpp"
+#include "sql/create_table.hpp"
 #include "support/sqlite_files.hpp"
 
 #include <gtest/gtest.h>

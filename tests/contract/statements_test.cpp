@@ -1,5 +1,6 @@
 // Runs the generated SQL on real servers without a broker, to check its syntax and effects.
 #include "base/value_conversions.hpp"
+#include "sql/stats_and_list.hpp"
 #include "support/described_tables.hpp"
 #include "support/job_table.hpp"
 #include "support/required.hpp"
@@ -341,13 +342,13 @@ TEST_P(StatementsTest, stats_and_list_give_each_job_one_state) {
         {Parameter::now, now}, {Parameter::limit, "10"}, {Parameter::queue, "r"}};
     const auto ids = [&](const detail::Table& table, std::string_view state) {
         std::string text;
-        for (const auto& row : run(dialect().list(table, state), arguments))
+        for (const auto& row : run(detail::sql::select_jobs(dialect(), table, state), arguments))
             text += (text.empty() ? "" : " ") + row.at(0) + ":" + row.at(2);
         return text;
     };
     const detail::Table leased(
         detail::Access::description(describe(ClaimStrategy::lease, {.processed_at = true})));
-    auto stats = run(dialect().stats(leased), arguments);
+    auto stats = run(detail::sql::select_stats(dialect(), leased), arguments);
     ASSERT_EQ(stats.size(), 2U);
     EXPECT_EQ(stats[0].at(5), session().one("SELECT retry_after FROM jobs WHERE id = 2"));
     stats[0].pop_back();
@@ -362,12 +363,14 @@ TEST_P(StatementsTest, stats_and_list_give_each_job_one_state) {
 
     const detail::Table bare(
         detail::Access::description(rowq::table("jobs").id("id").payload("payload")));
-    EXPECT_EQ(run(dialect().stats(bare), arguments), (Rows{{"", "7", "0", "NULL", "0", "NULL"}}))
+    EXPECT_EQ(
+        run(detail::sql::select_stats(dialect(), bare), arguments),
+        (Rows{{"", "7", "0", "NULL", "0", "NULL"}}))
         << "who is at work cannot be read from the rows";
     EXPECT_EQ(ids(bare, "running"), "");
     EXPECT_EQ(ids(bare, "due"), ids(bare, ""));
     EXPECT_EQ(ids(bare, "dead"), "1:dead 2:dead 3:dead 4:dead 5:dead 6:dead 7:dead");
-    EXPECT_THROW(static_cast<void>(dialect().list(bare, "sleeping")), Error);
+    EXPECT_THROW(static_cast<void>(detail::sql::select_jobs(dialect(), bare, "sleeping")), Error);
 }
 
 }} // namespace rowq::test

@@ -1,4 +1,5 @@
 // Compares the generated SQL with golden files, for each claim strategy and set of column roles.
+#include "sql/recommended_indexes.hpp"
 #include "support/described_tables.hpp"
 #include "support/golden_file.hpp"
 
@@ -45,7 +46,8 @@ protected:
                  bulk_statements(dialect, described, catalog_of(server(), described)))
                 text += golden_text(event, statement, mark());
         text += golden_text(
-            "the claim index", {dialect.claim_index_ddl(described.table), {}, {}}, mark());
+            "the claim index", {detail::sql::claim_index_ddl(dialect, described.table), {}, {}},
+            mark());
         return text;
     }
 };

@@ -4,7 +4,7 @@
 #include "claim/claims.hpp"
 #include "claim/lease/lease_renewer.hpp"
 #include "claim/open_queue.hpp"
-#include "claim/settle/settler.hpp"
+#include "claim/settle/group_commit_settler.hpp"
 #include "support/databases.hpp"
 
 #include <rowq/table.hpp>

@@ -2,6 +2,9 @@
 // types.
 #include "support/described_tables.hpp"
 
+#include "sql/insert.hpp"
+#include "sql/purge_redrive.hpp"
+#include "sql/stats_and_list.hpp"
 #include "support/job_table.hpp"
 
 #include <array>
@@ -236,12 +239,13 @@ std::vector<std::pair<std::string, detail::sql::Statement>> named_statements(
 std::vector<std::pair<std::string, detail::sql::Statement>> other_statements(
     const detail::sql::Dialect& dialect, const detail::Table& table) {
     return {
-        {"insert", dialect.insert(table, {})},
-        {"insert with everything", dialect.insert(table, {true, true, true, true})},
-        {"stats", dialect.stats(table)},
-        {"list", dialect.list(table, "")},
-        {"list what is due", dialect.list(table, "due")},
-        {"list what is dead", dialect.list(table, "dead")}};
+        {"insert", detail::sql::insert_jobs(dialect, table, {})},
+        {"insert with everything",
+         detail::sql::insert_jobs(dialect, table, {true, true, true, true})},
+        {"stats", detail::sql::select_stats(dialect, table)},
+        {"list", detail::sql::select_jobs(dialect, table, "")},
+        {"list what is due", detail::sql::select_jobs(dialect, table, "due")},
+        {"list what is dead", detail::sql::select_jobs(dialect, table, "dead")}};
 }
 
 std::vector<std::pair<std::string, detail::sql::Statement>> bulk_statements(
@@ -256,12 +260,13 @@ std::vector<std::pair<std::string, detail::sql::Statement>> bulk_statements(
             named.emplace_back(event + ": change", statement);
     };
     const auto& table = described.table;
-    named.emplace_back("insert two rows", dialect.insert(table, {}, 2));
+    named.emplace_back("insert two rows", detail::sql::insert_jobs(dialect, table, {}, 2));
     const bool has_groups = table.has(detail::Role::queue);
-    add("redrive", has_groups
-                       ? dialect.redrive(table)
-                       : dialect.redrive(table.named(described.dead_letter), table, catalog));
-    if (table.has(detail::Role::processed_at)) add("purge", dialect.purge(table, has_groups));
+    add("redrive", has_groups ? detail::sql::redrive_statements(dialect, table)
+                              : detail::sql::redrive_statements(
+                                    dialect, table.named(described.dead_letter), table, catalog));
+    if (table.has(detail::Role::processed_at))
+        add("purge", detail::sql::purge_statements(dialect, table, has_groups));
     return named;
 }
 

@@ -24,7 +24,7 @@ struct Handler {
     bool writes = false; // the handler takes a Tx&
 
     // Batch handlers set call_batch instead of call. It moves undecodable deliveries to the
-    // Unreadable callback and returns one outcome per remaining delivery, in order. The handler's
+    // OnDecodeError callback and returns one outcome per remaining delivery, in order. The handler's
     // exceptions propagate.
     using OnDecodeError = std::function<void(Delivery, const Undecodable&)>;
     std::function<std::vector<Outcome>(std::vector<Delivery>&, const OnDecodeError&)> call_batch;

@@ -6,8 +6,8 @@
 #include "claim/detached_claim.hpp"
 #include "claim/fifo/round_robin_cursor.hpp"
 #include "claim/in_flight_locks.hpp"
+#include "claim/settle/group_commit_settler.hpp"
 #include "claim/settle/settlement.hpp"
-#include "claim/settle/settler.hpp"
 #include "claim/skipped_rows.hpp"
 #include "claim/unclaimable_rows.hpp"
 #include "db/conflict_retry.hpp"
@@ -193,7 +193,7 @@ void FileLockClaims::claim_heads(std::size_t n, const std::stop_token& stop, Cla
     claimed.full = true;
 }
 
-// Locks candidates from `page`, starting at `row`, until it has enough or has skipped `max_passed`
+// Locks candidates from `page`, starting at `row`, until it has enough or has skipped `max_skipped_rows`
 // rows. Returns the position of the last row examined.
 Position FileLockClaims::lock_page(
     db::Result& page, std::size_t& row, ScanLimits limits, ClaimResult& claimed,

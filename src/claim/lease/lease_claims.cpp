@@ -6,8 +6,8 @@
 #include "claim/fifo/round_robin_cursor.hpp"
 #include "claim/fifo/unclaimable_heads.hpp"
 #include "claim/lease/lease_renewer.hpp"
+#include "claim/settle/group_commit_settler.hpp"
 #include "claim/settle/settlement.hpp"
-#include "claim/settle/settler.hpp"
 #include "claim/shared_claim_cursor.hpp"
 #include "claim/unclaimable_rows.hpp"
 #include "db/conflict_retry.hpp"
@@ -47,7 +47,7 @@ private:
 };
 
 // Mirrors the condition under which the claim statement counts no attempt.
-void mark_spared(std::vector<ClaimedRow>& rows, int suspect_threshold) {
+void mark_uncounted_attempts(std::vector<ClaimedRow>& rows, int suspect_threshold) {
     if (suspect_threshold == 0) return;
     for (auto& row : rows)
         row.content.attempt_uncounted =
@@ -159,7 +159,7 @@ LeaseClaims::Rows LeaseClaims::lease(const Cursor& cursor, std::size_t n, int su
     };
     db::retry_on_conflict(
         queue_.database, [&] { return queue_.database.transact(work, claim_limits); });
-    mark_spared(rows, suspect_threshold);
+    mark_uncounted_attempts(rows, suspect_threshold);
     const auto* method = std::get_if<Plan::SelectUpdateRead>(&plan_.method);
     if (method != nullptr && !rows.empty()) load_contents(*method, rows);
     return rows;

@@ -361,10 +361,8 @@ void LeaseRenewer::LeaseSet::failed(
         Error(error.code(), "renewing leases failed: " + error.text(), error.details())));
 }
 
-// Delays the next round, because a renewal that just failed would probably fail again.
 void LeaseRenewer::LeaseSet::end_round() {
-    const auto pause = std::min<std::chrono::microseconds>(1s, queue_.lease / 8);
-    lease_table_.end_round(queue_.clock.now() + pause);
+    lease_table_.end_round(queue_.clock.now() + RenewalTiming{queue_.lease}.pause());
     *queue_.oldest_lease = lease_table_.oldest_expiry();
     schedule_tasks();
     round_ended_.notify_all();

@@ -3,6 +3,7 @@
 
 #include "base/small_vector.hpp"
 #include "claim/cancellation.hpp"
+#include "claim/lease/renewal_timing.hpp"
 
 #include <rowq/value.hpp>
 
@@ -47,7 +48,7 @@ public:
     explicit LeaseTable(
         std::chrono::microseconds length,
         std::pmr::memory_resource* entries = std::pmr::get_default_resource())
-        : length_(length), leases_(entries), newest_(entries), settling_expiries_(entries) {}
+        : timing_{length}, leases_(entries), newest_(entries), settling_expiries_(entries) {}
 
     Number add(Id id, Timestamp token, std::shared_ptr<Cancellation> signal);
 
@@ -118,7 +119,7 @@ private:
     void unindex_settling(const Lease& lease);
     [[nodiscard]] Lease* renewing(Number number);
 
-    std::chrono::microseconds length_;
+    RenewalTiming timing_;
     Number last_ = 0;
     std::pmr::unordered_map<Number, Lease> leases_;
     std::pmr::unordered_map<Id, Number> newest_;              // the latest lease of each row

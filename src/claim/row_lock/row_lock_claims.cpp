@@ -53,8 +53,8 @@ ClaimResult RowLockClaims::claim(const ClaimRequest& request) {
 
 ClaimResult RowLockClaims::to_jobs(RowLocks::Locked locked, WatchedSession session) {
     ClaimResult claimed;
-    claimed.searched_all = locked.searched_all;
-    claimed.full = locked.searched_all ? !locked.rows.empty() : locks_.more();
+    claimed.whole_queue = locked.whole_queue;
+    claimed.full = locked.whole_queue ? !locked.rows.empty() : locks_.more();
     if (locked.rows.empty()) return claimed;
     auto& row = locked.rows.front();
     auto held =

@@ -30,21 +30,21 @@ ClaimCalls RowLocks::calls(const Scan& scan, std::size_t n) {
 RowLocks::Locked RowLocks::lock(db::Connection& session, std::size_t n, bool in_transaction) {
     for (;;) {
         auto scan = cursor_.begin();
-        bool searched_all = true;
+        bool full_scan = true;
         auto results = db::retry_on_conflict(queue_.database, [&] {
             if (session.in_transaction() && !std::exchange(in_transaction, false))
                 session.rollback();
             if (uses<Plan::GroupWithHead>()) {
                 auto woken = lock_woken_head(session);
-                searched_all = woken.empty();
-                return searched_all ? lock_group_with_head(session) : std::move(woken);
+                full_scan = woken.empty();
+                return full_scan ? lock_group_with_head(session) : std::move(woken);
             }
             if (uses<Plan::GroupThenHead>()) return lock_group_then_head(session);
             if (uses<Plan::FindThenLock>()) return find_then_lock(session, scan);
             return session.run(calls(scan, n), {.begin = true, .limits = queue_.limits()});
         });
         if (results.back().rows() > 0 || !scan.after())
-            return {read(results, scan, searched_all), searched_all};
+            return {read(results, scan, full_scan), full_scan};
     }
 }
 
@@ -95,7 +95,7 @@ db::Results RowLocks::lock_group_then_head(db::Connection& session) {
 
 // Like lock_group_then_head(), but finds a group and claims its head in one round trip.
 db::Results RowLocks::lock_group_with_head(db::Connection& session) {
-    WokenGroups::FullScan searched_all(woken_);
+    WokenGroups::FullScan full_scan(woken_);
     db::Results results;
     RoundRobinCursor::Pass pass(*group_cursor_, [&](const db::Call& group_scan) {
         scan_and_claim(session, group_scan, results);
@@ -103,7 +103,7 @@ db::Results RowLocks::lock_group_with_head(db::Connection& session) {
     });
     for (;;) {
         const bool found = !pass.next(1).empty();
-        if (!found) searched_all.found_none();
+        if (!found) full_scan.found_none();
         if (!found || results.back().rows() > 0) return results;
     }
 }
@@ -137,10 +137,10 @@ void RowLocks::scan_and_claim(
     results = session.run(calls, {.begin = !session.in_transaction(), .limits = queue_.limits()});
 }
 
-RowLocks::Rows RowLocks::read(db::Results& results, Scan& scan, bool searched_all) {
+RowLocks::Rows RowLocks::read(db::Results& results, Scan& scan, bool full_scan) {
     auto& found = results.back();
     Rows rows;
-    if (uses<Plan::GroupWithHead>() && searched_all)
+    if (uses<Plan::GroupWithHead>() && full_scan)
         group_cursor_->move_to(
             results.front().rows() > 0 ? as_text(results.front().at(0, 0)) : std::nullopt);
     for (std::size_t i = 0; i < found.rows(); ++i) {

@@ -27,8 +27,8 @@ public:
     }
 
     struct Locked {
-        Rows rows;                // at most the requested number, in claim order
-        bool searched_all = true; // false: only notified FIFO groups were searched
+        Rows rows;               // at most the requested number, in claim order
+        bool whole_queue = true; // false: only notified FIFO groups were searched
     };
 
     // Locks up to `n` rows and leaves their transaction open. Retries serialization failures and
@@ -40,7 +40,7 @@ public:
     // The separate steps of lock(), for a claim that shares a round trip with a settlement.
     [[nodiscard]] Scan begin() { return cursor_.begin(); }
     [[nodiscard]] ClaimCalls calls(const Scan& scan, std::size_t n = 1);
-    [[nodiscard]] Rows read(db::Results& results, Scan& scan, bool searched_all = true);
+    [[nodiscard]] Rows read(db::Results& results, Scan& scan, bool whole_queue = true);
 
     // Locks a previously found row again. Returns one result, which has no row if the row changed.
     [[nodiscard]] db::Results lock_by_id(

@@ -205,7 +205,7 @@ MysqlConnection::RunLayout MysqlConnection::append_run(
     if (begin) add_setup("START TRANSACTION");
     for (const Call& call : run.calls) add(call.query->text(), call.parameters);
     layout.locks =
-        std::ranges::any_of(run.calls, [](const Call& call) { return call.locks_names; });
+        std::ranges::any_of(run.calls, [](const Call& call) { return call.takes_named_locks; });
     if (commit) add("COMMIT");
     layout.unlocks = commit && (layout.locks || names_locked_);
     if (layout.unlocks) add(unlock_all);
@@ -293,7 +293,7 @@ Results MysqlConnection::run_one_by_one(std::span<const Call> calls, Frame frame
         run({}, {.begin = frame.begin, .limits = frame.limits});
         Results results;
         for (const Call& call : calls) {
-            names_locked_ |= call.locks_names;
+            names_locked_ |= call.takes_named_locks;
             if (needs_binding(call))
                 results.push_back(
                     with_timeout(frame.limits.response, [&] { return run_bound(call); }));
@@ -357,7 +357,7 @@ void MysqlConnection::fail(const MysqlFailure& failure, bool may_be_committed) {
     close();
     throw connection_error(
         shared_.name,
-        timed_out ? fmt::format("timed out: no answer within {} ms", limit_.count()) : "was lost",
+        timed_out ? fmt::format("timed out: no response within {} ms", limit_.count()) : "was lost",
         {.outcome_unknown = may_be_committed,
          .cause = timed_out ? ErrorCause::timeout : ErrorCause::other});
 }

@@ -34,7 +34,7 @@ std::string timeout_message(const PgOptions& options) {
         return found == options.end() ? std::string() : found->second;
     };
     return fmt::format(
-        "no answer in time from host {} port {}",
+        "no response in time from host {} port {}",
         of(options.contains("host") ? "host" : "hostaddr"), of("port"));
 }
 

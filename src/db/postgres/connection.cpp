@@ -184,9 +184,10 @@ PostgresConnection::SentRun PostgresConnection::send_run(
     // BEGIN and COMMIT can be omitted, because everything before a Sync forms an implicit
     // transaction. Several calls may depend on an explicit one. A lock timeout needs set_config(),
     // which a server with a custom dialect may lack.
-    const bool by_sync = frame.begin && frame.commit && run.calls.size() <= 1 &&
-                         !frame.limits.isolation && (lock_timeout == 0 || !shared_.dialect);
-    if (by_sync) frame.begin = frame.commit = false;
+    const bool implicit_transaction = frame.begin && frame.commit && run.calls.size() <= 1 &&
+                                      !frame.limits.isolation &&
+                                      (lock_timeout == 0 || !shared_.dialect);
+    if (implicit_transaction) frame.begin = frame.commit = false;
     const bool implied = !frame.begin && !in_transaction;
     parameters_.clear();
     for (const Call& call : run.calls)
@@ -194,7 +195,7 @@ PostgresConnection::SentRun PostgresConnection::send_run(
 
     SentRun sent{PgPipeline(handle_.get()), deadline, frame.lock_wait};
     if (frame.begin) send_begin(sent.pipeline, frame.limits);
-    if (by_sync && lock_timeout != 0) // SET LOCAL would cause a warning here
+    if (implicit_transaction && lock_timeout != 0) // SET LOCAL would cause a warning here
         sent.pipeline.execute(
             fmt::format("VALUES (set_config('lock_timeout', '{}', true))", lock_timeout).c_str());
     // In a transaction that stays open, a handler may have set timeouts of its own.
@@ -324,7 +325,7 @@ void PostgresConnection::fail_connection(const PipelineOutcome& outcome, const S
     const auto waited =
         std::min(shared_.statement_timeout, std::chrono::floor<std::chrono::milliseconds>(elapsed));
     throw connection_error(
-        shared_.url.name(), fmt::format("timed out: no answer within {} ms", waited.count()),
+        shared_.url.name(), fmt::format("timed out: no response within {} ms", waited.count()),
         details);
 }
 

@@ -50,7 +50,7 @@ ConnectedSession PostgresServerDatabase::connect() {
     server.version = version == nullptr ? std::to_string(server.major) : version;
     server.shares_sessions = shared_.pools_transactions();
     if (shared_.dialect) {
-        server.locks_names = shared_.dialect->has_advisory_locks();
+        server.takes_named_locks = shared_.dialect->has_advisory_locks();
         server.notifies = shared_.dialect->has_notifications();
     }
     return {std::make_unique<PostgresConnection>(std::move(handle), shared_), std::move(server)};

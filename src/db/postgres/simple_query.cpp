@@ -16,7 +16,7 @@ std::string wait_for_result(PGconn* connection, Deadline deadline) {
     while (PQisBusy(connection) != 0) {
         const auto events = static_cast<short>(unsent > 0 ? POLLIN | POLLOUT : POLLIN);
         if (wait_for(PQsocket(connection), events, deadline) == 0)
-            return "connected, but got no answer in time during session setup";
+            return "connected, but got no response in time during session setup";
         if (PQconsumeInput(connection) == 0 || PQflush(connection) < 0)
             return PQerrorMessage(connection);
     }

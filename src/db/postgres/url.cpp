@@ -43,9 +43,9 @@ void add_defaults(PgOptions& options, std::chrono::milliseconds statement_timeou
     options.try_emplace("keepalives_idle", "15");
     options.try_emplace("keepalives_interval", "5");
     options.try_emplace("keepalives_count", "3");
-    const auto longest = std::chrono::milliseconds(std::chrono::hours(24));
+    const auto max_user_timeout = std::chrono::milliseconds(std::chrono::hours(24));
     options.try_emplace(
-        "tcp_user_timeout", std::to_string(std::min(statement_timeout, longest).count()));
+        "tcp_user_timeout", std::to_string(std::min(statement_timeout, max_user_timeout).count()));
 }
 
 std::vector<std::string> list_of(const PgOptions& options, const std::string& key) {

@@ -47,8 +47,8 @@ bool SqliteCommitWatcher::poll() noexcept {
     try {
         static const Query data_version{"PRAGMA data_version"};
         const std::array calls{Call{&data_version, {}}};
-        const auto answer = database_.write(calls, {.response = max_wait});
-        const std::int64_t version = as_integer(answer.front().at(0, 0)).value();
+        const auto results = database_.write(calls, {.response = max_wait});
+        const std::int64_t version = as_integer(results.front().at(0, 0)).value();
         maybe_changed_ = false;
         return std::exchange(version_, version) != version;
     } catch (...) {

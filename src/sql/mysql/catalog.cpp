@@ -1,8 +1,7 @@
-// MySQL and MariaDB: catalog queries for columns and indexes, and column type checks.
+// MySQL and MariaDB: catalog queries for columns and indexes.
 #include "sql/mysql/catalog.hpp"
 
 #include "sql/text.hpp"
-#include "sql/type_check.hpp"
 
 #include <rowq/table.hpp>
 
@@ -51,7 +50,7 @@ Statement mysql_indexes(const Dialect& dialect, const Table& table) {
 }
 
 // Each branch of the UNION selects a message if its check fails, and no row otherwise.
-Statement mysql_obstacles(
+Statement mysql_unsafe_settings(
     const Dialect& dialect, const Table& table, std::string_view dead_letter) {
     const std::string alter = "ALTER TABLE " + dialect.quote_table(table.name());
     Sql text;
@@ -74,35 +73,6 @@ Statement mysql_obstacles(
     where_table(text, table);
     text << " AND extra LIKE '%on update%' AND column_name IN (" << joined(columns, ", ") << ")";
     return text.build(dialect);
-}
-
-std::vector<std::string> mysql_type_problems(const Table& table, const Catalog& catalog) {
-    TypeCheck check(table, catalog);
-    for (const Role role : {Role::id, Role::partition_key})
-        check.need(
-            role,
-            {"smallint", "int", "bigint", "smallint unsigned", "int unsigned", "bigint unsigned",
-             "varchar", "char", "uuid"},
-            "an integer type or varchar");
-    check.need_not_null(Role::id);
-    check.need(Role::queue, {"varchar", "char"}, "varchar");
-    check.need(Role::priority, {"smallint", "int", "bigint"}, "an integer type");
-    // Immediate retries could overflow a smallint within minutes, and the row would block claims.
-    check.need(
-        Role::attempt, {"int", "bigint", "int unsigned", "bigint unsigned"}, "int or bigint");
-    for (const Role role : {Role::retry_after, Role::processed_at})
-        check.need(role, {"datetime", "timestamp"}, "datetime(6)");
-    // The lease expiry is the fencing token, so the column must store it to the microsecond.
-    check.need_exactly(Role::locked_until, {"datetime(6)", "timestamp(6)"}, "datetime(6)");
-    for (const Role role : {Role::locked_until, Role::processed_at}) check.need_nullable(role);
-    check.need(
-        Role::headers, {"json", "text", "mediumtext", "longtext", "varchar"}, "json or text");
-    check.need(
-        Role::payload,
-        {"json", "varchar", "char", "text", "mediumtext", "longtext", "blob", "mediumblob",
-         "longblob", "varbinary"},
-        "json, longtext or longblob");
-    return check.problems;
 }
 
 std::string mysql_database(const Table& table) {

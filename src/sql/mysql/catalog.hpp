@@ -1,4 +1,4 @@
-// MySQL and MariaDB: catalog queries for columns and indexes, and column type checks.
+// MySQL and MariaDB: catalog queries for columns and indexes.
 #pragma once
 
 #include "sql/dialect.hpp"
@@ -9,10 +9,8 @@ namespace rowq::detail::sql {
 
 [[nodiscard]] Statement mysql_columns(const Dialect& dialect, const Table& table);
 [[nodiscard]] Statement mysql_indexes(const Dialect& dialect, const Table& table);
-[[nodiscard]] Statement mysql_obstacles(
+[[nodiscard]] Statement mysql_unsafe_settings(
     const Dialect& dialect, const Table& table, std::string_view dead_letter);
-[[nodiscard]] std::vector<std::string> mysql_type_problems(
-    const Table& table, const Catalog& catalog);
 
 // Returns an SQL expression for the name of the table's database, in lower case.
 [[nodiscard]] std::string mysql_database(const Table& table);

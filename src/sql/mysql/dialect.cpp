@@ -2,11 +2,12 @@
 // in a string is an ordinary character.
 #include "base/value_conversions.hpp"
 #include "db/mysql_literal.hpp"
+#include "sql/column_type_checks.hpp"
+#include "sql/create_table.hpp"
 #include "sql/mysql/catalog.hpp"
-#include "sql/mysql/plan.hpp"
+#include "sql/mysql/claim_plan.hpp"
+#include "sql/recommended_indexes.hpp"
 #include "sql/text.hpp"
-
-#include <utility>
 
 namespace rowq::detail::sql {
 
@@ -58,7 +59,7 @@ public:
         return mysql_indexes(*this, table);
     }
     // Turns rowq's numbered placeholders (?1) into "?". Starts at VALUES to leave names untouched.
-    std::string plain(std::string statement) const override {
+    std::string with_native_placeholders(std::string statement) const override {
         auto at = statement.rfind("VALUES (");
         while ((at = statement.find('?', at)) != std::string::npos) {
             const auto end = statement.find_first_not_of("0123456789", ++at);
@@ -88,13 +89,16 @@ public:
         const Table& table, const Catalog& catalog) const override {
         return mysql_type_problems(table, catalog);
     }
-    std::optional<Statement> obstacles(
+    std::optional<Statement> unsafe_settings(
         const Table& table, std::string_view dead_letter) const override {
-        return mysql_obstacles(*this, table, dead_letter);
+        return mysql_unsafe_settings(*this, table, dead_letter);
     }
-    std::vector<std::string> advice(const Table& table, const Catalog& catalog) const override;
+    std::vector<std::string> schema_warnings(
+        const Table& table, const Catalog& catalog) const override;
     std::string index_ddl(const Table& table, const IndexParts& index) const override;
-    std::vector<std::string> init_ddl(const InitOptions& options) const override;
+    std::vector<std::string> init_ddl(const InitOptions& options) const override {
+        return mysql_create_table(*this, options, max_name);
+    }
 
 private:
     std::string_view name_;
@@ -131,21 +135,14 @@ std::string Mysql::list_of(std::span<const Id> ids, std::span<const Timestamp> t
     return list.empty() ? "(NULL,NULL)" : list;
 }
 
-std::vector<std::string> Mysql::advice(const Table& table, const Catalog& catalog) const {
-    auto texts = index_advice(table, catalog);
+std::vector<std::string> Mysql::schema_warnings(const Table& table, const Catalog& catalog) const {
+    auto texts = index_advice(*this, table, catalog);
     if (!serves_claim_order(*this, table, catalog) && table.strategy() != ClaimStrategy::advisory)
         texts.front() =
             "no index serves the claim order, so a claim locks all due rows and other workers find "
             "none; add: " +
-            claim_index_ddl(table);
-    const auto* due =
-        table.has(Role::retry_after) ? catalog.find(table.column(Role::retry_after)) : nullptr;
-    if (due != nullptr && due->type.find('(') == std::string::npos)
-        texts.push_back(
-            "column \"" + due->name +
-            "\" holds whole seconds, and delays are rounded to them; better: ALTER TABLE " +
-            quote_table(table.name()) + " MODIFY " + quote(due->name) + " " + due->type + "(6)" +
-            (due->nullable ? "" : " NOT NULL"));
+            claim_index_ddl(*this, table);
+    for (auto& text : mysql_type_warnings(*this, table, catalog)) texts.push_back(std::move(text));
     return texts;
 }
 
@@ -153,28 +150,6 @@ std::vector<std::string> Mysql::advice(const Table& table, const Catalog& catalo
 std::string Mysql::index_ddl(const Table& table, const IndexParts& index) const {
     return "CREATE INDEX " + quote(index_name(table.relation(), index.suffix, max_name)) + " ON " +
            quote_table(table.name()) + " " + index.columns;
-}
-
-// The binary collation makes queue names sensitive to case and accents, as on other databases. The
-// index is declared inline because MySQL has no CREATE INDEX IF NOT EXISTS.
-std::vector<std::string> Mysql::init_ddl(const InitOptions& options) const {
-    const Table table(init_description(options));
-    const auto index = claim_index(table);
-    std::string text = "CREATE TABLE IF NOT EXISTS " + quote_table(options.table) +
-                       " (\n"
-                       "    id bigint NOT NULL AUTO_INCREMENT PRIMARY KEY,\n"
-                       "    queue varchar(255) NOT NULL DEFAULT 'default',\n"
-                       "    priority int NOT NULL DEFAULT 0,\n"
-                       "    retry_after datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),\n"
-                       "    attempt int NOT NULL DEFAULT 1,\n";
-    if (options.strategy == ClaimStrategy::lease) text += "    locked_until datetime(6),\n";
-    text += "    headers json NOT NULL DEFAULT ('{}'),\n"
-            "    payload longtext NOT NULL,\n"
-            "    created_at datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),\n"
-            "    INDEX " +
-            quote(index_name(table.relation(), index.suffix, max_name)) + " " + index.columns +
-            "\n) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin";
-    return {std::move(text)};
 }
 
 } // namespace

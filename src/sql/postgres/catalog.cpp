@@ -1,11 +1,7 @@
-// PostgreSQL: catalog queries for columns and indexes, and column type checks.
+// PostgreSQL: catalog queries for columns and indexes.
 #include "sql/postgres/catalog.hpp"
 
 #include "sql/text.hpp"
-#include "sql/type_check.hpp"
-
-#include <algorithm>
-#include <initializer_list>
 
 namespace rowq::detail::sql {
 
@@ -39,34 +35,6 @@ Statement postgres_indexes(const Dialect& dialect, const Table& table) {
          << literal(dialect.quote_table(table.name()))
          << ") AND i.indisvalid AND k.position <= i.indnkeyatts ORDER BY 1, 2";
     return text.build(dialect);
-}
-
-std::vector<std::string> postgres_type_problems(const Table& table, const Catalog& catalog) {
-    TypeCheck check(table, catalog);
-    check.need(
-        Role::id,
-        {"smallint", "integer", "bigint", "text", "character varying", "character", "uuid"},
-        "an integer type, text or uuid");
-    check.need_not_null(Role::id);
-    check.need(Role::queue, {"text", "character varying", "character", "uuid"}, "text");
-    check.need(
-        Role::partition_key,
-        {"text", "character varying", "character", "uuid", "smallint", "integer", "bigint"},
-        "text, uuid or an integer type");
-    check.need(Role::priority, {"smallint", "integer", "bigint"}, "an integer type");
-    // Immediate retries could overflow a smallint within minutes, and the row would block claims.
-    check.need(Role::attempt, {"integer", "bigint"}, "integer or bigint");
-    for (const Role role : {Role::retry_after, Role::locked_until, Role::processed_at})
-        check.need(
-            role, {"timestamp with time zone", "timestamp without time zone"},
-            "timestamp with time zone");
-    for (const Role role : {Role::locked_until, Role::processed_at}) check.need_nullable(role);
-    check.need(
-        Role::headers, {"json", "jsonb", "text", "character varying"}, "json, jsonb or text");
-    check.need(
-        Role::payload, {"json", "jsonb", "text", "character varying", "character", "bytea"},
-        "json, jsonb, text or bytea");
-    return check.problems;
 }
 
 } // namespace rowq::detail::sql

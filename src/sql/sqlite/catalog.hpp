@@ -1,4 +1,4 @@
-// SQLite: catalog queries for columns and indexes, and checks of declared column types.
+// SQLite: catalog queries for columns and indexes.
 #pragma once
 
 #include "sql/dialect.hpp"
@@ -7,7 +7,5 @@ namespace rowq::detail::sql {
 
 [[nodiscard]] Statement sqlite_columns(const Dialect& dialect, const Table& table);
 [[nodiscard]] Statement sqlite_indexes(const Dialect& dialect, const Table& table);
-[[nodiscard]] std::vector<std::string> sqlite_type_problems(
-    const Table& table, const Catalog& catalog);
 
 } // namespace rowq::detail::sql

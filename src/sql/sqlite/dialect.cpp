@@ -1,11 +1,11 @@
 // The SQLite dialect. Needs version 3.37 for 64-bit change counts (and 3.35 for RETURNING).
 // Timestamps are stored as text in the format of base/value_conversions.hpp.
+#include "sql/column_type_checks.hpp"
+#include "sql/create_table.hpp"
 #include "sql/sqlite/catalog.hpp"
+#include "sql/sqlite/claim_plan.hpp"
 #include "sql/sqlite/lists.hpp"
-#include "sql/sqlite/plan.hpp"
 #include "sql/text.hpp"
-
-#include <utility>
 
 namespace rowq::detail::sql {
 
@@ -22,7 +22,7 @@ public:
         return {.partial = true, .ordered_after_null = true};
     }
     Version min_server_version() const noexcept override { return {3, 37}; }
-    std::string_view lacks(Isolation level) const noexcept override {
+    std::string_view isolation_problem(Isolation level) const noexcept override {
         return level == Isolation::serializable
                    ? ""
                    : "SQLite has one writer at a time, so its only isolation level is serializable";
@@ -67,7 +67,9 @@ public:
         return sqlite_type_problems(table, catalog);
     }
     std::string index_ddl(const Table& table, const IndexParts& index) const override;
-    std::vector<std::string> init_ddl(const InitOptions& options) const override;
+    std::vector<std::string> init_ddl(const InitOptions& options) const override {
+        return sqlite_create_table(*this, options);
+    }
 };
 
 std::string Sqlite::index_ddl(const Table& table, const IndexParts& index) const {
@@ -76,26 +78,6 @@ std::string Sqlite::index_ddl(const Table& table, const IndexParts& index) const
            quote(index_name(table.relation(), index.suffix, max_name)) + " ON " +
            quote(table.relation()) + " " + index.columns +
            (index.predicate.empty() ? "" : " WHERE " + index.predicate);
-}
-
-// AUTOINCREMENT prevents id reuse, so a late worker cannot settle a different job.
-std::vector<std::string> Sqlite::init_ddl(const InitOptions& options) const {
-    const std::string now = "(strftime('%Y-%m-%d %H:%M:%f000', 'now'))";
-    std::string text = "CREATE TABLE IF NOT EXISTS " + quote_table(options.table) +
-                       " (\n"
-                       "    id INTEGER PRIMARY KEY AUTOINCREMENT,\n"
-                       "    queue TEXT NOT NULL DEFAULT 'default',\n"
-                       "    priority INTEGER NOT NULL DEFAULT 0,\n"
-                       "    retry_after TEXT NOT NULL DEFAULT " +
-                       now +
-                       ",\n"
-                       "    attempt INTEGER NOT NULL DEFAULT 1,\n";
-    if (options.strategy == ClaimStrategy::lease) text += "    locked_until TEXT,\n";
-    text += "    headers TEXT NOT NULL DEFAULT '{}',\n"
-            "    payload TEXT NOT NULL,\n"
-            "    created_at TEXT NOT NULL DEFAULT " +
-            now + "\n)";
-    return {std::move(text), claim_index_ddl(Table(init_description(options)))};
 }
 
 } // namespace

@@ -1,4 +1,4 @@
-// Queue statistics, job listings and creation of the recommended table.
+// Queue statistics and job listings.
 #pragma once
 
 #include "db/database.hpp"
@@ -58,8 +58,5 @@ struct Selection {
 
 // Returns the table's columns, or an empty catalog if the table does not exist.
 [[nodiscard]] sql::Catalog read_columns(db::Database& database, const Table& table);
-
-// Creates the recommended table. Idempotent and safe to run concurrently.
-void init(db::Database& database, const sql::InitOptions& options);
 
 } // namespace rowq::detail::admin

@@ -1,5 +1,5 @@
 // The inspection statements that all dialects share.
-#include "sql/inspection.hpp"
+#include "sql/poll_queries.hpp"
 
 namespace rowq::detail::sql {
 

@@ -1,12 +1,13 @@
-// PostgreSQL: statements that claim jobs, renew leases and ack in bulk. Aliases start with rowq_ to
-// avoid collisions with the user's table and column names.
-#include "sql/postgres/plan.hpp"
+// PostgreSQL: statements that claim jobs. Aliases start with rowq_ to avoid collisions with the
+// user's table and column names.
+#include "sql/postgres/claim_plan.hpp"
 
 #include "sql/custom_sql.hpp"
-#include "sql/inspection.hpp"
+#include "sql/poll_queries.hpp"
 #include "sql/postgres/due_rows.hpp"
 #include "sql/postgres/fifo.hpp"
 #include "sql/postgres/lists.hpp"
+#include "sql/postgres/settle_and_renew.hpp"
 #include "sql/settlement.hpp"
 
 #include <functional>
@@ -30,14 +31,6 @@ Aliased aliased(const std::vector<Column>& columns, std::string Column::*express
     }
     return {joined(definitions, ", "), joined(names, ", ")};
 }
-
-// Casts a list parameter to an array of the column's type.
-Sql typed_list(const TableSql& t, Parameter list, Role role) {
-    return "CAST(" + list + " AS " + postgres_widest_type(t.catalog.find(t.table.column(role))) +
-           "[])";
-}
-
-Sql id_list(const TableSql& t) { return typed_list(t, Parameter::ids, Role::id); }
 
 // Saves the selected row's ctid in a transaction-local setting, for postgres_saved_ctid.
 ResultColumn save_ctid() {
@@ -97,58 +90,16 @@ Statement claim_leases(const TableSql& t, SelectDue select) {
         outputs(columns));
 }
 
-// A table that pairs each listed id with its token, and the condition that joins it with the jobs.
-Sql listed_leases(const TableSql& t) {
-    return "unnest(" + id_list(t) + ", " + typed_list(t, Parameter::tokens, Role::locked_until) +
-           ") AS rowq_asked(rowq_id, rowq_token)";
-}
-
-Sql has_listed_lease(const TableSql& t) {
-    return t.id + " = rowq_id AND " + t.column(Role::locked_until) + Sql(t.dialect.token_equals()) +
-           "rowq_token";
-}
-
-// Skips rows locked by other sessions so that they do not delay the other renewals. Skipped rows
-// are returned with their old token.
-Statement renew(const TableSql& t) {
-    const std::string lease = t.column(Role::locked_until);
-    return t.statement(
-        "WITH rowq_asked AS MATERIALIZED (SELECT * FROM " + listed_leases(t) +
-            "), rowq_free AS MATERIALIZED (SELECT rowq_id FROM " + t.name +
-            " AS rowq_row JOIN rowq_asked ON " + has_listed_lease(t) +
-            " FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE " + t.name + " SET " +
-            lease + " = " + Parameter::expiry + " FROM rowq_free WHERE " + t.id +
-            " = rowq_id RETURNING rowq_id, " + lease +
-            " AS rowq_token) SELECT rowq_id, rowq_token FROM rowq_renewed" +
-            " UNION ALL SELECT rowq_id, rowq_token FROM rowq_asked JOIN " + t.name + " ON " +
-            has_listed_lease(t) + " WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed)",
-        {Output::id, Output::token});
-}
-
 LeasePlan lease_plan(const TableSql& t) {
     const auto claim = claim_query(t, [&](SelectDue select) { return claim_leases(t, select); });
-    LeasePlan plan{LeasePlan::UpdateReturning{claim}, {}, {}, LeasePlan::RenewReturning{renew(t)}};
+    LeasePlan plan{
+        LeasePlan::UpdateReturning{claim}, {}, {}, LeasePlan::RenewReturning{postgres_renew(t)}};
     if (t.table.all_groups()) plan.groups = postgres_group_scan(t);
     if (!t.table.fifo()) {
         const auto sort_keys = lock_due_rows(t, t.with_sort_key({{t.id, Output::id}}));
         plan.candidates = CandidateScan{sort_keys.from_head, sort_keys.after_cursor};
     }
     return plan;
-}
-
-SettlementPlan::ByList settle_by_list(const TableSql& t) {
-    const ResultColumns lease{{t.id, Output::id}, {t.column(Role::locked_until), Output::token}};
-    const Sql change = t.has(Role::processed_at)
-                           ? "UPDATE " + t.name + " SET " + set_processed(t) + " FROM "
-                           : "DELETE FROM " + t.name + " USING ";
-    const Sql ack =
-        "WITH rowq_done AS (" + change + listed_leases(t) + " WHERE " + has_listed_lease(t) +
-        " RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) = cardinality(" +
-        id_list(t) +
-        ") AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM rowq_done WHERE NOT (SELECT "
-        "rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is";
-    const Sql listed = t.name + " WHERE " + t.id + " = ANY(" + id_list(t) + ")";
-    return {{t.statement(ack, outputs(lease))}, t.select(lease, listed + skip_locked)};
 }
 
 std::string key_hash(const TableSql& t) { return "hashtextextended(" + t.lock_key() + ", 0)"; }
@@ -172,7 +123,7 @@ Sql awaited_locks(const TableSql& t) {
     return "(SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,"
            " rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), " +
            Parameter::limit + ")) AS rowq_passed WHERE rowq_lock = ANY(CAST(" + Parameter::locks +
-           " AS bigint[])) AND rowq_id <> ALL(" + id_list(t) + "))";
+           " AS bigint[])) AND rowq_id <> ALL(" + postgres_id_list(t) + "))";
 }
 
 // The advisory claim. It stops at the first row that it can take, and counts the candidates only if
@@ -223,24 +174,6 @@ ClaimPlan claim_plan(const TableSql& t) {
     return row_lock_plan(t);
 }
 
-// If the move would lose data, the statement fails, which rolls back the delete. Plain SQL cannot
-// raise an error, so the statement casts the error message to integer.
-Statement move_to_dead_letter_table(const TableSql& t) {
-    const auto moved = moved_columns(t);
-    const std::string destination = t.dialect.quote_table(t.dead_letter);
-    return t.statement(
-        "WITH rowq_gone AS (DELETE FROM " + t.name + where_claimed_row(t) + " RETURNING " +
-        moved.names + "), rowq_moved AS (INSERT INTO " + destination + " (" + moved.names +
-        ") OVERRIDING SYSTEM VALUE SELECT " + moved.values +
-        " FROM rowq_gone RETURNING 1) SELECT CASE WHEN NOT " + moved.unchanged +
-        " THEN CAST(concat('rowq: ', " + literal(t.name) +
-        ", ' changed its columns during the move') AS integer)"
-        " WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', " +
-        literal(destination) +
-        ", ' did not store the moved row; check its triggers and rules') AS integer) END"
-        " FROM rowq_gone");
-}
-
 }} // namespace ::postgres
 
 QueuePlan postgres_plan(const TableSql& t) {
@@ -250,13 +183,9 @@ QueuePlan postgres_plan(const TableSql& t) {
                        "[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)";
     ResultColumns row_columns;
     if (t.table.locks_separately()) row_columns.push_back(postgres::save_ctid());
-    QueuePlan plan{
-        postgres::claim_plan(t), settlement_plan(t),
+    return {
+        postgres::claim_plan(t), postgres_settlement_plan(t),
         inspection_plan(t, select_due_queues(t, queues), row_columns)};
-    if (t.uses(ClaimStrategy::lease)) plan.settlement.batching = postgres::settle_by_list(t);
-    if (!t.dead_letter.empty() && !t.table.moves_dead_letters_to_queue())
-        plan.settlement.dead_letter = {postgres::move_to_dead_letter_table(t)};
-    return plan;
 }
 
 } // namespace rowq::detail::sql

@@ -1,5 +1,5 @@
 // Commits batches of outcomes, and isolates and retries those that fail.
-#include "claim/settle/settler.hpp"
+#include "claim/settle/group_commit_settler.hpp"
 
 #include "base/backoff.hpp"
 #include "claim/custom_statements.hpp"
@@ -442,7 +442,7 @@ std::span<Settler::Item> Settler::postpone_locked(
 // is locked.
 std::vector<bool> Settler::are_locked(std::span<const Item> items) const {
     const auto& queue = items[0].source->queue_;
-    const auto& renewable =
+    const auto& lock_rows =
         std::get<sql::SettlementPlan::ByList>(queue.plan.settlement.batching).lock_rows;
     std::vector<Id> ids;
     for (const auto& item : items) ids.push_back(item.held->content.id);
@@ -451,10 +451,10 @@ std::vector<bool> Settler::are_locked(std::span<const Item> items) const {
     auto limits = queue.limits();
     limits.lock = settlement_lock_timeout;
     auto found =
-        std::move(database_.write(std::array{query::bind(renewable, inputs)}, limits).back());
+        std::move(database_.write(std::array{query::bind(lock_rows, inputs)}, limits).back());
     std::set<Id> free;
     for (std::size_t i = 0; i < found.rows(); ++i)
-        free.insert(read_claimed(renewable, found, i).content.id);
+        free.insert(read_claimed(lock_rows, found, i).content.id);
     std::vector<bool> locked;
     std::vector<db::Call> lookups;
     for (const auto& id : ids) {

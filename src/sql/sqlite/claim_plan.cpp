@@ -1,9 +1,9 @@
 // SQLite: statements that claim jobs and renew leases. Claims read due rows as ranges of the claim
 // index, to avoid scanning delayed rows and rows before the cursor.
-#include "sql/sqlite/plan.hpp"
+#include "sql/sqlite/claim_plan.hpp"
 
 #include "sql/fifo.hpp"
-#include "sql/inspection.hpp"
+#include "sql/poll_queries.hpp"
 #include "sql/settlement.hpp"
 
 #include <algorithm>

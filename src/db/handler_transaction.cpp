@@ -1,5 +1,5 @@
 // Runs a handler's statements in its transaction.
-#include "db/open_transaction.hpp"
+#include "db/handler_transaction.hpp"
 
 #include "db/user_session.hpp"
 
@@ -9,7 +9,7 @@
 namespace rowq::detail::db {
 
 template <class Action>
-auto OpenTransaction::with_connection(const Action& action) {
+auto HandlerTransaction::with_connection(const Action& action) {
     process_.check("transaction");
     const std::lock_guard lock(mutex_);
     if (closed_)
@@ -35,7 +35,7 @@ auto OpenTransaction::with_connection(const Action& action) {
     }
 }
 
-Results OpenTransaction::run(std::string_view library, const Work& work) {
+Results HandlerTransaction::run(std::string_view library, const Work& work) {
     return with_connection([&](Connection& session) {
         check_library(session.library(), library);
         Transaction transaction(session, {});
@@ -46,7 +46,7 @@ Results OpenTransaction::run(std::string_view library, const Work& work) {
     });
 }
 
-StatementResult OpenTransaction::run(std::string sql, std::vector<Value> parameters) {
+StatementResult HandlerTransaction::run(std::string sql, std::vector<Value> parameters) {
     const Query query(std::move(sql));
     Call call{.query = &query, .parameters = std::move(parameters), .from_user = true};
     auto result = with_connection([&](Connection& session) {
@@ -57,7 +57,7 @@ StatementResult OpenTransaction::run(std::string sql, std::vector<Value> paramet
     return {std::move(result.column_names), result.affected, std::move(result.values)};
 }
 
-NativeSession OpenTransaction::native() {
+NativeSession HandlerTransaction::native() {
     return with_connection([&](Connection& session) {
         native_in_use_ = true;
         const auto calls = planner_reset(session);
@@ -68,28 +68,28 @@ NativeSession OpenTransaction::native() {
 
 // Returns the calls that restore normal query planning before the user's first statement. Returns
 // none after that.
-std::vector<Call> OpenTransaction::planner_reset(const Connection& session) {
+std::vector<Call> HandlerTransaction::planner_reset(const Connection& session) {
     std::vector<Call> calls;
     if (std::exchange(planner_restored_, true)) return calls;
     for (const auto& query : session.planner_reset()) calls.push_back({&query, {}});
     return calls;
 }
 
-void OpenTransaction::after_commit(std::function<void()> action) {
+void HandlerTransaction::after_commit(std::function<void()> action) {
     const std::lock_guard lock(mutex_);
     after_commit_.push_back(std::move(action));
 }
 
-void OpenTransaction::committed() {
+void HandlerTransaction::committed() {
     for (const auto& action : std::exchange(after_commit_, {})) action();
 }
 
-bool OpenTransaction::begun() {
+bool HandlerTransaction::begun() {
     const std::lock_guard lock(mutex_);
     return session_ != nullptr;
 }
 
-void OpenTransaction::check_committable() {
+void HandlerTransaction::check_committable() {
     const std::lock_guard lock(mutex_);
     if (failure_)
         throw Error(

@@ -1,11 +1,11 @@
 // MySQL and MariaDB: statements that claim jobs, renew leases and ack in bulk. The placeholder for
 // a list of ids is written "?1...".
-#include "sql/mysql/plan.hpp"
+#include "sql/mysql/claim_plan.hpp"
 
 #include "sql/fifo.hpp"
-#include "sql/inspection.hpp"
 #include "sql/mysql/advisory_plan.hpp"
 #include "sql/mysql/catalog.hpp"
+#include "sql/poll_queries.hpp"
 #include "sql/settlement.hpp"
 
 namespace rowq::detail::sql {
@@ -94,7 +94,7 @@ Statement lock_group(const TableSql& t) {
                ") INTO @rowq_group_taken FROM (SELECT COALESCE(" + Parameter::queue + ", " +
                t.column(Role::queue) + ") AS rowq_group FROM " + t.name + " LIMIT 1) AS rowq_named";
     auto statement = t.statement(text);
-    statement.locks_names = true;
+    statement.takes_named_locks = true;
     return statement;
 }
 
@@ -172,7 +172,7 @@ GroupScan group_scan(const TableSql& t) {
     auto page = t.select(
         group, group_page(t) + where({is_not_dead_letter(t, scanned_group), locked}) + " LIMIT " +
                    Parameter::limit);
-    page.locks_names = true;
+    page.takes_named_locks = true;
     return PagedGroupScan{
         page, t.select(group, group_page(t) + " ORDER BY rowq_group DESC LIMIT 1")};
 }

@@ -19,13 +19,13 @@ namespace rowq::detail::db {
 // Begins lazily with the first statement. After a statement fails, all later ones are rejected, so
 // that every database behaves like PostgreSQL. The owner may call close() from any thread, even
 // during a statement, and is then responsible for the commit or rollback.
-class OpenTransaction final : public TxState {
+class HandlerTransaction final : public TxState {
 public:
     // Called once, for the first statement. Returns a connection with an open transaction, which
     // must stay valid until the owner has closed this object.
     using Begin = std::function<Connection&()>;
 
-    explicit OpenTransaction(Begin begin) : begin_(std::move(begin)) {}
+    explicit HandlerTransaction(Begin begin) : begin_(std::move(begin)) {}
 
     [[nodiscard]] StatementResult run(std::string sql, std::vector<Value> parameters) override;
     [[nodiscard]] NativeSession native() override;

@@ -1,5 +1,5 @@
 // Sanitizes external text for log and error messages.
-#include "base/one_line.hpp"
+#include "base/sanitize_text.hpp"
 
 namespace rowq::detail {
 

@@ -1,13 +1,10 @@
-// Queue statistics, job listings and creation of the recommended table.
-#include "admin/inspect.hpp"
+// Queue statistics and job listings.
+#include "admin/stats_and_list.hpp"
 
 #include "base/value_conversions.hpp"
+#include "sql/stats_and_list.hpp"
 
 #include <rowq/error.hpp>
-
-#include <array>
-#include <chrono>
-#include <thread>
 
 namespace rowq::detail::admin {
 
@@ -29,7 +26,7 @@ std::int64_t number(const Value& value) { return as_integer(value).value_or(0); 
 StatsReader::StatsReader(db::Database& database, const Table& table)
     : database_(database),
       table_(table),
-      statement_(sql::dialect_for(database.kind()).stats(table)) {}
+      statement_(sql::select_stats(sql::dialect_for(database.kind()), table)) {}
 
 std::vector<QueueStats> StatsReader::read(Timestamp now) {
     const auto result = query_table(database_, table_, statement_, now);
@@ -45,7 +42,8 @@ std::vector<QueueStats> StatsReader::read(Timestamp now) {
 
 std::vector<ListedRow> list(
     db::Database& database, const Table& table, const Selection& selection, Timestamp now) {
-    const sql::Statement statement(sql::dialect_for(database.kind()).list(table, selection.state));
+    const sql::Statement statement(
+        sql::select_jobs(sql::dialect_for(database.kind()), table, selection.state));
     const auto result = query_table(database, table, statement, now, selection);
     std::vector<ListedRow> rows;
     for (std::size_t i = 0; i < result.rows(); ++i) {
@@ -61,26 +59,6 @@ sql::Catalog read_columns(db::Database& database, const Table& table) {
     const sql::Statement statement(sql::dialect_for(database.kind()).catalog_columns(table));
     const auto result = query_table(database, table, statement, Timestamp{});
     return sql::read_catalog(result.values, result.columns, {}, 0);
-}
-
-// Concurrent attempts to create a table can collide in the server's catalog. The loser retries and
-// finds that the table exists.
-void init(db::Database& database, const sql::InitOptions& options) {
-    using namespace std::chrono_literals;
-    const auto statements = sql::dialect_for(database.kind()).init_ddl(options);
-    for (int attempt = 1;; ++attempt) {
-        try {
-            for (const auto& statement : statements) {
-                const db::Query query(statement);
-                static_cast<void>(database.write(std::array{db::Call{&query, {}}}));
-            }
-            return;
-        } catch (const Error& error) {
-            const bool collided = error.cause() == ErrorCause::duplicate || error.retryable();
-            if (!collided || attempt == 20) throw error.at(options.table, "");
-        }
-        std::this_thread::sleep_for(20ms);
-    }
 }
 
 } // namespace rowq::detail::admin

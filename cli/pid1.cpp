@@ -1,5 +1,5 @@
 // A minimal init process, like `docker run --init`: forwards signals and reaps orphans.
-#include "container_init.hpp"
+#include "pid1.hpp"
 
 #include <sys/wait.h>
 #include <unistd.h>

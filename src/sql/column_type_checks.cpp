@@ -1,0 +1,233 @@
+// Checks column types and nullability, and formats the resulting messages.
+#include "sql/column_type_checks.hpp"
+
+#include "sql/dialect.hpp"
+#include "sql/text.hpp"
+
+#include <rowq/error.hpp>
+
+#include <algorithm>
+
+namespace rowq::detail::sql {
+
+// Checks columns against lists of accepted types. SQLite has type affinities instead.
+class TypeCheck {
+public:
+    using Types = std::initializer_list<std::string_view>;
+
+    TypeCheck(const Table& table, const Catalog& catalog) : table_(table), catalog_(catalog) {}
+
+    // Requires one of `types`, ignoring length and precision. `expected` describes the accepted types
+    // in the error message.
+    void need(Role role, Types types, std::string_view expected);
+    // Like need(), but length and precision must match too.
+    void need_exactly(Role role, Types types, std::string_view expected);
+    void need_nullable(Role role);
+    void need_not_null(Role role);
+
+    std::vector<std::string> problems; // one message per failed check
+
+private:
+    [[nodiscard]] const CatalogColumn* find(Role role) const;
+    void add(
+        const CatalogColumn& column, Role role, std::string_view found, std::string_view expected);
+
+    const Table& table_;
+    const Catalog& catalog_;
+};
+
+namespace {
+
+// Removes the length or precision: "character varying(36)" becomes "character varying".
+std::string without_length(std::string_view type) {
+    const auto open = type.find('('), close = type.find(')');
+    if (open == std::string_view::npos || close == std::string_view::npos) return std::string(type);
+    return std::string(type.substr(0, open)).append(type.substr(close + 1));
+}
+
+bool is_one_of(std::string_view type, TypeCheck::Types types) {
+    return std::find(types.begin(), types.end(), type) != types.end();
+}
+
+} // namespace
+
+void TypeCheck::need(Role role, Types types, std::string_view expected) {
+    const auto* column = find(role);
+    if (column != nullptr && !is_one_of(without_length(column->type), types))
+        add(*column, role, "is " + column->type, expected);
+}
+
+void TypeCheck::need_exactly(Role role, Types types, std::string_view expected) {
+    const auto* column = find(role);
+    if (column != nullptr && !is_one_of(column->type, types))
+        add(*column, role, "is " + column->type, expected);
+}
+
+void TypeCheck::need_nullable(Role role) {
+    const auto* column = find(role);
+    if (column != nullptr && !column->nullable)
+        add(*column, role, "is declared NOT NULL", "a column that may be NULL");
+}
+
+void TypeCheck::need_not_null(Role role) {
+    const auto* column = find(role);
+    if (column != nullptr && column->nullable)
+        add(*column, role, "may be NULL", "a column that is declared NOT NULL");
+}
+
+const CatalogColumn* TypeCheck::find(Role role) const {
+    return table_.has(role) ? catalog_.find(table_.column(role)) : nullptr;
+}
+
+void TypeCheck::add(
+    const CatalogColumn& column, Role role, std::string_view found, std::string_view expected) {
+    std::string text = "column \"" + column.name + "\" ";
+    text.append(found).append("; the role ").append(to_string(role));
+    problems.push_back(text.append(" needs ").append(expected));
+}
+
+std::vector<std::string> postgres_type_problems(const Table& table, const Catalog& catalog) {
+    TypeCheck check(table, catalog);
+    check.need(
+        Role::id,
+        {"smallint", "integer", "bigint", "text", "character varying", "character", "uuid"},
+        "an integer type, text or uuid");
+    check.need_not_null(Role::id);
+    check.need(Role::queue, {"text", "character varying", "character", "uuid"}, "text");
+    check.need(
+        Role::partition_key,
+        {"text", "character varying", "character", "uuid", "smallint", "integer", "bigint"},
+        "text, uuid or an integer type");
+    check.need(Role::priority, {"smallint", "integer", "bigint"}, "an integer type");
+    // Immediate retries could overflow a smallint within minutes, and the row would block claims.
+    check.need(Role::attempt, {"integer", "bigint"}, "integer or bigint");
+    for (const Role role : {Role::retry_after, Role::locked_until, Role::processed_at})
+        check.need(
+            role, {"timestamp with time zone", "timestamp without time zone"},
+            "timestamp with time zone");
+    for (const Role role : {Role::locked_until, Role::processed_at}) check.need_nullable(role);
+    check.need(
+        Role::headers, {"json", "jsonb", "text", "character varying"}, "json, jsonb or text");
+    check.need(
+        Role::payload, {"json", "jsonb", "text", "character varying", "character", "bytea"},
+        "json, jsonb, text or bytea");
+    return check.problems;
+}
+
+std::vector<std::string> mysql_type_problems(const Table& table, const Catalog& catalog) {
+    TypeCheck check(table, catalog);
+    for (const Role role : {Role::id, Role::partition_key})
+        check.need(
+            role,
+            {"smallint", "int", "bigint", "smallint unsigned", "int unsigned", "bigint unsigned",
+             "varchar", "char", "uuid"},
+            "an integer type or varchar");
+    check.need_not_null(Role::id);
+    check.need(Role::queue, {"varchar", "char"}, "varchar");
+    check.need(Role::priority, {"smallint", "int", "bigint"}, "an integer type");
+    // Immediate retries could overflow a smallint within minutes, and the row would block claims.
+    check.need(
+        Role::attempt, {"int", "bigint", "int unsigned", "bigint unsigned"}, "int or bigint");
+    for (const Role role : {Role::retry_after, Role::processed_at})
+        check.need(role, {"datetime", "timestamp"}, "datetime(6)");
+    // The lease expiry is the fencing token, so the column must store it to the microsecond.
+    check.need_exactly(Role::locked_until, {"datetime(6)", "timestamp(6)"}, "datetime(6)");
+    for (const Role role : {Role::locked_until, Role::processed_at}) check.need_nullable(role);
+    check.need(
+        Role::headers, {"json", "text", "mediumtext", "longtext", "varchar"}, "json or text");
+    check.need(
+        Role::payload,
+        {"json", "varchar", "char", "text", "mediumtext", "longtext", "blob", "mediumblob",
+         "longblob", "varbinary"},
+        "json, longtext or longblob");
+    return check.problems;
+}
+
+namespace {
+
+bool type_contains(const CatalogColumn& column, std::initializer_list<std::string_view> expected) {
+    const std::string type = lower(column.type);
+    for (const auto word : expected) {
+        if (type.find(word) != std::string::npos) return true;
+    }
+    return false;
+}
+
+// True if the column's affinity stores text unchanged. Numeric affinities turn '007' into 7.
+bool keeps_text(const CatalogColumn& column) {
+    if (column.type.empty()) return true;
+    if (type_contains(column, {"int"})) return false;
+    return type_contains(column, {"char", "clob", "text", "blob"});
+}
+
+std::string affinity_problem(const CatalogColumn& column, Role role, std::string_view expected) {
+    std::string text = "column \"" + column.name + "\" is declared ";
+    text += column.type.empty() ? "without a type" : column.type;
+    text += column.nullable ? "" : " NOT NULL";
+    return text.append("; the role ").append(to_string(role)).append(" needs ").append(expected);
+}
+
+// Returns why the column cannot store this role's timestamps, or an empty string if it can.
+std::string time_problem(const CatalogColumn& column, Role role) {
+    if (!type_contains(column, {"text", "char", "datetime", "timestamp"}))
+        return affinity_problem(
+            column, role, "a TEXT column with timestamps in UTC as 'YYYY-MM-DD HH:MM:SS.ffffff'");
+    if (role != Role::retry_after && !column.nullable)
+        return affinity_problem(column, role, "a column that may be NULL");
+    return {};
+}
+
+std::string type_problem(const CatalogColumn& column, Role role) {
+    switch (role) {
+    case Role::id:
+        return type_contains(column, {"blob", "real", "floa", "doub"})
+                   ? affinity_problem(column, role, "an INTEGER or TEXT column")
+                   : "";
+    case Role::priority:
+    case Role::attempt:
+        return type_contains(column, {"int"}) ? ""
+                                              : affinity_problem(column, role, "an INTEGER column");
+    case Role::retry_after:
+    case Role::locked_until:
+    case Role::processed_at: return time_problem(column, role);
+    case Role::headers: // JSON has numeric affinity, but an object never looks like a number
+        return keeps_text(column) || type_contains(column, {"json"})
+                   ? ""
+                   : affinity_problem(column, role, "a TEXT column");
+    case Role::payload:
+        return keeps_text(column) ? "" : affinity_problem(column, role, "a TEXT or BLOB column");
+    case Role::queue:
+    case Role::partition_key:
+    case Role::data: return {};
+    }
+    throw Error(ErrorCode::invalid_config, "internal error: unknown column role in a type check");
+}
+
+} // namespace
+
+std::vector<std::string> sqlite_type_problems(const Table& table, const Catalog& catalog) {
+    std::vector<std::string> problems;
+    for (const auto& described : table.columns()) {
+        const auto* column = catalog.find(described.name);
+        if (column == nullptr) continue;
+        if (auto text = type_problem(*column, described.role); !text.empty())
+            problems.push_back(std::move(text));
+    }
+    return problems;
+}
+
+std::vector<std::string> mysql_type_warnings(
+    const Dialect& dialect, const Table& table, const Catalog& catalog) {
+    std::vector<std::string> texts;
+    const auto* due =
+        table.has(Role::retry_after) ? catalog.find(table.column(Role::retry_after)) : nullptr;
+    if (due != nullptr && due->type.find('(') == std::string::npos)
+        texts.push_back(
+            "column \"" + due->name +
+            "\" holds whole seconds, and delays are rounded to them; better: ALTER TABLE " +
+            dialect.quote_table(table.name()) + " MODIFY " + dialect.quote(due->name) + " " +
+            due->type + "(6)" + (due->nullable ? "" : " NOT NULL"));
+    return texts;
+}
+
+} // namespace rowq::detail::sql

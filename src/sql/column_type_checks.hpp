@@ -1,0 +1,24 @@
+// Checks that column types suit their roles.
+#pragma once
+
+#include "sql/catalog.hpp"
+#include "table/description.hpp"
+
+#include <string>
+#include <vector>
+
+namespace rowq::detail::sql {
+
+// The implementations of Dialect::type_problems().
+[[nodiscard]] std::vector<std::string> postgres_type_problems(
+    const Table& table, const Catalog& catalog);
+[[nodiscard]] std::vector<std::string> mysql_type_problems(
+    const Table& table, const Catalog& catalog);
+[[nodiscard]] std::vector<std::string> sqlite_type_problems(
+    const Table& table, const Catalog& catalog);
+
+// Column types that work but could be better.
+[[nodiscard]] std::vector<std::string> mysql_type_warnings(
+    const Dialect& dialect, const Table& table, const Catalog& catalog);
+
+} // namespace rowq::detail::sql

@@ -1,0 +1,19 @@
+// The recommended table that `rowq init` creates, and its DDL for each database.
+#pragma once
+
+#include "sql/dialect.hpp"
+
+namespace rowq::detail::sql {
+
+// The description of the recommended table.
+[[nodiscard]] Description init_description(const InitOptions& options);
+
+// The implementations of Dialect::init_ddl().
+[[nodiscard]] std::vector<std::string> postgres_create_table(
+    const Dialect& dialect, const InitOptions& options);
+[[nodiscard]] std::vector<std::string> mysql_create_table(
+    const Dialect& dialect, const InitOptions& options, std::size_t max_name);
+[[nodiscard]] std::vector<std::string> sqlite_create_table(
+    const Dialect& dialect, const InitOptions& options);
+
+} // namespace rowq::detail::sql

@@ -1,0 +1,72 @@
+// The INSERT statement that publishes jobs.
+#include "sql/insert.hpp"
+
+#include "sql/text.hpp"
+
+#include <rowq/error.hpp>
+
+namespace rowq::detail::sql {
+
+namespace {
+
+// Returns the parameter that a publisher writes to the column, or nullopt if it omits the column.
+std::optional<Parameter> written(
+    const TableColumn& column, const InsertShape& shape, bool row_mode) {
+    if (row_mode && column.role != Role::id && in_row(column.role))
+        return column.generated ? std::nullopt : std::optional(Parameter::data);
+    const auto given = [&](bool supplied, Parameter parameter) {
+        return supplied || !column.generated ? std::optional(parameter) : std::nullopt;
+    };
+    switch (column.role) {
+    case Role::id:
+        return row_mode && !column.generated ? std::optional(Parameter::id) : std::nullopt;
+    case Role::queue: return Parameter::queue;
+    case Role::priority: return given(shape.priority, Parameter::priority);
+    case Role::retry_after: return given(shape.due_at, Parameter::due_at);
+    case Role::attempt: return given(false, Parameter::attempt);
+    case Role::headers: return given(shape.headers, Parameter::headers);
+    case Role::payload: return Parameter::payload;
+    case Role::partition_key: return given(shape.partition_key, Parameter::partition_key);
+    case Role::data:
+    case Role::locked_until:
+    case Role::processed_at: return std::nullopt;
+    }
+    throw Error(ErrorCode::invalid_config, "internal error: unknown column role in an insert");
+}
+
+} // namespace
+
+std::vector<WrittenColumn> written_columns(const Table& table, const InsertShape& shape) {
+    std::vector<WrittenColumn> columns;
+    for (const auto& column : table.columns()) {
+        if (const auto value = written(column, shape, !table.has(Role::payload)))
+            columns.push_back({column.name, *value});
+    }
+    return columns;
+}
+
+Statement insert_jobs(
+    const Dialect& dialect, const Table& table, const InsertShape& shape, std::size_t rows) {
+    const auto values = written_columns(table, shape);
+    std::vector<std::string> columns;
+    for (const auto& column : values) columns.push_back(dialect.quote(column.name));
+    Sql text;
+    text << "INSERT INTO " << dialect.quote_table(table.name());
+    if (columns.empty())
+        text << (dialect.returns_rows() ? " DEFAULT VALUES" : " () VALUES ()");
+    else
+        text << " (" << joined(columns, ", ") << ") VALUES ";
+    for (std::size_t row = 0; row < rows && !columns.empty(); ++row) {
+        text << (row == 0 ? "(" : ", (");
+        for (std::size_t i = 0; i < values.size(); ++i) {
+            if (i > 0) text << ", ";
+            text << Sql(values[i].value, same_in_all_rows(values[i].value));
+        }
+        text << ")";
+    }
+    if (!dialect.returns_rows()) return text.build(dialect);
+    text << " RETURNING " << dialect.quote(table.column(Role::id));
+    return text.build(dialect, {Output::id});
+}
+
+} // namespace rowq::detail::sql

@@ -1,0 +1,92 @@
+// PostgreSQL: the statements that ack in bulk, move a job to a dead-letter table and renew leases.
+#include "sql/postgres/settle_and_renew.hpp"
+
+#include "sql/postgres/lists.hpp"
+#include "sql/predicates.hpp"
+#include "sql/settlement.hpp"
+
+namespace rowq::detail::sql {
+
+namespace {
+
+// Casts a list parameter to an array of the column's type.
+Sql typed_list(const TableSql& t, Parameter list, Role role) {
+    return "CAST(" + list + " AS " + postgres_widest_type(t.catalog.find(t.table.column(role))) +
+           "[])";
+}
+
+// A table that pairs each listed id with its token, and the condition that joins it with the jobs.
+Sql listed_leases(const TableSql& t) {
+    return "unnest(" + postgres_id_list(t) + ", " +
+           typed_list(t, Parameter::tokens, Role::locked_until) +
+           ") AS rowq_asked(rowq_id, rowq_token)";
+}
+
+Sql has_listed_lease(const TableSql& t) {
+    return t.id + " = rowq_id AND " + t.column(Role::locked_until) + Sql(t.dialect.token_equals()) +
+           "rowq_token";
+}
+
+SettlementPlan::ByList settle_by_list(const TableSql& t) {
+    const ResultColumns lease{{t.id, Output::id}, {t.column(Role::locked_until), Output::token}};
+    const Sql change = t.has(Role::processed_at)
+                           ? "UPDATE " + t.name + " SET " + set_processed(t) + " FROM "
+                           : "DELETE FROM " + t.name + " USING ";
+    const Sql ack =
+        "WITH rowq_done AS (" + change + listed_leases(t) + " WHERE " + has_listed_lease(t) +
+        " RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) = cardinality(" +
+        postgres_id_list(t) +
+        ") AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM rowq_done WHERE NOT (SELECT "
+        "rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is";
+    const Sql listed = t.name + " WHERE " + t.id + " = ANY(" + postgres_id_list(t) + ")";
+    return {{t.statement(ack, outputs(lease))}, t.select(lease, listed + skip_locked)};
+}
+
+// If the move would lose data, the statement fails, which rolls back the delete. Plain SQL cannot
+// raise an error, so the statement casts the error message to integer.
+Statement move_to_dead_letter_table(const TableSql& t) {
+    const auto moved = moved_columns(t);
+    const std::string destination = t.dialect.quote_table(t.dead_letter);
+    return t.statement(
+        "WITH rowq_gone AS (DELETE FROM " + t.name + where_claimed_row(t) + " RETURNING " +
+        moved.names + "), rowq_moved AS (INSERT INTO " + destination + " (" + moved.names +
+        ") OVERRIDING SYSTEM VALUE SELECT " + moved.values +
+        " FROM rowq_gone RETURNING 1) SELECT CASE WHEN NOT " + moved.unchanged +
+        " THEN CAST(concat('rowq: ', " + literal(t.name) +
+        ", ' changed its columns during the move') AS integer)"
+        " WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', " +
+        literal(destination) +
+        ", ' did not store the moved row; check its triggers and rules') AS integer) END"
+        " FROM rowq_gone");
+}
+
+} // namespace
+
+Sql postgres_id_list(const TableSql& t) { return typed_list(t, Parameter::ids, Role::id); }
+
+// Skips rows locked by other sessions so that they do not delay the other renewals. Skipped rows
+// are returned with their old token.
+Statement postgres_renew(const TableSql& t) {
+    const std::string lease = t.column(Role::locked_until);
+    return t.statement(
+        "WITH rowq_asked AS MATERIALIZED (SELECT * FROM " + listed_leases(t) +
+            "), rowq_free AS MATERIALIZED (SELECT rowq_id FROM " + t.name +
+            " AS rowq_row JOIN rowq_asked ON " + has_listed_lease(t) +
+            " FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE " + t.name + " SET " +
+            lease + " = " + Parameter::expiry + " FROM rowq_free WHERE " + t.id +
+            " = rowq_id RETURNING rowq_id, " + lease +
+            " AS rowq_token) SELECT rowq_id, rowq_token FROM rowq_renewed" +
+            " UNION ALL SELECT rowq_id, rowq_token FROM rowq_asked JOIN " + t.name + " ON " +
+            has_listed_lease(t) + " WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed)",
+        {Output::id, Output::token});
+}
+
+SettlementPlan postgres_settlement_plan(const TableSql& t) {
+    auto plan = settlement_plan(t);
+    if (t.uses(ClaimStrategy::lease)) plan.batching = settle_by_list(t);
+    if (!t.dead_letter.empty() && !t.table.moves_dead_letters_to_queue())
+        plan.dead_letter = {move_to_dead_letter_table(t)};
+    return plan;
+}
+
+} // namespace rowq::detail::sql

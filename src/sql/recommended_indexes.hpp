@@ -1,0 +1,18 @@
+// The indexes that rowq recommends for a table, and the warnings if they are missing.
+#pragma once
+
+#include "sql/dialect.hpp"
+
+namespace rowq::detail::sql {
+
+// Returns a warning, with the DDL to fix it, for each missing index.
+[[nodiscard]] std::vector<std::string> index_advice(
+    const Dialect& dialect, const Table& table, const Catalog& catalog);
+
+// DDL for the index that serves the claim order, and for the index that finds the leased job of
+// a FIFO group.
+[[nodiscard]] std::string claim_index_ddl(const Dialect& dialect, const Table& table);
+[[nodiscard]] std::string in_flight_index_ddl(const Dialect& dialect, const Table& table);
+[[nodiscard]] IndexParts claim_index(const Dialect& dialect, const Table& table);
+
+} // namespace rowq::detail::sql

@@ -15,6 +15,7 @@ namespace rowq::detail::broker {
 class WakeRouter {
 public:
     WakeRouter(db::Database& database, Observer& observer, const Consumers& consumers);
+    ~WakeRouter() { stop(); }
 
     // Call in this order. Listen before the first claim, so that a job inserted in between is not
     // missed. stop() must follow listen(), even if that throws.

@@ -40,14 +40,15 @@ std::optional<ClaimCursor::Time> ClaimCursor::caught_up(const Start& start, Curs
         return std::nullopt;
     }
     if (last) found(start, std::move(*last), now);
-    return last_found_ + interval;
+    return start.after ? std::optional(last_found_ + interval) : std::nullopt;
 }
 
 void ClaimCursor::finish_rescan(const Start& start, Time now) noexcept {
+    if (start.after) return;
     const auto took = now - start.at;
-    if (!start.after) slow_scans_ = took > interval ? std::min(slow_scans_ + 1, min_slow_scans) : 0;
-    if (!start.is_rescan) return;
-    rescanning_ = false;
+    slow_scans_ = took > interval ? std::min(slow_scans_ + 1, min_slow_scans) : 0;
+    if (!start.is_rescan && slow_scans_ < min_slow_scans) return;
+    if (start.is_rescan) rescanning_ = false;
     next_rescan_ = now + std::max<Time::duration>(4 * took, interval);
     no_rescan_until_ = took > interval ? next_rescan_ : now;
 }

@@ -342,6 +342,7 @@ std::optional<Consumer::WakeEpoch> Consumer::quiet_epoch() const {
     return scheduler_.pacer().epoch();
 }
 
+// A worker that is claiming counts as free here, because it polls for itself afterwards.
 std::optional<Consumer::PollRequest> Consumer::poll_request() const {
     const std::lock_guard lock(mutex_);
     const Time due = scheduler_.next_claim_time(Time::clock::now());

@@ -1,11 +1,11 @@
 // From a handler's result to the decision that is settled.
 #include "consume/outcome_policy.hpp"
 
+#include "base/backoff.hpp"
 #include "base/sanitize_text.hpp"
 #include "consume/retry_policy.hpp"
 
 #include <algorithm>
-#include <random>
 #include <stdexcept>
 #include <utility>
 
@@ -19,11 +19,6 @@ using Reason = Decision::Reason;
 std::string log_text(const std::exception& error) {
     constexpr std::size_t max_length = 2'000;
     return on_one_line(shortened(error.what(), max_length));
-}
-
-double retry_jitter() {
-    thread_local std::minstd_rand random(std::random_device{}());
-    return std::uniform_real_distribution<double>(0, 1)(random);
 }
 
 // After an exception the handler's writes must not be committed. drop() rolls them back and does the
@@ -85,7 +80,7 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
         return not_run({dead_letter()}, "max_attempts is used up, so the job was not run again");
     if (history.settlement_was_rejected) {
         // The job backs off as if its last run had failed.
-        const auto outcome = after_failure(queue_.table, options_, job.attempt(), retry_jitter());
+        const auto outcome = after_failure(queue_.table, options_, job.attempt(), random_jitter());
         return not_run(
             without_running(job, outcome),
             "the database rejected the job's last settlement, so it was postponed without being run");
@@ -217,14 +212,14 @@ Outcome OutcomePolicy::ask_failure_policy(const Job& job, const std::exception& 
     } catch (...) {
         reporter_.warn("on_failure() threw, so the default applies", &job);
     }
-    return after_failure(queue_.table, options_, job.attempt(), retry_jitter());
+    return after_failure(queue_.table, options_, job.attempt(), random_jitter());
 }
 
 Decision OutcomePolicy::after_decode_error(const Job& job, const std::exception& error) {
     using namespace std::chrono_literals;
     Decision decision;
     if (const auto outcome =
-            decode_error_outcome(queue_.table, options_, job.attempt(), retry_jitter()))
+            decode_error_outcome(queue_.table, options_, job.attempt(), random_jitter()))
         decision = after_outcome(job, without_commit(job, *outcome), false);
     else
         redeliveries_.skip(

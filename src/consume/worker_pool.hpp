@@ -38,7 +38,7 @@ public:
     void start_worker();
     void worker_exited() noexcept;
 
-    // Sees to it that a worker is available at time `due`, given that `busy` workers are occupied.
+    // Ensures that a worker is available at time `due`, given that `busy` workers are occupied.
     void dispatch(Time due, Time now, std::size_t busy) noexcept;
     void wake_all() noexcept;
 
@@ -48,7 +48,7 @@ public:
     [[nodiscard]] std::size_t size() const noexcept { return size_; }
     // Whether every existing worker is busy although another could be started.
     [[nodiscard]] bool lacks_free_worker(std::size_t busy) const noexcept {
-        return size_ == busy && size_ < config_.max_workers;
+        return size_ <= busy && size_ < config_.max_workers;
     }
 
 private:

@@ -6,14 +6,16 @@ namespace rowq::detail::preflight {
 void throw_errors(Findings findings) {
     std::erase_if(findings, [](const Finding& f) { return f.severity != Severity::error; });
     if (findings.empty()) return;
+    const Finding& first = findings.front();
+    if (findings.size() == 1) throw Error(first.code, first.text(), first.details);
     std::string text;
     for (const auto& finding : findings) {
-        // In a list, each error is followed by its own server message.
         const Error error(finding.code, finding.text(), finding.details);
-        text.append(text.empty() ? "" : "; ")
-            .append(findings.size() > 1 ? error.what() : error.text());
+        text.append(text.empty() ? "" : "; ").append(error.what());
     }
-    throw Error(findings.front().code, text, findings.front().details);
+    auto details = first.details;
+    details.server_text = details.sqlstate = ""; // already part of `text`
+    throw Error(first.code, text, std::move(details));
 }
 
 } // namespace rowq::detail::preflight

@@ -133,7 +133,7 @@ RunCall run_in(db::Transaction& transaction) {
 }
 
 RunCall run_in(db::Database& database, const db::Limits& limits) {
-    return [&](const db::Call& call) {
+    return [&database, limits](const db::Call& call) {
         return std::move(database.write({&call, 1}, limits).front());
     };
 }

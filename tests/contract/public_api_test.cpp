@@ -143,6 +143,10 @@ TEST_P(PublicApi, rejects_values_that_do_not_match_the_placeholders) {
     const auto gap = postgres() ? ErrorCode::schema : ErrorCode::database;
     rejects(gap, "", "SELECT $2", 1);
     rejects(gap, "", "SELECT $2", 1, 2);
+    rejects(gap, "", "SELECT $2");
+    if (!database().url().starts_with("sqlite")) return;
+    rejects(ErrorCode::database, "unexpected placeholder ?", "SELECT $2, ?", 1, 2);
+    rejects(ErrorCode::database, "unexpected placeholder $1a", "SELECT $1a", 1);
 }
 
 TEST_P(PublicApi, rows_are_a_range_with_named_columns) {

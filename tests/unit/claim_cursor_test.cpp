@@ -49,9 +49,9 @@ TEST(ClaimCursor, FollowsArrivalsWhileScansFromTheHeadAreSlow) {
         head_scans += start.after ? 0 : 1;
         now += start.after ? 20ms : 1s;
         rescan_at = cursor.caught_up(start, row(id), now);
-        ASSERT_EQ(rescan_at.has_value(), id > ClaimCursor::min_slow_scans);
+        ASSERT_EQ(rescan_at.has_value(), start.after.has_value());
     }
-    EXPECT_EQ(head_scans, 5 + 4) << "five at first, then one per 4 s of arrivals";
+    EXPECT_EQ(head_scans, 4 + 4) << "four at first, then one per 4 s of arrivals";
 
     EXPECT_EQ(rescan_at, now + ClaimCursor::interval);
     EXPECT_EQ(cursor.caught_up(cursor.begin(now), {}, now + 1ms), rescan_at);

@@ -153,6 +153,7 @@ private:
     }
 
     Scheduler::ClaimResult take_rows(std::size_t limit, const Keys& excluded) {
+        if (below(20) == 0) return {.rescan_at = now_ + 100ms}; // all jobs lie before the cursor
         Scheduler::ClaimResult result;
         for (std::size_t i = 0; i < rows_.size() && !result.full; ++i) {
             Row& row = rows_[i];

@@ -124,9 +124,10 @@ private:
     const Queue& queue_;
     const sql::LeasePlan& plan_;
     std::mutex claim_mutex_; // serializes claims, which would otherwise contend for the same rows
-    SharedClaimCursor cursor_{queue_, plan_.candidates&& plan_.candidates->after_cursor};
-    std::optional<RoundRobinCursor>
-        group_cursor_; // these two serve subscriptions to all FIFO groups
+    SharedClaimCursor cursor_{
+        queue_, plan_.candidates.has_value() && plan_.candidates->after_cursor};
+    // The next two members serve subscriptions to all FIFO groups.
+    std::optional<RoundRobinCursor> group_cursor_;
     std::optional<UnclaimableHeads> unclaimable_heads_;
     UnclaimableRows unclaimable_rows_; // guarded by claim_mutex_
     const ClaimCallbacks callbacks_;

@@ -313,11 +313,9 @@ bool Settler::commit_alone(const Item& item) {
 bool Settler::commit_custom(const Item& item, Timestamp token, const db::Limits& limits) {
     bool settled = false;
     const auto work = [&](db::Transaction& transaction) {
-        const auto ask = [&](const db::Call& call) {
-            return std::move(transaction.run(std::span(&call, 1)).front());
-        };
         settled = settle_with_custom_sql(
-            item.source->queue_, item.held->content, item.settlement, token, ask);
+            item.source->queue_, item.held->content, item.settlement, token,
+            query::run_in(transaction));
         return transaction.finish({});
     };
     db::retry_on_conflict(database_, [&] { return database_.transact(work, limits); });

@@ -276,8 +276,7 @@ Result MysqlConnection::run_bound(const Call& call) {
     const std::string& text = call.query->text();
     writes_ = false;
     // Preparing costs a round trip. Without values it only serves to reject several statements.
-    if (!call.parameters.empty() || text.find_first_of(";?") != std::string::npos ||
-        text.find("$1") != std::string::npos) {
+    if (!call.parameters.empty() || text.find_first_of(";?$") != std::string::npos) {
         auto outcome = bound_.run(handle_.get(), call);
         const auto* const failure = std::get_if<MysqlFailure>(&outcome);
         if (failure == nullptr) return std::get<Result>(std::move(outcome));

@@ -1,6 +1,7 @@
 // An SQLite connection: setup, transactions and statement execution.
 #include "db/sqlite/connection.hpp"
 
+#include "base/value_conversions.hpp"
 #include "db/sqlite/error.hpp"
 #include "db/sqlite/fork.hpp"
 #include "db/sqlite/sql_functions.hpp"
@@ -368,14 +369,20 @@ void SqliteConnection::collect(sqlite3_stmt* prepared, Result& result) {
 void SqliteConnection::bind(sqlite3_stmt* prepared, const Call& call) {
     const int expected = sqlite3_bind_parameter_count(prepared);
     check_parameter_count(static_cast<std::size_t>(expected), call.parameters.size());
+    bool first_is_dollar = false;
     for (int index = 1; index <= expected; ++index) {
         // SQLite treats $2 as a name, and numbers names in order of first appearance.
         const char* name = call.from_user ? sqlite3_bind_parameter_name(prepared, index) : nullptr;
         auto number = static_cast<std::size_t>(index);
-        if (name != nullptr && name[0] == '$' && name[1] >= '0' && name[1] <= '9')
-            number = std::strtoull(name + 1, nullptr, 10);
-        if (number == 0 || number > call.parameters.size())
-            check_parameter_count(number, call.parameters.size());
+        const bool dollar = name != nullptr && name[0] == '$' && name[1] >= '0' && name[1] <= '9';
+        if (dollar) number = name[1] == '0' ? 0 : parse_number<std::size_t>(name + 1).value_or(0);
+        if (index == 1) first_is_dollar = dollar;
+        if (number == 0 || number > call.parameters.size() || dollar != first_is_dollar)
+            throw Error(
+                ErrorCode::database,
+                fmt::format(
+                    "unexpected placeholder {}: write $1 to ${}, without gaps or other placeholder styles",
+                    name != nullptr ? name : "?", expected));
         const int code = bind_value(prepared, index, call.parameters[number - 1]);
         if (code != SQLITE_OK) fail(code);
     }

@@ -81,7 +81,7 @@ std::string path_problem(const std::string& path, int system_error, ErrorCause& 
         if (::stat(folder.c_str(), &status) != 0)
             return fmt::format("the folder {} does not exist", folder);
         if (!S_ISDIR(status.st_mode)) return fmt::format("{} is not a folder", folder);
-        cause = ErrorCause::file_not_found;
+        if (system_error == 0 || system_error == ENOENT) cause = ErrorCause::file_not_found;
         // After failing to create a file, SQLite retries without creating it, so its errno would
         // hide a permission problem behind ENOENT.
         if (::faccessat(AT_FDCWD, folder.c_str(), W_OK | X_OK, AT_EACCESS) != 0)

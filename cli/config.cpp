@@ -224,7 +224,9 @@ Config read_config(const std::string& file) {
                     key.str()));
         const auto* entries = node.as_array();
         if (entries == nullptr || !entries->is_homogeneous<toml::table>())
-            reject(file, node.source(), fmt::format("write it as [[{}]]", key.str()));
+            reject(
+                file, node.source(),
+                fmt::format("this key must be an array of tables: write it as [[{}]]", key.str()));
         for (const auto& one : *entries) {
             Entry entry(file, std::string(key.str()), *one.as_table());
             kind->second(config, entry);

@@ -48,7 +48,7 @@ std::string LineSpool::line(std::size_t index) {
     return next_line();
 }
 
-// Measures the line first, so that a long one is allocated once.
+// Reads the next line. Finds its end first, so that a long line needs only one allocation.
 std::string LineSpool::next_line() {
     std::size_t end = read_offset_;
     for (bool found = false; !found;) {
@@ -67,7 +67,7 @@ std::string LineSpool::next_line() {
     return text;
 }
 
-// Returns at least one byte. The view is valid until the next call.
+// Returns one or more spooled bytes starting at `offset`. The view is valid until the next call.
 std::string_view LineSpool::bytes_at(std::size_t offset) {
     if (offset >= file_size_) return std::string_view(tail_).substr(offset - file_size_);
     if (offset < block_offset_ || offset >= block_offset_ + block_.size()) {

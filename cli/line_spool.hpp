@@ -9,8 +9,8 @@
 
 namespace rowq::cli {
 
-// Write all lines, then read them. Small amounts need no file. Methods throw std::system_error if
-// the file cannot be created, written or read. Not thread safe.
+// A buffer of lines: append all of them first, then read them. Small amounts stay in memory.
+// Methods throw std::system_error if the temporary file cannot be used. Not thread safe.
 class LineSpool {
 public:
     // Appends text in which every '\n' ends a line.
@@ -29,7 +29,7 @@ private:
 
     Descriptor file_;
     std::size_t file_size_ = 0;
-    std::string tail_; // the content that follows the file's
+    std::string tail_; // the newest text, not yet written to the file
     std::size_t lines_ = 0;
 
     std::string block_; // the part of the file that was read last

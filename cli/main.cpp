@@ -98,7 +98,7 @@ int run(int argc, char** argv) {
 // the number and receive our output. The access mode is reversed so that I/O on it still fails.
 void occupy_standard_files() {
     for (const int file : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
-        // Open() returns the lowest free descriptor, which is `file`.
+        // open() returns the lowest free descriptor, which is `file`.
         if (fcntl(file, F_GETFD) < 0) open("/dev/null", file == STDIN_FILENO ? O_WRONLY : O_RDONLY);
     }
 }

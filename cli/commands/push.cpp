@@ -42,7 +42,7 @@ std::vector<Value> encode_payload(std::string content) {
     return row;
 }
 
-// Without this check, input that was cut short by an error would pass for complete.
+// Throws if reading standard input failed, so that truncated input is never pushed as a job.
 void check_standard_input() {
     if (std::ferror(stdin) != 0)
         throw std::runtime_error("standard input cannot be read: nothing was pushed");

@@ -39,8 +39,8 @@ bool signal_session(pid_t session, int signal) {
         if (session_of(entry->d_name) != std::pair{session, true}) continue;
         found = kill(std::atoi(entry->d_name), signal) == 0 || found;
     }
-    // The scan fails if descriptors have run out, so fall back to the leader's process
-    // group.
+    // Scanning /proc finds nothing if file descriptors have run out, so fall back to signalling the
+    // session leader's process group.
     if (!found) kill(-session, signal);
     return found;
 }

@@ -15,7 +15,7 @@ namespace rowq::cli {
 struct Command {
     std::string shell_text;
     std::string input;
-    // Added to the inherited variables.
+    // Environment variables that the command gets in addition to those of this process.
     std::vector<std::pair<std::string, std::string>> environment;
     std::optional<std::chrono::milliseconds> timeout;
     bool stdout_to_stderr = false; // redirects standard output to standard error

@@ -28,9 +28,9 @@ bool is_host_failure(const std::error_code& code) {
            code == std::errc::resource_unavailable_try_again || code == std::errc::broken_pipe;
 }
 
-// A service manager may send SIGTERM to the command and to rowq together, in either order, so this
-// waits briefly for rowq's own signal. Reading the stop token makes the broker release the job in
-// place if it is shutting down.
+// True if the command was terminated because rowq is shutting down. A service manager may signal
+// the command before rowq, so this waits briefly for rowq's own signal. Reading the stop token also
+// tells a stopping broker to release the job instead of treating it as failed.
 bool ended_by_shutdown(const CommandResult& end, const Delivery& delivery) {
     constexpr int shell_sigterm_status = 128 + SIGTERM;
     constexpr std::chrono::milliseconds max_signal_delay{500};

@@ -28,9 +28,9 @@ struct CustomSql {
     /// that is missing from the result is a decode error.
     StringField fetch = {};
 
-    /// Handles ack(). Must make the row unclaimable, by deleting, marking or archiving it.
+    /// The statement that acks a job. It must delete, mark or archive the row to prevent claims.
     StringField ack = {};
-    /// Handles drop(). Default: the same as `ack`.
+    /// The statement that settles a dropped job. Default: the same as `ack`.
     StringField drop = {};
     /// Makes the job due immediately. With row locks, it must also increment the attempt.
     StringField retry = {};

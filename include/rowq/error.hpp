@@ -24,7 +24,7 @@ enum class ErrorCode {
     lock_lost,          ///< the row or advisory lock was lost; nothing was changed
     batch_rolled_back,  ///< a batch was rolled back as a whole; nothing was changed
     transaction_held,   ///< a Tx was kept beyond its handler; its writes were rolled back
-    listen,             ///< reserved: notifications cannot be received
+    listen,             ///< the LISTEN connection cannot receive notifications
     publish,            ///< the database rejected a push; no job was written
     header,             ///< the headers are not a JSON object
     no_route,           ///< no route matches the name; see Routes

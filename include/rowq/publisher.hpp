@@ -66,8 +66,8 @@ public:
     // Returns the payload or bound column values of the job at an index. May be called more than
     // once for an index, on any thread.
     using EncodeJob = std::function<std::vector<Value>(std::size_t)>;
-    // Receives each id, which push() then does not return. A retried transaction starts again at
-    // index 0. The ids are valid only once push() has returned.
+    // A callback that receives each new job's id; push() then returns no ids. If the transaction is
+    // retried, the calls restart at index 0. The ids are final only once push() has returned.
     using IdSink = std::function<void(std::size_t index, const Id& id)>;
     // Inserts all jobs or none. The overloads use a new transaction, a handler's transaction and
     // the user's own session, respectively.

@@ -75,7 +75,7 @@ public:
             : result_(std::move(result)), offset_(offset) {}
 
         std::shared_ptr<const detail::StatementResult> result_;
-        std::size_t offset_; // of the row's first value
+        std::size_t offset_; // index of this row's first value in result_->values
     };
 
     using value_type = Row;

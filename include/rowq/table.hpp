@@ -84,26 +84,28 @@ constexpr void add_column(Description& d, Role role, std::string_view name, bool
         if (d.columns[i].name.view() == name)
             reject_column(table, name, "the column is named twice");
         if (role != Role::data && d.columns[i].role == role)
-            reject_column(table, name, "the role is given twice");
+            reject_column(table, name, "the role is given twice: another column has it");
     }
     if (role == Role::partition_key && d.fifo) reject_column(table, name, fifo_with_partition_key);
     if (role == Role::locked_until && d.lock_key.size > 0)
         reject_column(table, name, "choose one claim strategy: locked_until or lock_key");
     if (d.count == Description::max_columns)
-        reject_column(table, name, "a description holds at most 48 columns");
+        reject_column(table, name, "a table description holds at most 48 columns");
     Column& column = d.columns[d.count++];
     column.name.assign(name);
     column.role = role;
     column.generated = is_generated;
 }
 
-// A lock key that includes the queue column also runs a queue's jobs one at a time.
+// The error for fifo() with lock_key(). It suggests a key that includes the queue column, because
+// that also runs a queue's jobs one at a time.
 inline constexpr const char* fifo_with_key =
     "a lock key and fifo exclude each other: put the queue column into the key";
 
-// At other isolation levels, a claim could see stale or uncommitted state of the FIFO group.
+// Except at READ COMMITTED, a claim could see stale or uncommitted state of the FIFO group.
 inline constexpr const char* fifo_isolation =
-    "FIFO claims must see exactly the latest committed rows: fifo requires isolation level read_committed";
+    "FIFO claims must see exactly the latest committed rows: fifo requires isolation level "
+    "read_committed, as does ordered_by_key()";
 
 constexpr bool isolation_allows_fifo(const Description& d) {
     return !d.isolation || *d.isolation == Isolation::read_committed;

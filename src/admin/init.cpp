@@ -1,4 +1,3 @@
-// Runs the DDL of `rowq init`.
 #include "admin/init.hpp"
 
 #include <rowq/error.hpp>

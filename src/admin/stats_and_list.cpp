@@ -1,4 +1,3 @@
-// Queue statistics and job listings.
 #include "admin/stats_and_list.hpp"
 
 #include "base/value_conversions.hpp"

@@ -1,4 +1,3 @@
-// Implements EventFd with an eventfd and poll().
 #include "base/event_fd.hpp"
 
 #include <rowq/error.hpp>

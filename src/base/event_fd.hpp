@@ -20,7 +20,8 @@ public:
     // Waits until set() is called, `descriptor` is readable or `until` is reached. Returns true if
     // `descriptor` is readable. Pass -1 to wait without a descriptor.
     bool wait(int descriptor, Time until) const noexcept;
-    // The same without a timeout. A signal does not end this wait.
+    // Waits, with no timeout, until set() is called or `descriptor` is readable. Returns true if
+    // `descriptor` is readable. A signal does not end this wait.
     bool wait(int descriptor = -1) const noexcept;
 
     // Becomes readable when set() is called.

@@ -1,4 +1,3 @@
-// Sanitizes external text for log and error messages.
 #include "base/sanitize_text.hpp"
 
 namespace rowq::detail {

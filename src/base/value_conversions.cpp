@@ -1,4 +1,3 @@
-// Lossless conversions of column values.
 #include "base/value_conversions.hpp"
 
 #include <algorithm>
@@ -144,7 +143,7 @@ Decimal decimal(std::string_view text) {
         result.digits.push_back(c);
     }
     while (!result.digits.empty() && result.digits.back() == '0') result.digits.pop_back();
-    // Zero is valid with any exponent, including one that would overflow this sum.
+    // The number zero gets exponent 0. Its written exponent could overflow this sum.
     result.exponent = result.digits.empty() ? 0 : result.exponent + exponent;
     return result;
 }

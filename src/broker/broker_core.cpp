@@ -16,7 +16,7 @@ namespace {
 // Connections for settlements, lease renewals and publishing, in addition to those for claims.
 constexpr std::size_t spare_connections = 2;
 
-// Limit on the total connections for subscriptions that hold none while a handler runs.
+// Subscriptions that hold no connection while a handler runs add at most this many to the pool.
 constexpr std::size_t max_shared = 8;
 
 // At startup: how many subscriptions make their first claim concurrently, and how long a slow claim
@@ -27,10 +27,10 @@ constexpr std::chrono::milliseconds first_claim_timeout{10};
 // Time allowed after the grace period to release running jobs. Database calls are then aborted.
 constexpr std::chrono::milliseconds release_timeout{3'000};
 
-// Keeps the deadline within the clock's range.
+// Caps the grace period, so that computing the shutdown deadline cannot overflow.
 constexpr std::chrono::milliseconds max_grace = std::chrono::hours(24 * 365);
 
-// Calls the application's observer inside a CallbackScope.
+// Marks calls to the user's observer as callbacks, so that a stop() from one does not block.
 class ScopedObserver final : public Observer {
 public:
     explicit ScopedObserver(std::shared_ptr<Observer> observer) : observer_(std::move(observer)) {}

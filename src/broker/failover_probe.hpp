@@ -8,8 +8,8 @@
 
 namespace rowq::detail::broker {
 
-// An idle broker only reads, so no statement would ever fail with a read-only error.
-// Not thread safe.
+// Asks the server whether a failover has made it read-only. An idle broker would not notice
+// otherwise, because it never writes. Not thread safe.
 class FailoverProbe {
 public:
     using Time = std::chrono::steady_clock::time_point;

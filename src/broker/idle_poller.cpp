@@ -57,7 +57,8 @@ void IdlePoller::run(const std::stop_token& stop) {
     }
 }
 
-// If one subscription of a table is due for a poll, the others of that table join it.
+// Checks for due jobs. When one subscription's poll is due, the same query also checks the queues
+// of the table's other waiting subscriptions.
 void IdlePoller::poll_tables(bool database_changed) {
     struct TablePoll {
         bool due = false;
@@ -71,8 +72,8 @@ void IdlePoller::poll_tables(bool database_changed) {
             if (database_changed) consumer->wake();
             continue;
         }
-        // Polls fall due a quarter of their interval early. Unless that covers a tick, waiting for
-        // the next tick could exceed the interval.
+        // `request->due` is up to a quarter of the poll interval before the deadline. If that
+        // margin is shorter than a tick, poll one tick early so that the deadline is not missed.
         const bool can_wait = consumer->config().options->poll_interval >= 4 * tick;
         auto& poll = polls[consumer->queue().plan.inspection.due_queues.query().text()];
         poll.due |= database_changed || request->due <= (can_wait ? now : now + tick);

@@ -1,4 +1,3 @@
-// Advances the claim cursor and schedules rescans from the head of the queue.
 #include "claim/claim_cursor.hpp"
 
 #include <algorithm>

@@ -32,7 +32,7 @@ public:
     // A claim slower than this enables the cursor immediately, even in a short queue.
     static constexpr std::chrono::milliseconds slow{5};
 
-    // This many consecutive scans from the head that exceed `interval` are not just a stall.
+    // Scans from the head count as persistently slow once this many in a row exceed `interval`.
     static constexpr int min_slow_scans = 3;
 
     struct Start {
@@ -50,9 +50,9 @@ public:
     void ended(const Start& start, Time now);
 
     // Like ended(), for a successful claim whose last row was `last`. If scans from the head are
-    // persistently slow, as when an old snapshot keeps dead rows there, the cursor is kept while new
-    // jobs arrive. The result is then the time by which the caller must claim again, so that jobs
-    // before the cursor are found once arrivals pause.
+    // persistently slow, as when an old snapshot keeps dead rows there, the cursor is kept while
+    // new jobs arrive. The result is then the time by which the caller must claim again, so that
+    // jobs before the cursor are found once arrivals pause.
     [[nodiscard]] std::optional<Time> caught_up(const Start& start, Cursor last, Time now);
 
     // Requests a rescan, because a job may have been added or released anywhere in the queue.

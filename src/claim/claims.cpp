@@ -39,7 +39,7 @@ public:
         return claimed;
     }
 
-    // An exception comes from the claim: the settlement reports to its owner.
+    // Throws only if the claim fails; settlement errors go to `finished.owner` instead.
     std::optional<ClaimResult> settle_and_claim(
         FinishedJob finished, std::stop_token stop) override {
         queue_.schema->poll_missing_indexes(queue_);

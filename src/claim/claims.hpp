@@ -50,7 +50,7 @@ public:
 struct ClaimRequest {
     std::size_t limit = 1;
     std::stop_token stop = {};
-    int suspect_threshold = 0; // leases only; see sql::Parameter::suspect_threshold. 0: none
+    int suspect_threshold = 0; // leases only; see PoisonPolicy::suspect_threshold(). 0: none
 };
 
 struct ClaimResult {

@@ -1,4 +1,3 @@
-// Prepares and runs the CustomSql statements that replace rowq's built-in ones.
 #include "claim/custom_statements.hpp"
 
 #include "claim/unclaimable_rows.hpp"
@@ -84,8 +83,8 @@ bool settle_with_custom_sql(
     if (run(query::bind(*custom_settlement(queue, settlement), inputs)).affected == 0)
         throw Error(
             ErrorCode::database,
-            "the custom statement neither changed nor returned a row and was rolled back; "
-            "check its conditions");
+            "the custom statement for the job's outcome neither changed nor returned a row "
+            "and was rolled back; check its WHERE clause");
     return true;
 }
 

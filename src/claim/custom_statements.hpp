@@ -13,7 +13,7 @@ namespace rowq::detail::claim {
     const CustomSql& custom, const Table& table, const sql::Catalog& catalog,
     const sql::Dialect& dialect);
 
-// Loads the contents of claimed jobs. Those that are not found later fail to decode.
+// Loads job contents with CustomSql::fetch. A job that it does not return will fail to decode.
 void run_custom_fetch(
     const Queue& queue, std::span<const std::unique_ptr<ClaimedJob>> jobs,
     const ErrorCallback& report);

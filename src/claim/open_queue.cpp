@@ -1,4 +1,3 @@
-// Runs the startup checks of a subscription and builds its Queue.
 #include "claim/open_queue.hpp"
 
 #include "base/value_conversions.hpp"

@@ -99,8 +99,8 @@ struct Queue {
 
     std::chrono::microseconds lease_step{1}; // precision of the locked_until column
 
-    // The earliest expiry among the leases of this subscription's unsettled jobs; written by its
-    // LeaseSet. Claims take over only leases that expired earlier, and so never their own.
+    // The earliest lease expiry among this subscription's unsettled jobs; written by its LeaseSet.
+    // Claims take over only leases that expired earlier, so we never reclaim a job we still hold.
     std::shared_ptr<std::atomic<Timestamp>> oldest_lease =
         std::make_shared<std::atomic<Timestamp>>(Timestamp::max());
 

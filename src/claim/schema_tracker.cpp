@@ -1,4 +1,3 @@
-// Keeps a subscription's statements valid while its table is migrated.
 #include "claim/schema_tracker.hpp"
 
 #include "sql/recommended_indexes.hpp"
@@ -56,7 +55,7 @@ void SchemaTracker::refresh_columns(const Queue& queue) {
     if (Time::clock::now() < next_column_read_) return;
     const auto rows = try_read_catalog(queue, queue.dialect.catalog_columns(queue.table));
     if (!rows) {
-        // During an outage, a batch of moves must not wait for one timeout each.
+        // Pause catalog reads, so that in an outage each dead letter does not wait for a timeout.
         next_column_read_ = Time::clock::now() + catalog_poll_interval;
         return;
     }
@@ -64,7 +63,8 @@ void SchemaTracker::refresh_columns(const Queue& queue) {
     for (const auto& required : queue.table.columns()) {
         if (current.find(required.name) == nullptr) return;
     }
-    // Nullability decides which claim statements exist, and that is fixed at the start.
+    // Ignore nullability changes: they would need a different set of claim statements than at
+    // start.
     for (auto& column : current.columns) {
         if (const auto* known = catalog_.find(column.name)) column.nullable = known->nullable;
     }

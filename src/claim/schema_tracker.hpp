@@ -20,13 +20,13 @@ public:
     // `dead_letter`: the destination that the queue's statements were generated with.
     SchemaTracker(const Queue& queue, sql::Catalog catalog, std::string dead_letter);
 
-    // Call after a statement has failed with ErrorCode::schema.
+    // Updates the statements' index hints. Call after a statement fails with ErrorCode::schema.
     void refresh_indexes(const Queue& queue);
 
     // Call before a claim. While an index is missing, checks every few seconds whether it exists.
     void poll_missing_indexes(const Queue& queue);
 
-    // Call before a move to a dead-letter table.
+    // Rereads which columns the job table has. Call before moving a job to a dead-letter table.
     void refresh_columns(const Queue& queue);
 
 private:

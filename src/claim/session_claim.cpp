@@ -1,4 +1,3 @@
-// Monitors and settles claims that are tied to a database session.
 #include "claim/session_claim.hpp"
 
 #include "claim/settle/settlement.hpp"

@@ -78,7 +78,8 @@ void check_settled(
     const Queue& queue, db::Connection& session, std::span<const db::Call> ack, const Id& id,
     db::LockWaitObserver* lock_wait);
 
-// Runs `work` and returns its exception, or null on success, as SettlementListener::settled() expects.
+// Runs `work` and returns its exception, or null on success, as SettlementListener::settled()
+// expects.
 template <class Work>
 std::exception_ptr failure_of(const Work& work) {
     try {

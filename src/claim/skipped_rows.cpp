@@ -1,4 +1,3 @@
-// Retry schedule for rows that cannot be claimed.
 #include "claim/skipped_rows.hpp"
 
 #include "claim/unclaimable_rows.hpp"
@@ -14,7 +13,7 @@ SkippedRows::SkippedRows(const Queue& queue, ErrorCallback report)
 
 void SkippedRows::add(const Id& id, const std::optional<Error>& cause) {
     constexpr std::chrono::seconds retry_delay{10};
-    // Retries are spread out, so that thousands of such rows leave time for the other jobs.
+    // Spaces out retries, so that thousands of unclaimable rows cannot starve the other jobs.
     constexpr std::chrono::milliseconds retry_spacing{100};
     constexpr std::size_t max_entries = 100'000;
 

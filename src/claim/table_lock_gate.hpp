@@ -23,7 +23,8 @@ public:
         if (!admit()) {
             Error::Details details;
             details.cause = ErrorCause::lock_not_available;
-            throw Error(ErrorCode::database, "the table is locked", std::move(details));
+            throw Error(
+                ErrorCode::database, "the table is locked by another session", std::move(details));
         }
         const auto started = Time::clock::now();
         try {
@@ -60,7 +61,7 @@ private:
     using Time = std::chrono::steady_clock::time_point;
 
     static constexpr std::chrono::milliseconds pause{100};
-    // If the admitted caller takes longer than this, another one is admitted.
+    // If the one caller probing the locked table takes longer than this, another may try.
     static constexpr std::chrono::seconds max_wait{2};
 
     [[nodiscard]] bool admit() noexcept {

@@ -1,4 +1,3 @@
-// Classifies claim errors and skips the rows that cause them.
 #include "claim/unclaimable_rows.hpp"
 
 #include "claim/candidates.hpp"
@@ -30,7 +29,7 @@ constexpr std::chrono::seconds missing_row_delay{1};
 
 constexpr std::int64_t candidate_page_size = 100;
 
-// At this size the set of known rows is cleared, and rows are reported again.
+// Once this many unclaimable rows are remembered, all are forgotten and may be reported again.
 constexpr std::size_t max_known = 100'000;
 
 // SQLSTATE classes of errors that one row can cause: cardinality, data, constraints, check options,

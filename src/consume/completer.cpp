@@ -1,4 +1,3 @@
-// Sends settlements and releases to the claim strategy, and reports their results.
 #include "consume/completer.hpp"
 
 #include <algorithm>
@@ -60,8 +59,8 @@ std::optional<Completer::Chained> Completer::complete(std::span<Execution> execu
     return std::nullopt;
 }
 
-// A finished job on its last attempt would be dead-lettered if the next job crashed the process
-// before the commit. The wait is short because a foreign lock may block the settlement.
+// Waits for the job's settlement to commit if sync_settle is on. Also waits up to 1 s after a last
+// attempt: if the next job crashed the process first, this finished job would be dead-lettered.
 void Completer::wait_for_commit(const Job& job) const {
     if (options_.sync_settle)
         job.wait_until_settled(Time::clock::now() + queue_.lease);
@@ -76,7 +75,7 @@ void Completer::settle_owned(
         if (caller == Caller::waits) queue_.database.check_may_wait();
         decision = policy_.after_settle(job, outcome);
     } catch (...) {
-        settle(job, {retry()}, Caller::continues, {}); // the delivery is spent, so the job returns
+        settle(job, {retry()}, Caller::continues, {}); // the caller cannot settle again
         throw reporter_.to_error(std::current_exception(), "settlement", job.id());
     }
     settle(job, decision, caller, std::move(callback));
@@ -128,7 +127,8 @@ std::size_t Completer::revoke(const JobList& jobs, Time deadline) {
         revoked.push_back(&job);
     }
     for (const Job* job : revoked) job->signal().raise_lost();
-    // Jobs in the middle of a statement go last: they may be waiting for another job's connection.
+    // Release jobs whose handler is running SQL last: it may be waiting for another job's
+    // connection.
     while (!unsent.empty()) {
         std::erase_if(unsent, [&](claim::FinishedJob& settlement) {
             const auto& transaction = settlement.held->transaction;
@@ -174,7 +174,10 @@ Error Completer::report_revoked(const Job& job) const {
     const auto code = queue_.table.strategy() == ClaimStrategy::lease ? ErrorCode::lease_lost
                                                                       : ErrorCode::lock_lost;
     auto error = queue_.located(
-        Error(code, "the job was released when the broker stopped; nothing was changed"), job.id());
+        Error(
+            code, "the job was released when the broker stopped, so its outcome was not saved "
+                  "and it will be redelivered"),
+        job.id());
     reporter_.report_error(error, job.attempt());
     return error;
 }
@@ -207,8 +210,9 @@ Feedback Completer::report_failure(const Job& job, const Error& error) const {
     const bool lost = error.code() == ErrorCode::lease_lost || error.code() == ErrorCode::lock_lost;
     const bool conflict = error.cause() == ErrorCause::conflict;
     if (conflict && job.has_transaction())
-        reporter_.warn(error.text() + "; the job is released and keeps its attempt", &job);
-    else if (decision.outcome || !lost) // releasing a lost job has nothing left to do
+        reporter_.warn(
+            error.text() + "; the job is released and keeps its attempt count unchanged", &job);
+    else if (decision.outcome || !lost) // failing to release an already lost claim is harmless
         reporter_.report_error(error, job.attempt());
 
     if (error.cause() == ErrorCause::read_only) return Feedback::failover;

@@ -18,9 +18,9 @@ public:
 
     // Who begins a settlement, and what that thread does next.
     enum class Caller : std::uint8_t {
-        worker,    // asks the scheduler for its next action, and may chain a claim
-        waits,     // waits for the commit
-        continues, // does something else
+        worker,    // a worker after its handler; it may send a claim with the settlement
+        waits,     // a thread that blocks until the settlement commits
+        continues, // a thread that does not wait for the commit
     };
 
     // Follows the progress of settlements.
@@ -31,15 +31,15 @@ public:
             std::optional<Scheduler::Claim> chained_claim = {};
         };
 
-        // Called before the settlement of a running or deferred job is sent.
+        // Called just before a job that was handed to a worker is settled or released.
         virtual Advice on_settling(Job& job, Caller caller) = 0;
-        // Called exactly once for every job, last of all.
+        // Called exactly once per job, after its settlement or release has committed or failed.
         virtual void on_done(Job& job, bool committed, Scheduler::Feedback feedback) noexcept = 0;
 
         virtual ~Listener() = default;
     };
 
-    // A settlement that the caller must send together with the claim.
+    // A settlement and the next claim, which the caller must send together to save a round trip.
     struct Chained {
         claim::FinishedJob settlement;
         Scheduler::Claim claim;
@@ -50,16 +50,16 @@ public:
         OutcomePolicy& policy, RedeliveryGuard& redeliveries, const Reporter& reporter,
         Listener& listener) noexcept;
 
-    // Settles the jobs of a task that have a decision.
+    // Settles each job whose `decision` is set. If a Chained is returned, the caller must send it.
     [[nodiscard]] std::optional<Chained> complete(std::span<Execution> executions);
 
-    // For deliveries that the application owns. settle_owned() throws lease_lost or lock_lost if
-    // shutdown has already released the job.
+    // These end a Delivery that the application settles, fails or destroys itself. settle_owned()
+    // throws lease_lost or lock_lost if shutdown has already released the job.
     void settle_owned(Job& job, Outcome outcome, Caller caller, Job::SettledCallback callback = {});
     void fail_owned(Job& job, const std::exception& error) noexcept;
     void drop(Job& job) noexcept;
 
-    // Releases jobs for the scheduler, which already counts them as settling.
+    // Returns unstarted jobs to the queue. The scheduler has already marked them as settling.
     void release(const JobList& jobs) noexcept;
     // Takes jobs away from their handlers and releases them. Returns how many are back in the queue
     // by the deadline.

@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// The broker's shared poller is too coarse for shorter poll intervals.
+// A subscription with a shorter poll interval polls by itself: the IdlePoller is too imprecise.
 constexpr auto min_shared_poll_interval = 500ms;
 
 SchedulerConfig scheduler_config(
@@ -122,7 +122,7 @@ void Consumer::work() {
             if (workers_.wait(lock, wait->until, *idle_since)) continue;
             break;
         }
-        dispatch(now); // there may be more for other workers
+        dispatch(now); // wake or start another worker if more work remains
         if (auto* run = std::get_if<Scheduler::Run>(&action)) {
             run_task(lock, std::move(run->jobs));
             idle_since.reset();
@@ -177,7 +177,7 @@ void Consumer::prepare_claim(const Scheduler::Claim& claim, Time now) {
     queue_.excluded_keys->set(queue_.dialect.list_of(keys));
 }
 
-// settlement: sent in the same round trip, unless it is null.
+// Claims jobs. If `settlement` is not null, sends it first, in the same round trip if possible.
 Consumer::ClaimReply Consumer::send_claim(
     const Scheduler::Claim& claim, claim::FinishedJob* settlement) try {
     const int threshold = claim.isolated ? 0 : claim.suspect_threshold.value_or(0);
@@ -228,7 +228,8 @@ void Consumer::finish_claim(Lock& lock, const Scheduler::Claim& claim, ClaimRepl
     lock.lock();
 }
 
-// Follows an empty claim. idle: nothing else was in flight.
+// After a claim finds nothing, reports rows with invalid ids. If no job was in flight either
+// (`idle`), also emits the idle event and checks whether a drain is complete.
 void Consumer::inspect_queue(bool idle, WakeEpoch epoch) try {
     if (idle) reporter_.report({.kind = Event::Kind::idle});
     inspector_.report_invalid_ids_once();
@@ -247,7 +248,8 @@ void Consumer::inspect_queue(bool idle, WakeEpoch epoch) try {
 void Consumer::warn_about_table_lock() const {
     if (!queue_.gate->should_warn()) return;
     reporter_.warn(fmt::format(
-        "another session has had the table locked for more than {} s; claims and settlements are waiting",
+        "another session has had the table locked for more than {} s; "
+        "claims and settlements are waiting",
         claim::TableLockGate::long_lock.count()));
 }
 
@@ -293,7 +295,7 @@ void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) n
     Lock lock(mutex_);
     const Time now = Time::clock::now();
     scheduler_.job_done(job, !committed || keeps_place(decision, queue_.table), feedback, now);
-    // A released job that an earlier handler is still running is left to other processes.
+    // Do not wake up to reclaim a released job that one of our handlers is still running.
     const bool due_again = decision.outcome ? committed && keeps_place(decision, queue_.table)
                                             : !scheduler_.jobs().find_started(job.id());
     if (due_again || queue_.table.all_groups()) wake_locked(job.content.queue, true);
@@ -301,7 +303,7 @@ void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) n
     unlock_and_release(lock);
 }
 
-// The handler may go on for hours, and the next job needs its connection.
+// Reports a lost claim and frees the job's connection now, since its handler may run for hours.
 void Consumer::on_lost(const Id& id) {
     reporter_.report({.kind = Event::Kind::lost, .row = &id});
     const std::lock_guard lock(mutex_);
@@ -315,12 +317,12 @@ void Consumer::wake(std::string_view group) {
     dispatch(Time::clock::now());
 }
 
-// may_be_early: the job's due time may come from the database server's clock.
+// `may_be_early`: the new job may not look due yet, if the database's clock is ahead of ours.
 void Consumer::wake_locked(std::string_view group, bool may_be_early) {
     if (may_be_early && queue_.table.has(Role::retry_after) &&
         queue_.database.kind() != db::Kind::sqlite)
         scheduler_.pacer().expect_clock_skew();
-    claims_->wake(queue_.table.ordered_by_key() ? "" : group); // there, keys are the FIFO groups
+    claims_->wake(queue_.table.ordered_by_key() ? "" : group); // "": search all partition keys
     scheduler_.wake();
 }
 
@@ -342,7 +344,7 @@ std::optional<Consumer::WakeEpoch> Consumer::quiet_epoch() const {
     return scheduler_.pacer().epoch();
 }
 
-// A worker that is claiming counts as free here, because it polls for itself afterwards.
+// Requests no poll from the broker while a worker is idle or claiming: that worker polls itself.
 std::optional<Consumer::PollRequest> Consumer::poll_request() const {
     const std::lock_guard lock(mutex_);
     const Time due = scheduler_.next_claim_time(Time::clock::now());
@@ -412,8 +414,8 @@ std::size_t Consumer::release_running(Time deadline) {
     return completer_.revoke(jobs, deadline);
 }
 
-// A claim may be stuck behind a table lock. If its job would be held by the connection, closing the
-// connection releases it, so a short wait is enough. A lease would remain.
+// Waits for claims in progress, which a table lock may block. Server-side row and advisory locks
+// wait at most 1 s, because closing the connection frees them; a lease would stay in its row.
 bool Consumer::wait_for_claims(Time deadline) {
     if (!claims_->prefetches()) deadline = std::min(deadline, Time::clock::now() + 1s);
     Lock lock(mutex_);

@@ -48,7 +48,7 @@ public:
     void start();
     void wait_for_first_claim(std::chrono::milliseconds timeout);
 
-    // New jobs may be due. group: the FIFO group, if known.
+    // Call when new jobs may be due, to trigger a claim. `group` is their FIFO group, if known.
     void wake(std::string_view group = "");
     void enable_adaptive_polling();
 
@@ -56,7 +56,7 @@ public:
     [[nodiscard]] const claim::Queue& queue() const noexcept { return queue_; }
     [[nodiscard]] const Reporter& reporter() const noexcept { return reporter_; }
     [[nodiscard]] bool drained() const;
-    // The current epoch if nothing is in flight and nothing was due since the last wake-up.
+    // The wake-up counter, if no job is in flight and none is known to be due; otherwise empty.
     [[nodiscard]] std::optional<WakeEpoch> quiet_epoch() const;
     [[nodiscard]] bool is_worker_thread() const noexcept { return current_ == this; }
 
@@ -68,7 +68,8 @@ public:
     [[nodiscard]] std::optional<PollRequest> poll_request() const;
     void poll_finished(bool jobs_are_due, WakeEpoch epoch);
     void poll_failed();
-    // Call several times a second, because all workers may be busy.
+    // Releases unstarted jobs that lost their claim or waited too long for a worker. Call it
+    // several times a second: the workers cannot do this while they are all busy.
     void release_stale();
 
     // The steps of a shutdown, in order. The waits return false at their deadline.
@@ -119,7 +120,7 @@ private:
     RedeliveryGuard redeliveries_;
     OutcomePolicy policy_;
     Completer completer_;
-    // Jobs hold weak copies of this non-owning pointer; join() waits until none is locked.
+    // Jobs hold weak_ptrs to this non-owning pointer; join() waits until no job is using it.
     std::shared_ptr<Completer> completer_handle_;
     std::future<void> completer_unused_;
 

@@ -1,4 +1,3 @@
-// One handler path for single jobs and batches.
 #include "consume/executor.hpp"
 
 #include <cstdio>
@@ -51,7 +50,7 @@ void Executor::call_single(Execution& execution) const {
         execution.decision = Decision{outcome};
 }
 
-// If the handler throws, `deliveries` is destroyed during unwinding and run() restores them.
+// Calls the batch handler. If it throws, the Delivery objects are destroyed; run() recreates them.
 void Executor::call_batch(std::span<Execution* const> executions) const {
     std::vector<Delivery> deliveries;
     deliveries.reserve(executions.size());

@@ -21,11 +21,11 @@ struct Execution {
     std::optional<Decision> decision = {};
     std::exception_ptr error = {}; // thrown by the handler or the codec
     bool error_is_shared = false;  // the error belongs to the whole batch, not to this job
-    // Empty if the handler has settled or kept the delivery. Destroying it drops an unsettled job.
+    // Empty if the handler has settled or kept it. Destroying it unsettled releases the job.
     Delivery delivery = {};
 };
 
-// Turns jobs into results. A single job is a span of one. Thread safe.
+// Runs the handler on one job or one batch and records each outcome or exception. Thread safe.
 class Executor {
 public:
     Executor(const Handler& handler, const Reporter& reporter)

@@ -1,4 +1,3 @@
-// The state behind rowq::Delivery.
 #include "consume/job.hpp"
 
 #include "consume/completer.hpp"
@@ -106,7 +105,7 @@ void Job::fail(const std::exception& error) {
 }
 
 void Job::release_unsettled() noexcept {
-    // If the exception leaves the handler, the failure policy decides about the job.
+    // The handler is throwing: keep the job unsettled, so the failure policy can pick its outcome.
     if (handler_thread_.load() == std::this_thread::get_id() && std::uncaught_exceptions() > 0)
         dropped_while_unwinding_ = true;
     else if (const auto completer = live_completer())
@@ -141,8 +140,8 @@ std::shared_ptr<Completer> Job::live_completer() const noexcept {
 
 Error Job::closed_error() const {
     return Error(
-               ErrorCode::closed,
-               "the broker has stopped and released this job; nothing was changed")
+               ErrorCode::closed, "the broker has stopped and released this job for redelivery; "
+                                  "this call had no effect")
         .at(table_, content.queue.empty() ? table_ : content.queue, id());
 }
 

@@ -24,11 +24,11 @@ class Completer;
 struct Decision {
     enum class Reason : std::uint8_t {
         normal,
-        postponed,      // not run, so it keeps its attempt
+        postponed,      // rescheduled without running, so no attempt is used up
         timed_out,      // a statement of its handler timed out
-        conflict,       // its handler's transaction lost against another
-        failover,       // its handler found the primary demoted
-        no_resources,   // its handler could not begin
+        conflict,       // its handler's transaction hit a deadlock or serialization failure
+        failover,       // its handler failed because the primary became read-only
+        no_resources,   // its handler could not start for lack of system resources
         dropped,        // its delivery was destroyed unsettled
         no_dead_letter, // retried, because the subscription has no dead letter to move it to
     };
@@ -57,7 +57,7 @@ public:
     [[nodiscard]] claim::Cancellation& signal() const noexcept { return *signal_; }
     // Whether the lease has run out, which can go unnoticed if this process was suspended.
     [[nodiscard]] bool expired(Timestamp now);
-    // Returns a lost job's connection to the pool although its handler is still running.
+    // Closes the connection of a job whose claim is lost, even if its handler is still running.
     void free_connection() noexcept;
     // Frees the payload early, since the job may wait a long time for its commit.
     void free_payload() noexcept;
@@ -68,17 +68,18 @@ public:
         return claimed_at_;
     }
 
-    // Reports another attempt than the row holds; see RedeliveryGuard.
+    // Replaces the attempt number read from the row with one that RedeliveryGuard kept in memory.
     void override_attempt(int attempt);
     [[nodiscard]] bool attempt_was_raised() const noexcept { return attempt_was_raised_; }
 
-    // On the handler's thread, or after take().
+    // Whether the handler was given a transaction. Call on the handler's thread, or after take().
     [[nodiscard]] bool has_transaction() const noexcept { return transaction_ != nullptr; }
     // Whether the handler has the native connection, which rowq must then leave alone.
     [[nodiscard]] bool handler_has_connection() const;
 
     // Called by the worker around the handler. end_call() returns whether the handler owned the
-    // delivery and destroyed it while an exception was propagating; the job is then still unsettled.
+    // delivery and destroyed it while an exception was propagating; the job is then still
+    // unsettled.
     void begin_call() noexcept;
     [[nodiscard]] bool end_call() noexcept;
     [[nodiscard]] bool ran() const noexcept { return ran_; }
@@ -99,7 +100,7 @@ public:
 
 private:
     [[nodiscard]] Error closed_error() const;
-    // Null if the broker is gone, or belongs to the parent of this process.
+    // Null if the broker is gone, or if this process is a forked child of the broker's process.
     [[nodiscard]] std::shared_ptr<Completer> live_completer() const noexcept;
 
     db::OwningProcess process_;

@@ -1,4 +1,3 @@
-// State transitions of deliveries.
 #include "consume/job_index.hpp"
 
 #include <algorithm>

@@ -22,22 +22,23 @@ class JobIndex {
 public:
     using Time = std::chrono::steady_clock::time_point;
 
-    // Each claimed job enters through one of these three, in claim order.
+    // Pass each claimed job to add(), add_batch() or add_for_release(), in claim order.
     void add(JobPtr job, Time now);
     void add_batch(JobList jobs, Time now);
     void add_for_release(JobPtr job);
 
     [[nodiscard]] JobList start_task(); // requires a ready task
     void defer_if_running(ScheduledJob& job) noexcept;
-    // may_return: later jobs of its key must wait for finish().
+    // `may_return`: the job may go back to the queue, so its partition key is blocked until
+    // finish().
     void begin_settling(ScheduledJob& job, bool may_return, Time now);
-    // The caller must hold a reference to the job. Returns whether later jobs of its key now have to
-    // be released.
+    // Removes a settled or released job, which the caller must keep alive. Returns true if later
+    // jobs with its partition key must now be released too, to preserve their order.
     bool finish(ScheduledJob& job, bool returned, Time now);
 
-    // These move jobs that have not started to `settling`; take_releases() returns them.
+    // Marks all jobs that have not started for release; take_releases() then returns them.
     void release_waiting();
-    // Releases lost jobs, and ready tasks that have waited since before `cutoff`.
+    // Marks unstarted jobs for release if their claim is lost or they became ready before `cutoff`.
     void release_stale(Time cutoff);
     [[nodiscard]] bool has_releases() const noexcept { return !releases_.empty(); }
     [[nodiscard]] JobList take_releases() { return std::exchange(releases_, {}); }
@@ -51,7 +52,7 @@ public:
         return partitions_;
     }
 
-    // The jobs that handlers have: those that are running or deferred.
+    // Counts jobs whose handler is running, or has returned and kept the delivery to settle later.
     [[nodiscard]] std::size_t started_count() const noexcept {
         return count(JobState::running) + count(JobState::deferred);
     }

@@ -1,4 +1,3 @@
-// From a handler's result to the decision that is settled.
 #include "consume/outcome_policy.hpp"
 
 #include "base/backoff.hpp"
@@ -21,8 +20,8 @@ std::string log_text(const std::exception& error) {
     return on_one_line(shortened(error.what(), max_length));
 }
 
-// After an exception the handler's writes must not be committed. drop() rolls them back and does the
-// same to the job as ack().
+// After an exception the handler's writes must not be committed. drop() rolls them back and does
+// the same to the job as ack().
 Outcome without_commit(const Job& job, Outcome outcome) {
     return job.has_transaction() && outcome == ack() ? drop() : outcome;
 }
@@ -82,15 +81,15 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
         // The job backs off as if its last run had failed.
         const auto outcome = after_failure(queue_.table, options_, job.attempt(), random_jitter());
         return not_run(
-            without_running(job, outcome),
-            "the database rejected the job's last settlement, so it was postponed without being run");
+            without_running(job, outcome), "the database rejected the job's last settlement, "
+                                           "so the job was postponed without being run");
     }
     if (attempt > job.attempt()) job.override_attempt(attempt);
     return std::nullopt;
 }
 
-// Applies the outcome of an earlier run. Under row locks a retry now counts that run. The other
-// strategies have counted it already, so the attempt of this claim is refunded.
+// Settles a job with the outcome of an earlier run instead of running it. For a retry, row locks
+// count that run's attempt now; other strategies already have, so this claim's attempt is refunded.
 Decision OutcomePolicy::without_running(const Job& job, Outcome outcome) {
     const bool retries = outcome == retry() || outcome.kind() == Outcome::Kind::retry_after;
     if (!retries || queue_.table.strategy() == ClaimStrategy::row_lock)
@@ -98,14 +97,14 @@ Decision OutcomePolicy::without_running(const Job& job, Outcome outcome) {
     return {outcome, Reason::postponed, queue_.clock.now() + outcome.delay()};
 }
 
-// Whether shutdown has asked the job's handler to stop, and the handler listens. If such a handler
-// gives up, the job is not at fault: it is released in place and keeps its attempt.
+// Whether shutdown has begun and the handler has obtained its stop token. If such a handler gives
+// up, the job is not at fault, so it is released without using up an attempt.
 bool OutcomePolicy::is_interrupted(const Job& job) const {
     return shutdown_.stop_requested() && job.signal().observed();
 }
 
 void OutcomePolicy::after_run(std::span<Execution> executions) {
-    // A handler that listens to the stop token of one job does so for its whole batch.
+    // During shutdown, the whole batch counts as interrupted if any job's stop token was obtained.
     const bool interrupted =
         std::ranges::any_of(executions, [&](const auto& one) { return is_interrupted(*one.job); });
     for (auto& execution : executions) {
@@ -159,7 +158,8 @@ Decision OutcomePolicy::after_outcome(const Job& job, Outcome outcome, bool inte
     outcome = capped(outcome, options_, job.attempt());
     if (outcome.kind() == Outcome::Kind::retry_after && !queue_.table.has(Role::retry_after) &&
         !warned_no_retry_after_.exchange(true))
-        reporter_.warn("the table has no retry_after column, so delayed retries come back at once");
+        reporter_.warn("the table has no retry_after column, so delayed retries come back at once; "
+                       "add that column to make delays take effect");
     return {outcome, Reason::normal, queue_.clock.now() + outcome.delay()};
 }
 
@@ -176,7 +176,8 @@ std::optional<Decision> OutcomePolicy::after_exception(
     const auto* database_error = dynamic_cast<const Error*>(&error);
     const auto cause = database_error != nullptr ? database_error->cause() : ErrorCause::other;
     const auto release = [&](Reason reason) {
-        reporter_.warn(log_text(error) + "; the job is released and keeps its attempt", &job);
+        reporter_.warn(
+            log_text(error) + "; the job is released and keeps its attempt count unchanged", &job);
         return Decision{std::nullopt, reason};
     };
     if (cause == ErrorCause::conflict && job.has_transaction()) return release(Reason::conflict);
@@ -208,9 +209,10 @@ Outcome OutcomePolicy::ask_failure_policy(const Job& job, const std::exception& 
             return options_.on_failure(
                 error, Access::make<Delivery>(std::make_shared<DeliveryView>(job)));
     } catch (const std::exception& second) {
-        reporter_.warn("on_failure() threw, so the default applies: " + log_text(second), &job);
+        reporter_.warn(
+            "on_failure() threw, so the default retry policy applies: " + log_text(second), &job);
     } catch (...) {
-        reporter_.warn("on_failure() threw, so the default applies", &job);
+        reporter_.warn("on_failure() threw, so the default retry policy applies", &job);
     }
     return after_failure(queue_.table, options_, job.attempt(), random_jitter());
 }

@@ -12,20 +12,20 @@
 
 namespace rowq::detail::consume {
 
-// Applies max_attempts, the failure and decode policies and the shutdown rule, and reports failures.
-// Sends nothing to the database. Thread safe.
+// Applies max_attempts, on_failure() and on_decode_error(), releases jobs that shutdown
+// interrupted, and reports failures. Sends nothing to the database. Thread safe.
 class OutcomePolicy {
 public:
     OutcomePolicy(
         const claim::Queue& queue, const SubscriptionOptions& options,
         RedeliveryGuard& redeliveries, const Reporter& reporter, std::stop_token shutdown);
 
-    // Empty: run the job.
+    // Returns what to do with the job instead of running it, or nothing if it should run.
     [[nodiscard]] std::optional<Decision> before_run(Job& job);
     // Sets the final decision of every job that ran and that its handler has not settled or kept.
     void after_run(std::span<Execution> executions);
 
-    // For deliveries that the application owns.
+    // These decide what happens when the application itself settles, fails or destroys a Delivery.
     [[nodiscard]] Decision after_settle(const Job& job, Outcome outcome);
     [[nodiscard]] Decision after_fail(const Job& job, const std::exception& error);
     [[nodiscard]] Decision after_drop(const Job& job) const;

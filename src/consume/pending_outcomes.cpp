@@ -1,4 +1,3 @@
-// The store of pending outcomes, and job fingerprints.
 #include "consume/pending_outcomes.hpp"
 
 #include <functional>

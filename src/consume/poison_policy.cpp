@@ -1,12 +1,11 @@
-// Which jobs are suspected of crashing their process, and for how long they are isolated.
 #include "consume/poison_policy.hpp"
 
 #include <algorithm>
 
 namespace rowq::detail::consume {
 
-// Without a crash marker, the claim that discovers a suspect counts another attempt until the job
-// is released, so a prefetched job needs one more attempt in reserve.
+// Prefetching needs a spare attempt, which a crash may use up. If crashes leave no expired lease as
+// evidence, it needs two: claiming a suspected poison job only to release it risks another.
 bool PoisonPolicy::allows_prefetch() const noexcept {
     return !config_.max_attempts || *config_.max_attempts >= (config_.has_crash_marker ? 2 : 3);
 }
@@ -17,7 +16,7 @@ std::optional<int> PoisonPolicy::suspect_threshold(Time now) const noexcept {
     const int second_to_last = std::max(2, cap - 1);
     if (!config_.has_crash_marker)
         return now < deadline_ ? std::optional(second_to_last) : std::nullopt;
-    // After isolation has timed out, suspects run like other jobs for one window.
+    // After isolation times out, treat no job as a poison suspect for the next `config_.window`.
     if (phase_ != Phase::none && now >= deadline_ && now < deadline_ + config_.window)
         return std::nullopt;
     return std::min(3, second_to_last);
@@ -36,7 +35,8 @@ void PoisonPolicy::begin_isolation(Time now) noexcept {
     deadline_ = now + max_drain_time;
 }
 
-// If other jobs overtake a waiting suspect, its deadline stays, so that it cannot starve.
+// If the claim finds an ordinary job while a suspected poison job is waiting to run alone, the
+// deadline of that wait is not reset, so the suspect cannot starve.
 void PoisonPolicy::record_isolated_claim(bool found_job, bool is_suspect, Time now) noexcept {
     isolating_ = is_suspect;
     if (is_suspect && phase_ == Phase::suspect_waits) {

@@ -6,8 +6,8 @@
 
 namespace rowq::detail::consume {
 
-// With leases and advisory locks the claim counts an attempt, so a crash costs every claimed job one
-// attempt, and all of them come back together. Two rules protect the innocent ones:
+// With leases and advisory locks the claim counts an attempt, so a crash costs every claimed job
+// one attempt, and all of them come back together. Two rules protect the innocent ones:
 //
 // 1. A job on its last attempt is never prefetched, so it cannot die without having run.
 // 2. A suspect runs in isolation: it is claimed when nothing else is in flight, and nothing else
@@ -26,7 +26,7 @@ public:
     struct Config {
         std::optional<int> max_attempts = {}; // empty: no cap, or claims do not count attempts
         bool has_crash_marker = false;
-        // Also limits one period of isolation, so that suspects cannot stall the subscription.
+        // The longest period during which suspected poison jobs run alone, holding up the others.
         std::chrono::milliseconds window{120'000};
     };
 
@@ -38,19 +38,19 @@ public:
         return attempt == config_.max_attempts;
     }
 
-    // The lowest attempt of a suspect, for a claim that begins now. Empty: no job is a suspect.
+    // The attempt number from which a job claimed now may be a poison suspect. Empty: none may be.
     [[nodiscard]] std::optional<int> suspect_threshold(Time now) const noexcept;
     [[nodiscard]] bool is_suspect(
         int attempt, bool lease_expired, std::optional<int> threshold) const noexcept;
 
     void begin_isolation(Time now) noexcept;
-    // Isolation continues only while isolated claims find suspects.
+    // Records a claim made while jobs run alone. That mode ends unless it found a poison suspect.
     void record_isolated_claim(bool found_job, bool is_suspect, Time now) noexcept;
     [[nodiscard]] bool isolating(Time now) const noexcept { return isolating_ && now < deadline_; }
     [[nodiscard]] Time isolation_deadline() const noexcept { return deadline_; }
 
 private:
-    // How long a suspect with a crash marker waits for running jobs before it runs beside them.
+    // How long a suspected poison job waits for running jobs to end before it runs alongside them.
     static constexpr std::chrono::seconds max_drain_time{10};
 
     enum class Phase { none, suspect_waits, suspects_run };

@@ -1,4 +1,3 @@
-// State transitions of the poll pacer.
 #include "consume/poll_pacer.hpp"
 
 #include "base/backoff.hpp"

@@ -30,8 +30,8 @@ public:
     PollPacer(std::chrono::milliseconds interval, std::size_t max_concurrent_claims) noexcept
         : interval_(interval), max_concurrency_(max_concurrent_claims) {}
 
-    // Call when notifications are unavailable. After jobs were found, the next poll then comes after
-    // a sixteenth of the interval, and the wait doubles with each empty poll.
+    // Call when notifications are unavailable. After jobs were found, the next poll then comes
+    // after a sixteenth of the interval, and the wait doubles with each empty poll.
     void enable_adaptive_polling() noexcept {
         first_wait_ = std::min(interval_, std::max(interval_ / 16, min_wait));
     }
@@ -42,7 +42,8 @@ public:
     // Whether the poll interval has passed since the last claim that searched the whole queue.
     [[nodiscard]] bool poll_is_due(Time now) const noexcept { return now >= next_poll_; }
 
-    // Read before a claim and passed to claim_was_short(), so that a wake-up in between is not lost.
+    // Read before a claim and passed to claim_was_short(), so that a wake-up in between is not
+    // lost.
     [[nodiscard]] WakeEpoch epoch() const noexcept { return epoch_; }
 
     void found_jobs() noexcept;
@@ -57,21 +58,21 @@ public:
     // Keeps the next backoff under a second, so that work resumes soon after a failover.
     void shorten_backoff() noexcept;
 
-    // Moves the next poll forward to `time` if it would come later.
+    // Ensures that the next poll happens no later than `time`.
     void poll_by(Time time) noexcept { next_poll_ = std::min(next_poll_, time); }
 
     void pause(Time now, double jitter, std::chrono::milliseconds first = first_backoff) noexcept;
     void reset_pause_backoff() noexcept { pauses_ = 0; }
 
     void wake() noexcept;
-    // Polls again soon if the last wake-up finds nothing. A due time set by the database's clock may
-    // lie slightly in the future of the host's.
+    // Polls again soon if the last wake-up finds nothing. A due time set by the database's clock
+    // may lie slightly in the future of the host's.
     void expect_clock_skew() noexcept { expects_skew_ = true; }
 
-    // Whether a claim that began after the last wake-up came back short.
+    // Whether a claim that began after the last wake-up found fewer jobs than it asked for.
     [[nodiscard]] bool is_idle() const noexcept { return state_ == State::idle; }
 
-    // Whether several consecutive claims were full.
+    // Whether several consecutive claims each found as many jobs as they asked for.
     [[nodiscard]] bool has_backlog() const noexcept { return full_claims_ == backlog_threshold; }
 
 private:
@@ -81,7 +82,7 @@ private:
 
     std::chrono::milliseconds interval_;
     std::chrono::milliseconds first_wait_ = interval_; // the wait after jobs were found
-    std::chrono::milliseconds wait_ = interval_;       // the wait after the next short claim
+    std::chrono::milliseconds wait_ = interval_;       // the wait when due jobs next run out
     std::size_t max_concurrency_;
     std::size_t concurrency_ = 1;
     State state_ = State::active;

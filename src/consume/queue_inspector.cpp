@@ -1,4 +1,3 @@
-// The drain check and the report of rows with invalid ids.
 #include "consume/queue_inspector.hpp"
 
 #include "base/value_conversions.hpp"

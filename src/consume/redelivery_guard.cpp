@@ -1,4 +1,3 @@
-// Which endings of a delivery can start a redelivery loop.
 #include "consume/redelivery_guard.hpp"
 
 #include "db/pool.hpp"
@@ -68,7 +67,7 @@ bool RedeliveryGuard::record_locked(
         pending_outcomes_.add(
             job.id(), {job.fingerprint(), job.attempt(),
                        job.has_transaction() ? std::nullopt : decision.outcome});
-        count_attempt(job, true, now); // only the first few repeats are free
+        count_attempt(job, true, now); // the first `free_conflicts` reruns cost no attempt
         return decision.outcome.has_value();
     }
     if (!decision.outcome) {
@@ -129,7 +128,8 @@ bool RedeliveryGuard::is_failover(const Job& job, const Error& error) const {
 
 std::optional<PendingOutcomes::Entry> RedeliveryGuard::take_pending_outcome(const Job& job) {
     if (pending_outcomes_.empty()) return std::nullopt;
-    // Jobs that have not come back by then were taken by other brokers.
+    // Stored outcomes expire after this long: by then, other brokers have presumably taken the
+    // jobs.
     std::chrono::milliseconds retention = std::chrono::seconds(30);
     if (queue_.table.strategy() == ClaimStrategy::lease) retention += queue_.lease;
     const auto* pool = queue_.database.pool();
@@ -137,7 +137,7 @@ std::optional<PendingOutcomes::Entry> RedeliveryGuard::take_pending_outcome(cons
     if (std::max(last_pending_.load(), read_only) + retention < Time::clock::now())
         pending_outcomes_.clear();
     const auto pending = pending_outcomes_.take(job.id(), job.fingerprint());
-    // An application that chooses its own ids may have pushed an identical job since.
+    // If the application assigns ids, a first attempt may be a new job with the same id and data.
     const bool may_be_new = !queue_.table.find(Role::id)->generated && job.attempt() <= 1;
     if (!pending || may_be_new || job.attempt() < pending->attempt) return std::nullopt;
     return pending;

@@ -15,8 +15,8 @@ namespace rowq::detail::consume {
 // Whether a decision makes its job due again at once, in its old position.
 [[nodiscard]] bool keeps_place(const Decision& decision, const Table& table) noexcept;
 
-// Whether the database has rejected even the attempt to postpone or dead-letter a job without running
-// it. Such a job is quarantined, because pausing claims for it would starve the jobs behind it.
+// Whether the database refused to postpone or dead-letter a job that was not even run. Claims then
+// skip that job for a while, because pausing all claims would starve the jobs behind it.
 [[nodiscard]] bool is_stuck(const Job& job, const Error& failure);
 
 // Thread safe. Takes no lock while no job is being tracked.
@@ -45,8 +45,8 @@ public:
     // Call once per delivery, before it runs.
     [[nodiscard]] History take_history(const Job& job);
 
-    // Sets the jobs that the queue's claims leave out, and appends the partition keys that they must
-    // leave out. Returns whether an exclusion has ended.
+    // Sets the jobs that the queue's claims leave out, and appends the partition keys that they
+    // must leave out. Returns whether an exclusion has ended.
     [[nodiscard]] bool update_exclusions(Time now, std::vector<Id>& keys);
     [[nodiscard]] Time next_expiry() const;
     [[nodiscard]] bool has_delayed() const;
@@ -60,7 +60,7 @@ private:
     bool has_max_attempts_;
     const Reporter& reporter_;
     PendingOutcomes pending_outcomes_;
-    std::atomic<Time> last_pending_{Time{}}; // when the latest one was added
+    std::atomic<Time> last_pending_{Time{}}; // when a pending outcome was last added
     mutable std::mutex mutex_;
     RedeliveryTracker tracker_;
     std::atomic<bool> active_ = false; // false: the tracker is empty

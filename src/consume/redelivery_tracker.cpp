@@ -1,4 +1,3 @@
-// In-memory backoff and attempt counts of jobs that keep coming back.
 #include "consume/redelivery_tracker.hpp"
 
 #include "base/backoff.hpp"

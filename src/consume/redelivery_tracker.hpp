@@ -23,12 +23,12 @@ class RedeliveryTracker {
 public:
     using Time = std::chrono::steady_clock::time_point;
 
-    // A job may return this often without delay. After that the delay doubles with each return.
+    // A job may be redelivered this many times at once; after that, with exponential backoff.
     static constexpr int undelayed_returns = 5;
     static constexpr std::chrono::milliseconds first_delay{20};
     static constexpr std::chrono::milliseconds max_delay{1'000};
 
-    // Serialization failures and deadlocks of one job that cost no attempt.
+    // How many serialization failures and deadlocks a job may have before they count as attempts.
     static constexpr int free_conflicts = 10;
 
     // Another process may finish a job, so its history is dropped after one to two times
@@ -36,8 +36,8 @@ public:
     static constexpr std::chrono::minutes retention{2};
     static constexpr std::size_t max_jobs = 10'000;
 
-    // Records that a job may be due again at once. While the job is delayed, so is its partition
-    // key. Returns true on the first return that causes a delay.
+    // Counts an immediate redelivery. After `undelayed_returns` of them, claims skip the job and
+    // its partition key for a growing delay. Returns true the first time that happens.
     bool record_return(const Id& id, const std::optional<std::string>& key, Time now);
 
     // Records a conflict with another transaction. Returns whether it costs an attempt.
@@ -52,7 +52,7 @@ public:
     void record_rejection(const Id& id, Time now) { history(id, now).rejected = true; }
     [[nodiscard]] bool take_rejection(const Id& id);
 
-    // Delays a job and its key, from 250 ms doubling with each of its returns up to a minute.
+    // Makes claims skip a job and its partition key: 250 ms, doubling per redelivery up to 1 min.
     void quarantine(const Id& id, const std::optional<std::string>& key, Time now);
 
     // Treats a job as absent until `until`: it blocks neither its FIFO group nor its key.

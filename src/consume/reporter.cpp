@@ -1,4 +1,3 @@
-// Events and errors of one subscription.
 #include "consume/reporter.hpp"
 
 #include <fmt/format.h>

@@ -12,8 +12,8 @@
 
 namespace rowq::detail::consume {
 
-// Adds the table and subscription names to events and errors. Thread safe. Never call it with a lock
-// held, because the observer may call back into the broker.
+// Adds the table and subscription names to events and errors. Thread safe. Never call it with a
+// lock held, because the observer may call back into the broker.
 class Reporter {
 public:
     Reporter(Observer& observer, const claim::Queue& queue) noexcept

@@ -1,4 +1,3 @@
-// Default outcomes and the attempt limit.
 #include "consume/retry_policy.hpp"
 
 #include "base/backoff.hpp"

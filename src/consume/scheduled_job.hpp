@@ -16,7 +16,7 @@ enum class JobState : std::uint8_t {
     blocked,  // waits for an earlier job of its partition key, or an earlier delivery of itself
     ready,    // waits for a worker
     running,  // a worker is executing its handler
-    deferred, // the handler has returned and kept the delivery
+    deferred, // the handler has returned, but kept the delivery to settle it later
     settling, // its outcome or release is on the way to the database
     done,
 };

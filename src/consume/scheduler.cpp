@@ -1,4 +1,3 @@
-// Budgets and decisions of the scheduler.
 #include "consume/scheduler.hpp"
 
 #include <algorithm>
@@ -11,13 +10,15 @@ namespace {
 // Claims stop while this many settlements are uncommitted, which bounds the reruns after a crash.
 constexpr std::size_t max_settling = 2'000;
 
-// Claims stay small while this many jobs wait behind their partition keys.
+// Once this many jobs wait for an earlier job with the same partition key, a claim asks for at most
+// one job per worker.
 constexpr std::size_t max_waiting_for_keys = 1'000;
 
 // A prefetched job that has waited this long for a worker is released for other processes.
 constexpr std::chrono::seconds max_prefetch_wait{1};
 
-// The poison rules wait this long for a settlement, which a foreign lock can block indefinitely.
+// How long poison-job isolation holds up other work for a pending settlement or release. It needs a
+// limit because another session's lock can block those indefinitely.
 constexpr std::chrono::seconds max_settlement_wait{1};
 
 constexpr std::size_t saturating_sub(std::size_t a, std::size_t b) { return a - std::min(a, b); }
@@ -34,7 +35,7 @@ Scheduler::Scheduler(const SchedulerConfig& config, Time now)
       random_(config.seed),
       next_batch_size_(config.batch_size) {}
 
-// Whether to act and how long to wait come from the same two times, so they cannot disagree.
+// Acts if next_start_time() or next_claim_time() has arrived; otherwise waits for the earlier one.
 Scheduler::Action Scheduler::next(Time now) {
     if (jobs_.has_releases()) return Release{jobs_.take_releases()};
     if (stopping_) return Exit{};
@@ -63,7 +64,8 @@ Scheduler::Time Scheduler::next_start_time() const noexcept {
     return rejected_.empty() ? Time{} : rejected_deadline_;
 }
 
-// Chained claims do not count against the pacer, because their settlement may wait for a lock.
+// Claims sent together with a settlement (chained claims) do not count towards the limit on
+// concurrent claims, because the settlement may be stuck waiting for a lock.
 Scheduler::Time Scheduler::next_claim_time(Time now) const noexcept {
     if (stopping_) return Time::max();
     Time time = pacer_.next_claim(claims_);
@@ -78,8 +80,8 @@ Scheduler::Time Scheduler::next_isolated_claim_time() const noexcept {
     return idle() ? Time{} : std::min(deadline, last_settlement_ + max_settlement_wait);
 }
 
-// How many more jobs max_in_flight allows. A job that holds a connection counts until it is settled,
-// and a chained claim takes over the slot of its job.
+// How many more jobs max_in_flight allows. A job that holds a connection counts until it is
+// settled; a claim sent together with that settlement inherits the job's slot.
 std::size_t Scheduler::free_slots() const noexcept {
     const std::size_t settling =
         prefetches() ? 0 : std::max(jobs_.count(JobState::settling), chained_claims_);
@@ -87,7 +89,8 @@ std::size_t Scheduler::free_slots() const noexcept {
         config_.max_in_flight.value_or(config_.workers), jobs_.started_count() + settling);
 }
 
-// How many tasks could start right now.
+// How many more handler calls could start now: one per free worker, but no more than max_in_flight
+// still allows. That cap does not apply to batch handlers.
 std::size_t Scheduler::startable_tasks() const noexcept {
     const std::size_t free = config_.workers - busy_workers_;
     return batches() ? free : std::min(free, free_slots());
@@ -107,7 +110,7 @@ std::size_t Scheduler::claim_budget() const noexcept {
         return supply < startable_tasks() ? std::min(next_batch_size_, prefetch_.jobs_that_fit())
                                           : 0;
 
-    // Jobs that wait behind their key use up the prefetch window, but never a free worker's share.
+    // Jobs blocked by their partition key count as prefetched, but we still claim for free workers.
     const std::size_t waiting = jobs_.partitions().waiting();
     const bool fills_slots =
         config_.max_in_flight && !prefetch_.was_reset() && poison_.allows_prefetch();
@@ -174,8 +177,8 @@ void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now
     if (result.rescan_at) pacer_.poll_by(*result.rescan_at);
 }
 
-// Returns how many of the claimed jobs may stay, and begins or ends isolation. Jobs behind a suspect
-// are released with it, which keeps the claim order.
+// Returns how many claimed jobs to keep: those before the first suspected poison job. The caller
+// releases the rest, to preserve order. Also starts or ends the mode in which suspects run alone.
 std::size_t Scheduler::count_before_suspect(const Claim& claim, const JobList& jobs, Time now) {
     const auto* suspect = std::ranges::find_if(jobs, [&](const auto& job) {
         return poison_.is_suspect(job->attempt(), job->lease_expired(), claim.suspect_threshold);
@@ -189,7 +192,9 @@ std::size_t Scheduler::count_before_suspect(const Claim& claim, const JobList& j
     return static_cast<std::size_t>(suspect - jobs.begin());
 }
 
-// Admits jobs up to the first that would have to wait but may not. Returns their number.
+// Queues up to `limit` claimed jobs and returns how many. Stops at a job that cannot start at once
+// (no free worker, or its partition key is busy) and has too few attempts left to risk losing one
+// to a crash while it waits. The caller releases the rest.
 std::size_t Scheduler::admit_jobs(const JobList& jobs, std::size_t limit, Time now) {
     for (std::size_t i = 0; i < limit; ++i) {
         const auto& job = jobs[i];
@@ -202,7 +207,8 @@ std::size_t Scheduler::admit_jobs(const JobList& jobs, std::size_t limit, Time n
     return limit;
 }
 
-// Admits jobs as one batch; a job on its last attempt forms a batch of its own. Returns their number.
+// Queues up to `limit` claimed jobs as one batch and returns how many. A job on its last attempt
+// never shares a batch, so that a crash caused by another job cannot use up that attempt.
 std::size_t Scheduler::admit_batch(const JobList& jobs, std::size_t limit, Time now) {
     if (limit == 0) return 0;
     std::size_t size = 0;
@@ -210,7 +216,7 @@ std::size_t Scheduler::admit_batch(const JobList& jobs, std::size_t limit, Time 
     size = std::max<std::size_t>(size, 1);
     next_batch_size_ = size < jobs.size() ? 1 : std::min(config_.batch_size, next_batch_size_ * 2);
 
-    // A handler that has lost a job may still be running it. The batch does not wait for that job.
+    // Split off jobs that an earlier handler is still running, so that the rest can start now.
     JobList fresh, still_running;
     for (std::size_t i = 0; i < size; ++i)
         (jobs_.find_started(jobs[i]->id()) ? still_running : fresh).push_back(jobs[i]);
@@ -268,7 +274,7 @@ void Scheduler::wake() noexcept {
     pacer_.wake();
 }
 
-// The shared poller works in ticks, so the next poll is scheduled as early as jitter allows.
+// Passes maximum jitter (the shortest wait), since the IdlePoller's coarse timer adds delay.
 void Scheduler::poll_found_nothing(WakeEpoch epoch, Time now) noexcept {
     pacer_.claim_was_short(now, epoch, 1);
     if (epoch == pacer_.epoch()) rescan_pending_ = false;

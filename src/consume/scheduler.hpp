@@ -34,8 +34,8 @@ struct SchedulerConfig {
 };
 
 // A state machine without I/O, locks or a clock. A free worker calls next(), performs the action,
-// and reports the result. After every call that changes the state, the owner must see to it that a
-// free worker calls next() by next_action_time(), and that pending releases are performed.
+// and reports the result. After every state change, the owner must ensure that a free worker calls
+// next() by next_action_time(), and that the jobs from take_releases() are released.
 //
 // Not thread safe.
 class Scheduler {
@@ -54,7 +54,7 @@ public:
         bool chained = false;  // shares its round trip with a settlement
         bool isolated = false; // nothing else is in flight, so a suspect may run
         std::optional<int> suspect_threshold = {}; // see PoisonPolicy
-        // The state when the claim began; it may miss what happens afterwards.
+        // A snapshot from the start of the claim, to detect wake-ups and jobs finishing during it.
         WakeEpoch epoch = 0;
         std::size_t jobs_done = 0;
         bool excludes_keys = false;
@@ -76,14 +76,14 @@ public:
         bool full = false;                  // more jobs may be due
         bool whole_queue = true;            // false: only notified FIFO groups were searched
         bool blocked = false;               // skipped jobs whose keys this subscription may hold
-        std::optional<Time> rescan_at = {}; // the claim skipped the head; repeat it by this time
+        std::optional<Time> rescan_at = {}; // the queue's head was skipped: claim again by then
     };
     enum class ClaimFailure : std::uint8_t { error, read_only, table_locked, not_sent };
 
     // How a settlement or release affects later claims.
     enum class Feedback : std::uint8_t {
         none,
-        acked,             // resets the backoff of the pause
+        acked,             // resets the backoff that failed settlements impose on claims
         conflict,          // pauses claims briefly
         failure,           // pauses claims
         failover,          // pauses claims for less than a second
@@ -107,22 +107,23 @@ public:
     void job_settling(ScheduledJob& job, bool may_return, Time now);
     // Asks whether a busy worker may send a claim along with the settlement of its job.
     [[nodiscard]] std::optional<Claim> chain_claim(Time now);
-    // returned: the job is back in its old position.
+    // Call when a settlement or release ends. `returned`: the job is due again in its old position.
     void job_done(ScheduledJob& job, bool returned, Feedback feedback, Time now);
-    // handler_time: empty if no handler was called.
+    // Call when a worker finishes a Run action. `handler_time` is empty if no handler was called.
     void task_finished(const JobList& jobs, std::optional<std::chrono::nanoseconds> handler_time);
 
-    // New jobs may be due.
+    // Call when new jobs may be due, so that the next claim does not wait for the poll interval.
     void wake() noexcept;
     // Results of a poll that was made on behalf of several subscriptions.
     void poll_found_nothing(WakeEpoch epoch, Time now) noexcept;
     void poll_failed(Time now) { pacer_.claim_failed(now, jitter()); }
 
-    // Records that the queue was found empty. False if it was woken since `epoch` or already drained.
+    // Marks the queue as drained. Returns false if it already was, or a wake-up came after `epoch`.
     [[nodiscard]] bool mark_drained(WakeEpoch epoch) noexcept;
     [[nodiscard]] bool drained() const noexcept { return drained_; }
 
-    // Releases lost jobs, and prefetched jobs that another process could be running by now.
+    // Releases unstarted jobs that lost their claim, or were prefetched and waited 1 s for a
+    // worker.
     void release_stale(Time now);
     // From now on nothing is claimed or started, and jobs that have not started are released.
     void stop();
@@ -134,8 +135,8 @@ public:
     [[nodiscard]] PollPacer& pacer() noexcept { return pacer_; }
     [[nodiscard]] const PollPacer& pacer() const noexcept { return pacer_; }
     [[nodiscard]] std::size_t busy_workers() const noexcept { return busy_workers_; }
-    // Under a backlog this includes workers that are claiming, and perhaps connecting first, so that
-    // further workers start without waiting for them.
+    // The number of workers running jobs. With a backlog and no prefetching, workers that are
+    // claiming (or connecting to do so) count too, so that more workers start without waiting.
     [[nodiscard]] std::size_t occupied_workers() const noexcept {
         return busy_workers_ + (pacer_.has_backlog() && !prefetches() ? claims_ : 0);
     }
@@ -170,15 +171,15 @@ private:
     std::minstd_rand random_;
 
     std::size_t busy_workers_ = 0;
-    std::size_t claims_ = 0;         // pending, made by free workers
-    std::size_t chained_claims_ = 0; // pending, made by busy workers
+    std::size_t claims_ = 0;         // claims in progress on workers that have no job
+    std::size_t chained_claims_ = 0; // claims in progress that were sent with a settlement
     std::size_t next_batch_size_;
-    // Claimed jobs that the poison policy turned down. A crash would still cost them an attempt, so
-    // no job starts until they are released or the deadline has passed.
+    // Claimed jobs being released because of PoisonPolicy. A crash would still cost them an
+    // attempt, so no job starts until they are released or `rejected_deadline_` has passed.
     std::set<const ScheduledJob*> rejected_;
     Time rejected_deadline_{};
-    Time last_settlement_{};         // when the latest one began
-    bool claimed_since_run_ = false; // a job runs between any two claims that only prefetch
+    Time last_settlement_{};         // when the latest settlement began
+    bool claimed_since_run_ = false; // true: start a ready job before prefetching more
     bool wake_when_job_done_ = false;
     bool rescan_pending_ = false;
     bool drained_ = false;

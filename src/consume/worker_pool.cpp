@@ -1,4 +1,3 @@
-// Starting, waking and retiring workers.
 #include "consume/worker_pool.hpp"
 
 #include <algorithm>
@@ -30,7 +29,7 @@ void WorkerPool::start_worker() {
 }
 
 void WorkerPool::worker_exited() noexcept {
-    if (--size_ == 1 && !idle_.empty()) wake_last(); // the worker with the timer may now exit too
+    if (--size_ == 1 && !idle_.empty()) wake_last(); // the last worker may now exit too
 }
 
 void WorkerPool::dispatch(Time due, Time now, std::size_t busy) noexcept {

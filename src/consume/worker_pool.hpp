@@ -14,8 +14,8 @@
 namespace rowq::detail::consume {
 
 // Workers start when there is work and exit after a second without. Work wakes a single idle
-// worker, which wakes the next if more remains; waking all of them would make short jobs slower with
-// every added worker. At most one idle worker waits on a timer for the next poll.
+// worker, which wakes the next if more remains; waking all of them would make short jobs slower
+// with every added worker. At most one idle worker waits on a timer for the next poll.
 //
 // Not thread safe: all calls need the mutex that is passed to wait().
 class WorkerPool {
@@ -52,8 +52,8 @@ public:
     }
 
 private:
-    // Each has its own condition variable: glibc before 2.41 may lose a signal if several threads
-    // wait on one (bug 25847).
+    // Each idle worker has its own condition variable: glibc before 2.41 may lose a signal if
+    // several threads wait on one (bug 25847).
     struct IdleWorker {
         bool woken = false;
         std::condition_variable wake_up;

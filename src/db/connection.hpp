@@ -25,8 +25,8 @@ struct Limits {
     std::chrono::milliseconds response = std::chrono::milliseconds::max();
     // Timeout for locks held by other sessions. 0: only the response timeout applies.
     std::chrono::milliseconds lock{0};
-    // For work that could exhaust the pool: leave one connection for other work. See
-    // Pool::acquire().
+    // If true, this work may not exhaust the pool: all callers that set it can together hold at
+    // most all but one of the connections.
     bool spare = false;
     // The transaction's isolation level. Empty: READ COMMITTED, or SQLite's only level.
     std::optional<Isolation> isolation = {};
@@ -39,14 +39,14 @@ public:
     virtual void blocked() = 0;
 };
 
-// Transaction control and timeouts for one run.
+// Transaction control and timeouts for one run (a list of statements that are sent together).
 struct Frame {
     bool begin = false;  // open a transaction first
     bool commit = false; // commit after the last call
     Limits limits = {};  // `lock` and `isolation` apply only with `begin`
-    // If set, the run waits for locks without a time limit and keeps its session and transaction.
-    // The statement timeout still applies to other delays, and Database::set_shutdown_deadline() to
-    // all.
+    // If set, the statements wait for other sessions' locks without a time limit, and this observer
+    // is notified while they do. The statement timeout still limits other delays, and the shutdown
+    // deadline limits every wait.
     LockWaitObserver* lock_wait = nullptr;
 };
 
@@ -142,9 +142,10 @@ public:
     // The name of the client library, as in NativeSession.
     [[nodiscard]] virtual std::string_view library() const noexcept = 0;
 
-    // Runs a handler's statement, the last of `calls`, with server-side parameters. Calls before
-    // it come from planner_reset(). Session state that is changed here or through native() applies
-    // only to later uses of these two: run() suspends it, and it is gone after reset_session().
+    // Runs a handler's statement, the last of `calls`, with server-side parameters. Earlier calls
+    // come from planner_reset(). Session settings that the handler changes, here or through
+    // native(), affect only its own statements: run() switches to rowq's settings, and
+    // reset_session() discards the handler's.
     virtual Result run_user(std::span<const Call> calls) { return std::move(run(calls).back()); }
 
     // Discards what is left of a handler's session state. Closes the connection if that fails.
@@ -161,7 +162,8 @@ public:
     virtual void close() noexcept = 0;
 
 protected:
-    // Drivers pass each statement error through this, so that the pool learns of a demoted server.
+    // Returns `error` unchanged, and notifies the pool if it shows that the server is read-only, as
+    // after a failover. Drivers pass every statement error through this.
     [[nodiscard]] Error observed(Error error) const {
         if (error.cause() == ErrorCause::read_only && on_read_only_) on_read_only_();
         return error;

@@ -49,7 +49,7 @@ struct Deadline {
     int shutdown_timer = -1; // see ShutdownTimer
     std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
 
-    // Grants the full duration again, starting now.
+    // Restarts the timeout: moves the deadline to now plus the original duration.
     void restart() noexcept {
         const auto now = std::chrono::steady_clock::now();
         at += now - since;

@@ -1,4 +1,3 @@
-// Errors that all drivers report in the same words.
 #include "db/errors.hpp"
 
 #include <fmt/format.h>

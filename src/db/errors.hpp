@@ -24,7 +24,7 @@ namespace rowq::detail::db {
 // call.
 void check_moves(std::span<const Call> calls, const Results& results);
 
-// Throws `database` if the counts differ.
+// Throws `database` unless a statement is given as many values as it has parameters.
 void check_parameter_count(std::size_t expected, std::size_t given);
 
 } // namespace rowq::detail::db

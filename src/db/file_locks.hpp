@@ -14,7 +14,7 @@ struct ReleaseFileLock {
     void operator()(OfdFileLocks* locks) const noexcept;
 };
 
-// Owns the lock on one number. Released by the destructor, or by the kernel if the process dies.
+// Owns a lock from FileLocks. Released by the destructor, or by the kernel if the process dies.
 class FileLock {
 public:
     FileLock() = default;

@@ -11,7 +11,7 @@
 
 namespace rowq::detail::db {
 
-// Constant within a process, and greater in a child than in its parent.
+// A counter that increases by one in the child at each fork(). Used to detect inherited objects.
 [[nodiscard]] unsigned fork_depth() noexcept;
 
 // Remembers which process created an object.
@@ -19,7 +19,7 @@ class OwningProcess {
 public:
     [[nodiscard]] bool is_current() const noexcept { return depth_ == fork_depth(); }
 
-    // Throws `closed` in any other process. `object` names the owner in the message.
+    // Throws `closed` if called in a forked child. `object` is the object's name in the message.
     void check(std::string_view object) const;
 
 private:
@@ -35,7 +35,7 @@ void leak_inherited(Pointer& owner) noexcept {
     } const leaked{std::move(owner)};
 }
 
-// The process's only T, which is never destroyed. A child gets a new one.
+// Returns the process-wide singleton of T, which is never destroyed. A forked child gets a new one.
 template <class T>
 [[nodiscard]] T& process_local() {
     struct Instance {
@@ -50,8 +50,9 @@ template <class T>
                                                                : found->value;
 }
 
-// While this lives, children get /dev/null in place of the descriptor. Their copy would keep a
-// session or file lock alive after the parent has died. The descriptor may be closed first.
+// While this object exists, forked children get /dev/null in place of the descriptor. A child's
+// copy would keep a database session or file lock alive after the parent has died. It is safe to
+// close the descriptor before destroying this object.
 class CloseOnFork {
 public:
     explicit CloseOnFork(int descriptor) noexcept;
@@ -63,7 +64,7 @@ private:
     static void close_all() noexcept;
 
     int descriptor_;
-    dev_t device_ = 0; // with the inode, detects that the number was reused
+    dev_t device_ = 0; // with inode_, detects that the descriptor now refers to another file
     ino_t inode_ = 0;
     CloseOnFork* next_ = nullptr;
 };

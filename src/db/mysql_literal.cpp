@@ -1,4 +1,3 @@
-// String literals for MySQL and MariaDB.
 #include "db/mysql_literal.hpp"
 
 #include "base/value_conversions.hpp"
@@ -27,8 +26,8 @@ void append_hex_literal(std::string& sql, std::string_view content) {
 
 } // namespace
 
-// The meaning of a backslash depends on NO_BACKSLASH_ESCAPES, and that of '' on MariaDB's
-// EMPTY_STRING_IS_NULL, so these need hexadecimal. A doubled quote is always safe: no client
+// Writes empty text and text with a backslash in hexadecimal, because their quoted forms depend on
+// sql_mode (EMPTY_STRING_IS_NULL, NO_BACKSLASH_ESCAPES). Doubling a quote is always safe: no client
 // character set uses 0x27 inside a multibyte character.
 void append_mysql_text(std::string& sql, std::string_view text) {
     if (text.empty() || !std::ranges::all_of(text, is_invariant_character)) {

@@ -1,4 +1,3 @@
-// FileLocks implemented with open file description (OFD) locks.
 #include "db/ofd_file_locks.hpp"
 
 #include <rowq/error.hpp>
@@ -57,7 +56,7 @@ void copy_permissions(const std::string& database, int file, bool folder) {
     static_cast<void>(::fchmod(file, folder ? mode | (mode & 0444) >> 2 : mode));
 }
 
-// An inode number cannot be reused while the file is open, so `opened` stays valid.
+// Whether `path` still names the open file. Its inode number cannot be reused while it is open.
 bool is_same_file(const struct stat& opened, const std::string& path) noexcept {
     struct stat named {};
     return ::stat(path.c_str(), &named) == 0 && opened.st_dev == named.st_dev &&
@@ -138,7 +137,7 @@ bool OfdFileLocks::lock_byte(std::uint64_t byte) {
                     " needs to claim jobs; put the database on a local file system",
                     path_),
                 error);
-        fail(fmt::format("a lock on {} failed", file.path), error);
+        fail(fmt::format("cannot lock the file {} to claim a job", file.path), error);
     }
     // Check for a replaced file after locking, so that no earlier replacement can be missed.
     if (is_same_file(file.status, file.path)) return true;

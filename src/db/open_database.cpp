@@ -16,7 +16,8 @@ namespace {
     throw Error(
         ErrorCode::dialect,
         fmt::format(
-            "this build of rowq has no driver for {}: install {} (Debian package {}) and build rowq again",
+            "this build of rowq has no driver for {}: install {} (Debian package {}) and build "
+            "rowq again",
             database, library, package));
 }
 

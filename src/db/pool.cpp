@@ -1,4 +1,3 @@
-// The connection pool.
 #include "db/pool.hpp"
 
 #include "db/deadline.hpp"
@@ -18,12 +17,14 @@ namespace {
 // While the URL still leads to a read-only server, a connection is replaced at most this often.
 constexpr std::chrono::milliseconds read_only_reconnect_interval{500};
 
-Error closed_error() { return {ErrorCode::closed, "the connections to the database were closed"}; }
+Error closed_error() {
+    return {ErrorCode::closed, "cannot get a connection: the broker or subscription is stopping"};
+}
 
 } // namespace
 
-// A thread waiting for a slot. Lives on that thread's stack, and stays in waiters_ until it
-// gets a slot or gives up.
+// A thread waiting for a slot (the right to use one connection). Lives on that thread's stack, and
+// stays in waiters_ until it gets a slot or gives up.
 struct Pool::Waiter {
     bool spare;
     std::condition_variable_any ready = {};
@@ -124,7 +125,7 @@ std::unique_ptr<Connection> Pool::open_connection() {
     }
 }
 
-// The caller must have reserved a slot. The slot is freed if this throws.
+// Returns an idle or new connection for a slot from take_slot(). Frees the slot if it throws.
 PooledConnection Pool::fill_slot(bool spare) {
     try {
         while (auto connection = pop_idle())

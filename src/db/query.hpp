@@ -36,7 +36,7 @@ private:
     std::size_t hash_ = 0;
 };
 
-using Parameters = SmallVector<Value, 9>; // fits an advisory claim
+using Parameters = SmallVector<Value, 9>; // the advisory claim query needs no allocation
 
 // One execution of a Query, with parameters in placeholder order. A text parameter is valid for a
 // column of any type: the server parses it (JSON, UUID, array literals, timestamps), or the driver
@@ -59,7 +59,7 @@ struct Result {
     std::size_t columns = 0;
     std::int64_t affected = 0;
     std::vector<Value> values;
-    std::vector<std::string> column_names = {}; // see Call::from_user
+    std::vector<std::string> column_names = {}; // filled only if Call::from_user is set
 
     [[nodiscard]] std::size_t rows() const noexcept {
         return columns == 0 ? 0 : values.size() / columns;

@@ -54,7 +54,7 @@ Results ServerDatabase::transact(const Work& work, Limits limits) {
             Transaction transaction(*connection, {.begin = true, .commit = true, .limits = limits});
             return work(transaction);
         } catch (const Error& error) {
-            // The pool replaces the connection, and the URL may lead to a new primary.
+            // Retry once on a new connection: after a failover, the URL may lead to a new primary.
             if (!again && error.cause() == ErrorCause::read_only) continue;
             // The connection may have died after the pool checked it. Retry once if nothing can
             // have been committed.

@@ -1,4 +1,3 @@
-// Parsing of connection URLs and redaction of their passwords.
 #include "db/url.hpp"
 
 #include <rowq/error.hpp>

@@ -1,4 +1,3 @@
-// Publishing through a connection that the application owns.
 #include "db/user_session.hpp"
 
 #include "db/conflict_retry.hpp"
@@ -19,7 +18,8 @@ void reject_user_connection(std::string_view why) {
 
 Error user_connection_lost(Error::Details details) {
     details.connection_lost = details.retryable = true;
-    return {ErrorCode::database, "the supplied connection was lost", std::move(details)};
+    return {
+        ErrorCode::database, "the connection passed to the publisher was lost", std::move(details)};
 }
 
 void check_library(std::string_view given, std::string_view needed) {

@@ -29,7 +29,7 @@ public:
     // mean that the connection is broken, which the application will notice.
     void undo() noexcept;
 
-    // Called only between runs.
+    // Whether the connection has a transaction open. Never called while statements are executing.
     [[nodiscard]] virtual bool in_transaction() const noexcept = 0;
 
 protected:

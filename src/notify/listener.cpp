@@ -21,7 +21,7 @@ using SteadyClock = std::chrono::steady_clock;
 // Maximum time to wait for the probe notification that the listener sends to itself.
 constexpr auto probe_timeout = 5'000ms;
 
-// How often to check whether the pool has seen a demotion.
+// How often the listener checks whether a pooled connection has found the server read-only.
 constexpr auto failover_check_interval = 1'000ms;
 
 Error listener_on_read_only_server() {
@@ -29,7 +29,8 @@ Error listener_on_read_only_server() {
     details.retryable = true;
     details.cause = ErrorCause::read_only;
     return {
-        ErrorCode::listen, "the server is read-only; reconnecting until the URL leads to a primary",
+        ErrorCode::listen,
+        "the server is read-only; the listener reconnects until it finds a primary",
         std::move(details)};
 }
 
@@ -83,12 +84,13 @@ void Listener::run(std::unique_ptr<db::Connection> session, const std::stop_toke
                 for (const auto& channel : channels_) callbacks_.wake(channel, "");
             }
             if (receive(*session, stop)) return;
-            // One missed probe may be a stalled server. Keep trying after the report, too.
+            // Our test notification did not arrive. One miss may be a stalled server, so fall back
+            // to polling only on the second. Keep trying to listen either way.
             if (++missed_probes_ == 2) callbacks_.poll_only();
         } catch (const Error& error) {
             // Report once per outage, and only if reconnecting immediately has failed too.
             if (reconnects_ == 1) callbacks_.lost(error);
-            // During a failover, keep the delay below one second.
+            // During a failover, keep the reconnect backoff below one second.
             if (error.cause() == ErrorCause::read_only) reconnects_ = std::min(reconnects_, 4);
         }
         session.reset();
@@ -97,8 +99,8 @@ void Listener::run(std::unique_ptr<db::Connection> session, const std::stop_toke
     }
 }
 
-// Sends a probe, then dispatches notifications. Returns true when asked to stop, and false if the
-// probe does not arrive. Throws if the connection is lost or the server has turned read-only.
+// Sends itself a test notification (the probe), then dispatches notifications. Returns true when
+// asked to stop, false if the probe is lost. Throws on a disconnect or a read-only server.
 bool Listener::receive(db::Connection& session, const std::stop_token& stop) {
     query::Inputs probe;
     probe.channel = probe_channel_;

@@ -54,7 +54,7 @@ private:
     sql::Statement read_only_;
     std::chrono::milliseconds interval_;
     Callbacks callbacks_;
-    int reconnects_ = 0;            // since the last probe that arrived
+    int reconnects_ = 0;            // reconnects since a probe notification last arrived
     std::size_t missed_probes_ = 0; // consecutive probes that did not arrive
     EventFd stopped_;
     std::jthread thread_; // declared last, because it uses the other members

@@ -36,7 +36,7 @@ Findings check_options(const Request& request, db::Kind kind) {
     if (options.first_backoff < 0ms || options.max_backoff < options.first_backoff)
         reject("the initial backoff must be between 0 ms and the maximum backoff");
     if (options.lease && table.strategy() != ClaimStrategy::lease)
-        reject("a lease length is given, but the table has no locked_until column");
+        reject("lease() is set, but the table's description has no locked_until column");
     if (request.lease < 1s) reject("the lease must be at least 1 s");
     if (options.max_attempts && *options.max_attempts < 1)
         reject("max_attempts must be at least 1");

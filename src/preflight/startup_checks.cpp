@@ -121,7 +121,7 @@ void StartupChecks::add_missing_privileges(const std::vector<std::string>& missi
 
 // Leases and due times are compared with the host's clock, so hosts must agree.
 void StartupChecks::check_clock(const Clock& clock) {
-    // Allowed for tables without leases, where skew only shifts due times.
+    // The clock skew tolerated for tables without leases, where skew only shifts due times.
     constexpr std::chrono::milliseconds max_skew{10'000};
     const bool lease = request_.table.strategy() == ClaimStrategy::lease;
     // Read the clock for every strategy: a database-based clock synchronizes on first use.

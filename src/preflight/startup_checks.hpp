@@ -19,7 +19,7 @@ public:
     StartupChecks(db::Database& database, const sql::Dialect& dialect, const Request& request)
         : database_(database), dialect_(dialect), request_(request) {}
 
-    // Step 1: options, names, server, table and columns. Finds errors only. Reads catalog().
+    // Step 1: checks options, names, server, table and columns; fills catalog(). Never warns.
     [[nodiscard]] Findings check_table();
     [[nodiscard]] const sql::Catalog& catalog() const noexcept { return catalog_; }
 
@@ -41,7 +41,7 @@ private:
     const sql::Dialect& dialect_;
     const Request& request_;
     sql::Catalog catalog_;
-    Findings findings_; // of the current step
+    Findings findings_; // collected by the running check_table() or check_operation()
 };
 
 } // namespace rowq::detail::preflight

@@ -1,4 +1,3 @@
-// Combines the jobs of one push into multi-row inserts.
 #include "publish/multi_row_inserts.hpp"
 
 #include "sql/insert.hpp"

@@ -30,7 +30,7 @@ namespace rowq::detail {
 
 namespace {
 
-// Keeps due times within what databases and clocks can hold.
+// The longest delay of a push, 100 years, so that due times fit in databases and clocks.
 constexpr std::chrono::hours max_push_delay(24 * 36'525);
 
 // Maximum bytes of row data per round trip. Even if escaping doubles the size, it stays within 1
@@ -343,7 +343,7 @@ std::vector<Id> PublisherCore::push(
     auto ids = state_->write(request, [&](auto& database, const auto& work) {
         db::check_library(session.library, db::library_of(database.kind()));
         if (session.handle == nullptr)
-            throw Error(ErrorCode::invalid_config, "the session is a null pointer");
+            throw Error(ErrorCode::invalid_config, "the connection passed to push() is null");
         committed = db::write_atomically(*database.wrap_connection(session.handle), work);
     });
     if (committed && !ids.empty()) wake_process(state_->table.name(), state_->queue);

@@ -35,7 +35,8 @@ struct Position {
     Id id = {};
 };
 
-// The values of Parameter::excluded_ids and Parameter::skipped_ids, as lists of the dialect.
+// Ids of the jobs that claims must not take (`all`), and of those that also count as absent from
+// the queue (`skipped`). Both strings are SQL list parameters made by Dialect::list_of().
 struct ExcludedIds {
     std::string all;
     std::string skipped;
@@ -69,7 +70,8 @@ struct Inputs {
     const Position* cursor = nullptr; // the cursor, for statements that resume after a row
 };
 
-// Throws `dialect` if a required row value or cursor is missing. The call refers to `statement`.
+// Fills the statement's parameters from `inputs`. `statement` must outlive the returned call.
+// Throws `dialect` if a required row value or cursor is missing.
 [[nodiscard]] db::Call bind(const sql::Statement& statement, const Inputs& inputs);
 
 // Executes one call and returns its result.

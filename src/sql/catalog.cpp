@@ -77,8 +77,8 @@ std::vector<std::string> fixed_columns(const Dialect& dialect, const Table& tabl
     return fixed;
 }
 
-// Among the `eligible` indexes on the queue columns followed by `order`, chooses the one that
-// excludes the most rows. Fixed columns may appear anywhere before `order`.
+// Among the `eligible` indexes on the queue columns followed by `order`, chooses the most
+// selective. Columns that are constant in unfinished rows may appear anywhere before `order`.
 IndexChoice choose_index(
     const Dialect& dialect, const Table& table, const Catalog& catalog,
     const std::vector<Role>& order, const std::function<bool(const CatalogIndex&)>& eligible) {
@@ -103,7 +103,7 @@ IndexChoice choose_index(
             }
             if (matched > prefix || std::ranges::count(fixed, normalized(column)) == 0) break;
             ++filters;
-            // A search of all groups would visit finished groups if the group column came first.
+            // To skip finished FIFO groups, an index needs processed_at before the group column.
             skips = skips || (column == table.column(Role::processed_at) &&
                               (!table.all_groups() || matched < prefix));
         }

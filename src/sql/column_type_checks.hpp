@@ -17,7 +17,7 @@ namespace rowq::detail::sql {
 [[nodiscard]] std::vector<std::string> sqlite_type_problems(
     const Table& table, const Catalog& catalog);
 
-// Column types that work but could be better.
+// Returns a warning if the retry_after column stores only whole seconds.
 [[nodiscard]] std::vector<std::string> mysql_type_warnings(
     const Dialect& dialect, const Table& table, const Catalog& catalog);
 

@@ -1,4 +1,3 @@
-// The recommended table that `rowq init` creates, and its DDL for each database.
 #include "sql/create_table.hpp"
 
 #include "sql/postgres/notify_trigger.hpp"

@@ -40,8 +40,9 @@ struct NamedParameter {
 [[nodiscard]] Statement custom_unlock(
     const Dialect& dialect, std::string_view custom, std::string_view type = {});
 
-// An expression that releases `rowq_lock` and is false. If a custom unlock does not return true,
-// the statement fails with this SQLSTATE: a subquery with two rows is a portable way to raise it.
+// unlock_in_claim() returns SQL that releases `rowq_lock` and evaluates to false. If a custom
+// unlock does not return true, that SQL deliberately fails with this SQLSTATE (cardinality
+// violation).
 inline constexpr std::string_view failed_unlock_sqlstate = "21000";
 [[nodiscard]] std::string unlock_in_claim(
     const Dialect& dialect, std::string_view custom, std::string_view builtin);

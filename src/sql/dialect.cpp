@@ -29,7 +29,7 @@ const Dialect& dialect_for(db::Kind kind) {
     case db::Kind::mysql: return mysql_dialect();
     case db::Kind::mariadb: return mariadb_dialect();
     }
-    throw Error(ErrorCode::dialect, "no dialect for this kind of database");
+    throw Error(ErrorCode::dialect, "internal error: no SQL dialect for this kind of database");
 }
 
 } // namespace rowq::detail::sql

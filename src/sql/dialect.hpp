@@ -179,10 +179,11 @@ public:
     [[nodiscard]] virtual ListSyntax not_listed() const noexcept = 0;
     // Like not_listed(), for a list that has the type of the id column.
     [[nodiscard]] virtual ListSyntax id_not_listed() const noexcept { return not_listed(); }
-    // Whether such a condition costs a lookup per row even if the list is NULL.
+    // Whether a "not in this list" condition costs a lookup per row even if the list is NULL.
     [[nodiscard]] virtual bool probes_empty_lists() const noexcept { return false; }
 
-    // What directly follows the placeholder of a list that is compared with a column of this type.
+    // A marker after a list's placeholder that tells the driver how to write the elements for a
+    // column of this type. Only MySQL and MariaDB use one: "u" for unsigned bigint.
     [[nodiscard]] virtual std::string_view list_suffix(std::string_view) const noexcept {
         return "";
     }

@@ -11,12 +11,12 @@ inline constexpr const char* scanned_group = "rowq_group";
 
 [[nodiscard]] Sql head_id(const TableSql& t, std::string_view group = {});
 [[nodiscard]] Sql has_due_head(const TableSql& t, std::string_view group);
-// The row is the head, and claimable. An expired lease blocks the group too: if the claim could not
-// clear it, it is being renewed.
+// Condition: the row is its FIFO group's first unfinished job and can be claimed. Any lease in the
+// group prevents that, even an expired one: if the claim could not clear it, it is being renewed.
 [[nodiscard]] Sql is_claimable_head(const TableSql& t, std::string_view group = {});
 
-// No job of the group has such a lease. Empty for row locks, because the transaction that holds a
-// job also holds the group's lock.
+// group_has_no() builds the condition that no job of a FIFO group has a lease of the given kind. It
+// is empty for row locks, where the transaction that holds a job also holds the group's lock.
 enum class Leases : std::uint8_t { active, active_or_expired };
 [[nodiscard]] Sql group_has_no(const TableSql& t, Leases leases, std::string_view group = {});
 

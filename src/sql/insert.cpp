@@ -1,4 +1,3 @@
-// The INSERT statement that publishes jobs.
 #include "sql/insert.hpp"
 
 #include "sql/text.hpp"

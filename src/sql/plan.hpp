@@ -14,12 +14,12 @@ namespace rowq::detail::sql {
 
 // A claim that takes one round trip.
 struct ClaimQuery {
-    // Run first, in the same transaction. For a FIFO group they lock the group, so that the claim
-    // sees everything the previous holder committed, and clear expired leases, so that a late
-    // holder cannot renew or settle while the next job runs.
+    // Statements that run before the claim, in its transaction. They lock the FIFO group, so that
+    // the claim sees everything the previous holder committed, and clear expired leases, so that a
+    // late holder cannot renew or settle while the next job runs.
     std::vector<Statement> setup;
     Statement from_head;
-    // Absent if a cursor cannot be used, as with FIFO groups or nullable sort columns.
+    // Resumes the claim after a given row. Absent for FIFO groups and some nullable sort columns.
     std::optional<Statement> after_cursor = {};
 };
 
@@ -45,20 +45,21 @@ struct PagedGroupScan {
 using GroupScan = std::variant<RecursiveGroupScan, PagedGroupScan>;
 
 struct LeasePlan {
-    // PostgreSQL. When sent after a group scan, `claim` leases the heads of all groups found.
+    // PostgreSQL: one UPDATE .. RETURNING finds, leases and returns the jobs. After a scan of FIFO
+    // groups, it leases the first job of each group found.
     struct UpdateReturning {
         ClaimQuery claim;
     };
-    // SQLite: the candidates include the job data, and `update` leases a list of them.
+    // SQLite: a SELECT reads due rows with their job data, then `update` leases them by id.
     struct SelectUpdate {
         std::vector<Statement> setup; // see ClaimQuery
         Statement update;
     };
-    // MySQL: the candidates omit the job data to keep their locks short. It is read after the
-    // commit.
+    // MySQL: a SELECT locks due rows and `update` leases them. `read_jobs` loads the job data only
+    // after the commit, to keep the row locks short.
     struct SelectUpdateRead : SelectUpdate {
         Statement read_jobs;
-        std::optional<Statement> lock_heads; // with `groups`: the candidates of the listed groups
+        std::optional<Statement> lock_heads; // locks the first job of each listed FIFO group
     };
 
     // Renews a list of leases, and returns the id and token of those still held.
@@ -72,7 +73,8 @@ struct LeasePlan {
     };
 
     std::variant<UpdateReturning, SelectUpdate, SelectUpdateRead> method;
-    // UpdateReturning needs candidates only to skip unclaimable rows, so not for FIFO groups.
+    // Selects due rows without leasing them. PostgreSQL uses it only to get past rows that cannot
+    // be claimed, and omits it for FIFO groups, whose jobs must not be skipped.
     std::optional<CandidateScan> candidates;
     std::optional<GroupScan> groups;
     std::variant<RenewReturning, LockThenRenew> renewal;
@@ -91,7 +93,7 @@ struct RowLockPlan {
     // All FIFO groups on PostgreSQL: `claim` is sent with the scan and reads the group it found.
     struct GroupWithHead {
         GroupScan groups;
-        Statement check_group; // like the scan, for Parameter::queue only
+        Statement check_group; // like `groups`, but tries only the group Parameter::queue
     };
 
     ClaimQuery claim;
@@ -99,13 +101,13 @@ struct RowLockPlan {
 };
 
 struct AdvisoryPlan {
-    // PostgreSQL: the claim reads candidates lazily, and returns Output::seen and Output::awaited.
+    // PostgreSQL: the claim tries the advisory lock of each due row in turn until it gets one.
     struct TryEachKey {};
-    // MySQL: the claim reads `limit` candidates with free keys before it tries the first.
+    // MySQL: the claim first reads `limit` due rows with unlocked keys, then tries to lock one.
     struct FilterFreeKeys {
-        Statement count_candidates; // selects Output::seen after an empty claim
+        Statement count_candidates; // after an empty claim, checks whether due jobs remain
     };
-    // Claims with a separate update by id, so that a failure identifies its row.
+    // Locks a job, then increments its attempt separately, so a failed update identifies its row.
     struct TwoSteps {
         ClaimQuery lock;
         Statement count_attempt;
@@ -117,7 +119,7 @@ struct AdvisoryPlan {
     ClaimQuery claim;
     std::variant<TryEachKey, FilterFreeKeys> method;
     Statement unlock;
-    std::optional<TwoSteps> two_steps = {}; // with an attempt column
+    std::optional<TwoSteps> two_steps = {}; // set if the table has an attempt column
 };
 
 // The row-lock and advisory strategies on SQLite.
@@ -125,7 +127,7 @@ struct FileLockPlan {
     CandidateScan candidates;
     std::optional<GroupScan> groups;
     Statement recheck; // returns the job data of the listed rows that are still due
-    std::optional<Statement> count_attempts; // advisory strategy with an attempt column
+    std::optional<Statement> count_attempts; // increments attempts; advisory strategy only
 };
 
 using ClaimPlan = std::variant<LeasePlan, RowLockPlan, AdvisoryPlan, FileLockPlan>;
@@ -138,11 +140,11 @@ struct SettlementPlan {
     Steps retry;
     Steps retry_after;
     Steps release;       // returns an unstarted job to the queue and refunds its attempt
-    Steps release_later; // also delays it until `due_at`, if the table can record that
+    Steps release_later; // like `release`, but delays the job until `due_at` if possible
     Steps dead_letter;
 
     struct RowByRow {};
-    // Leases on a server.
+    // Acks many leased jobs at once, given a list of ids. Used on all databases except SQLite.
     struct ByList {
         // The first step returns the id and token of each job whose token matched, or one row of
         // NULLs if all matched.

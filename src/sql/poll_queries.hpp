@@ -9,7 +9,8 @@ namespace rowq::detail::sql {
 [[nodiscard]] InspectionPlan inspection_plan(
     const TableSql& t, const Sql& due_queues, ResultColumns row_columns = {});
 
-// The usual InspectionPlan::due_queues. `numbered` selects rowq_number and rowq_group per queue.
+// Selects the numbers of the queues that have a due job. The subquery `numbered` lists the queues
+// to check, each with a number (rowq_number) and a name (rowq_group).
 [[nodiscard]] Sql select_due_queues(const TableSql& t, const Sql& numbered);
 
 } // namespace rowq::detail::sql

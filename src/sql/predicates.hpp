@@ -10,17 +10,17 @@ namespace rowq::detail::sql {
 // Which retry_after values a query accepts. NULL means due immediately.
 enum class DueTime : std::uint8_t { past_or_null, past, null, any };
 
-// The row is in one queue or FIFO group.
+// Condition: the row is in the FIFO group `group` or, by default, in the queue Parameter::queue.
 [[nodiscard]] Sql in_queue(const TableSql& t, std::string_view group = {});
-// If partition keys act as FIFO groups: the row is in the subscription's queue.
+// Condition: the row is in the subscription's queue. Empty unless ordered_by_key() is set.
 [[nodiscard]] Sql in_subscription_queue(const TableSql& t);
 // The row is in the subscription's one queue, or in any FIFO group except the dead letter.
 [[nodiscard]] Sql in_subscription(const TableSql& t);
-// The group is not the dead letter. Partition keys never are, whatever their name.
+// Condition: `group` is not the dead-letter queue. Empty if the groups are partition keys.
 [[nodiscard]] Sql is_not_dead_letter(const TableSql& t, const Sql& group);
 
-// Replaces in_queue() and the claim order in a sorted search. If the planner would walk the primary
-// key past all finished rows, it matches the queue as a range and sorts by it, which only the claim
+// The filter and ORDER BY that read a queue in claim order. If the planner would walk the primary
+// key past all finished rows, they match the queue as a range and sort by it, which only the claim
 // index can serve.
 struct OrderedScan {
     Sql filter;

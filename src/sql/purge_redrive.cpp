@@ -1,4 +1,3 @@
-// The statements of `rowq purge` and `rowq redrive`.
 #include "sql/purge_redrive.hpp"
 
 #include "sql/predicates.hpp"

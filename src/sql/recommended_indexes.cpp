@@ -1,4 +1,3 @@
-// The indexes that rowq recommends for a table, and the warnings if they are missing.
 #include "sql/recommended_indexes.hpp"
 
 #include "sql/table_sql.hpp"

@@ -17,7 +17,7 @@ namespace rowq::detail::sql {
 // The parts of a move to a dead-letter table.
 struct MovedColumns {
     std::string names;  // all writable columns
-    std::string values; // they clear the lease and, with row locks, increment the attempt
+    std::string values; // the values to insert: lease cleared and, with row locks, attempt + 1
     // The condition that the table's column count still matches the catalog. Without it, a move
     // would lose the data of columns added since.
     std::string unchanged;

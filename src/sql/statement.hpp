@@ -43,8 +43,8 @@ enum class Parameter : std::uint8_t {
     cursor_retry_after,
     cursor_id,
     lease_cutoff, // leases that end at or before this instant may be taken over
-    // From this attempt on, taking over an expired lease does not increment the attempt. NULL: it
-    // always does.
+    // The attempt from which a job with an expired lease is suspected of crashing its worker.
+    // Claiming such a job does not increment its attempt. NULL: no job is suspected.
     suspect_threshold,
     released_lease, // what a release leaves in locked_until: NULL, or a time in the past
     attempt_refund, // what a release subtracts from the attempt; NULL: 1
@@ -63,7 +63,7 @@ enum class Output : std::uint8_t {
     seen, // integer: the number of candidates examined by a claim that took none
     queue,
     partition_key, // text
-    // Comma-separated text: those of Parameter::locks for which the claim skipped waiting jobs.
+    // Comma-separated text: this subscription's advisory locks that other due jobs are waiting for.
     awaited,
     priority, // with retry_after and id, the cursor for a later claim
     retry_after,

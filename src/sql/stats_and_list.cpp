@@ -1,4 +1,3 @@
-// The queries of `rowq stats` and `rowq ls`, which count and list jobs by state.
 #include "sql/stats_and_list.hpp"
 
 #include "sql/predicates.hpp"

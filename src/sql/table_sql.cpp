@@ -64,7 +64,7 @@ std::string TableSql::next_attempt() const {
            ", 1) + 1 END";
 }
 
-// The attempt comes first, because later assignments see the new locked_until on MySQL.
+// Assigns attempt before locked_until, because on MySQL later assignments see the new values.
 Sql TableSql::set_lease() const {
     const std::string lease = column(Role::locked_until);
     Sql expiry = lease + " = " + Parameter::expiry;

@@ -22,9 +22,9 @@ struct TableSql {
     [[nodiscard]] bool has(Role role) const noexcept { return table.has(role); }
     [[nodiscard]] bool uses(ClaimStrategy strategy) const { return table.strategy() == strategy; }
     [[nodiscard]] std::string column(Role role) const { return dialect.quote(table.column(role)); }
-    // False if the table has no such column.
+    // Whether the column with this role may be NULL. False if the table has no such column.
     [[nodiscard]] bool nullable(Role role) const;
-    // Dialect::list_suffix() for the column.
+    // The type marker to put after the placeholder of a list that is compared with this column.
     [[nodiscard]] std::string_view list_suffix(Role role) const;
     [[nodiscard]] std::string as_text(const std::string& expression) const;
 

@@ -33,7 +33,7 @@ public:
     Sql(const char* text) : text_(text) {}
     Sql(std::string text) : text_(std::move(text)) {}
     Sql(std::string_view text) : text_(text) {}
-    // Uses of a parameter share one placeholder, except those that are not `shared`.
+    // A placeholder. All uses of `parameter` get the same number, unless `shared` is false.
     Sql(Parameter parameter, bool shared = true) : placeholders_{{0, parameter, shared}} {}
 
     Sql& operator<<(const Sql& next); // appends

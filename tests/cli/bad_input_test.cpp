@@ -139,7 +139,9 @@ TEST_P(BadInput, configured_subscriptions_and_routes) {
         folder.write("bad.toml", content);
         refused("rowq work --config bad.toml", 1, "bad.toml:" + said);
     };
-    refused_at("[subscription]\nexec = 'true'\n", "1:1: write it as [[subscription]]");
+    refused_at(
+        "[subscription]\nexec = 'true'\n",
+        "1:1: this key must be an array of tables: write it as [[subscription]]");
     refused_at("[[subscriptions]]\n", "1:1: unknown key \"subscriptions\"");
     refused_at("[[subscription]]\nqueue = 'a'\n", "1:1: a subscription needs the command");
     const std::string one = "[[subscription]]\nexec = 'true'\n";

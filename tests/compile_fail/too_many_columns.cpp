@@ -1,4 +1,4 @@
-// expect: a description holds at most 48 columns
+// expect: a table description holds at most 48 columns
 #include <rowq/table.hpp>
 
 constexpr auto jobs = [] {

@@ -68,7 +68,7 @@ TEST_P(Fetching, delivers_the_result_of_a_custom_fetch) {
     const auto unreadable = recorder->all(Event::Kind::undecodable);
     ASSERT_EQ(unreadable.size(), 1U);
     EXPECT_EQ(unreadable[0].row, "4");
-    EXPECT_EQ(unreadable[0].text, "nothing was fetched for the row");
+    EXPECT_EQ(unreadable[0].text, "the custom fetch query returned no row for this job");
 }
 
 TEST_P(Fetching, supports_payloads_and_batches) {

@@ -72,7 +72,8 @@ TEST(Columns, reject_duplicate_names_and_roles) {
     EXPECT_EQ(
         refusal([] { static_cast<void>(jobs().queue("id")); }),
         "column \"id\": the column is named twice (table \"jobs\")");
-    const std::string twice = "column \"b\": the role is given twice (table \"jobs\")";
+    const std::string twice =
+        "column \"b\": the role is given twice: another column has it (table \"jobs\")";
     EXPECT_EQ(refusal([] { static_cast<void>(jobs().queue("a").queue("b")); }), twice);
     EXPECT_EQ(refusal([] { static_cast<void>(jobs().priority("a").priority("b")); }), twice);
     EXPECT_EQ(refusal([] { static_cast<void>(jobs().retry_after("a").retry_after("b")); }), twice);
@@ -101,7 +102,7 @@ TEST(Columns, are_limited_to_48) {
             for (int i = 0; i < 49; ++i)
                 detail::add_column(description, detail::Role::data, std::to_string(i), false);
         }),
-        "column \"48\": a description holds at most 48 columns (table \"jobs\")");
+        "column \"48\": a table description holds at most 48 columns (table \"jobs\")");
 }
 
 TEST(ClaimStrategies, exclude_each_other) {

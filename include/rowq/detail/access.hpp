@@ -22,7 +22,7 @@ struct Access {
     [[nodiscard]] static auto& config(const auto& options) noexcept { return options.config_; }
     [[nodiscard]] static auto& core(auto& broker) noexcept { return *broker.core_; }
 
-    // `handle` is a Delivery or a Tx.
+    // Returns the internal state of a Delivery or a Tx.
     [[nodiscard]] static auto& state(const auto& handle) { return handle.state(); }
     [[nodiscard]] static bool moved_from(const auto& handle) noexcept { return !handle.state_; }
 };

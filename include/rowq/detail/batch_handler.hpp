@@ -92,7 +92,7 @@ template <class F, class T>
     }
 }
 
-// `decode` comes from make_decoder().
+// Wraps the user's handler in a type-erased Handler. `decode` comes from make_decoder().
 template <class F, class Decode>
 [[nodiscard]] Handler batch_handler(F handler, Decode decode) {
     using T = std::remove_const_t<ElementOf<F>>;
@@ -116,7 +116,7 @@ template <class F, class Decode>
     return erased;
 }
 
-// `codec` is nullptr if the user passed none.
+// Validates and wraps a single-job or batch handler. `codec` is nullptr if the user passed none.
 template <class C, class TableType, class F>
 [[nodiscard]] Handler make_handler(const TableType& table, F handler, [[maybe_unused]] C codec) {
     // make_decoder() checks the row type of an AnyTable at run time.

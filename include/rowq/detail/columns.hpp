@@ -81,13 +81,14 @@ template <class T>
         return read_unsigned(value);
     } else if constexpr (std::integral<T>) {
         const std::int64_t wide = read_integer(value);
-        if (!fits_in<T>(wide)) throw Undecodable("a number does not fit the row's member");
+        if (!fits_in<T>(wide))
+            throw Undecodable("a column's number does not fit the C++ type it is read as");
         return static_cast<T>(wide);
     } else if constexpr (std::floating_point<T>) {
         const double wide = read_double(value);
         if (std::isfinite(wide) &&
             std::abs(wide) > static_cast<double>(std::numeric_limits<T>::max()))
-            throw Undecodable("a number does not fit the row's member");
+            throw Undecodable("a column's number does not fit the C++ type it is read as");
         return static_cast<T>(wide);
     } else if constexpr (std::is_same_v<T, Bytes>) {
         return read_bytes(value);
@@ -148,7 +149,7 @@ template <class... T>
     return all;
 }
 
-// Avoids an initializer list, which would copy the value.
+// Moves `value` into a one-element vector. An initializer list would copy it.
 [[nodiscard]] inline std::vector<Value> single_value(Value value) {
     std::vector<Value> values;
     values.push_back(std::move(value));
@@ -157,7 +158,8 @@ template <class... T>
 
 template <class Row, class... Members>
 [[nodiscard]] Row read_row(const std::tuple<Members...>& members, std::vector<Value>& values) {
-    if (values.size() < sizeof...(Members)) throw Undecodable("nothing was fetched for the row");
+    if (values.size() < sizeof...(Members))
+        throw Undecodable("the custom fetch query returned no row for this job");
     Row row{};
     [&]<std::size_t... I>(std::index_sequence<I...>) {
         ((row.*std::get<I>(members) =

@@ -162,7 +162,7 @@ template <class TableType, class F>
     return false;
 }
 
-// `decode` comes from make_decoder().
+// Wraps the user's handler in a type-erased Handler. `decode` comes from make_decoder().
 template <class F, class Decode>
 [[nodiscard]] Handler single_handler(F handler, Decode decode) {
     Handler erased;

@@ -12,9 +12,9 @@ namespace rowq::detail {
     const auto session = Access::state(tx).native();
     if (session.library != library)
         throw Error(
-            ErrorCode::invalid_config, "the transaction is a session of " +
-                                           std::string(session.library) + ", not of " +
-                                           std::string(library));
+            ErrorCode::invalid_config,
+            "wrong rowq::native function: the transaction is a session of " +
+                std::string(session.library) + ", not of " + std::string(library));
     return session.handle;
 }
 

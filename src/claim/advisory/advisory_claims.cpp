@@ -30,7 +30,7 @@ namespace {
 // Initial limit on the rows that a claim scans. The scan stops at the first free key, and this is
 // nearly always enough to get past the locked ones.
 constexpr std::int64_t initial_scan_limit = 1'000;
-// The initial limit for servers that read all candidates before trying the first lock.
+// Initial limit on rows scanned, for servers that read all of them before trying the first lock.
 constexpr std::int64_t initial_eager_scan_limit = 8;
 constexpr std::int64_t max_scan_limit = 1'000'000;
 

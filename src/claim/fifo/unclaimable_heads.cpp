@@ -1,4 +1,3 @@
-// Finds and skips the FIFO groups whose head cannot be claimed.
 #include "claim/fifo/unclaimable_heads.hpp"
 
 #include <fmt/format.h>
@@ -12,8 +11,8 @@ namespace rowq::detail::claim {
 
 namespace {
 
-// A rejected head is retried after `blocked_group_delay`. If that retry is overdue by
-// `forget_after`, the group is assumed to be gone.
+// If the database rejects the claim of a FIFO group's first job, it is retried after
+// `blocked_group_delay`. If that is overdue by `forget_after`, the group is assumed to be gone.
 constexpr std::chrono::seconds blocked_group_delay{10}, forget_after{60};
 
 // Time limits for a claim that skips rejected heads. The shorter one applies once it has a job,

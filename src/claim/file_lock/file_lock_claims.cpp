@@ -193,8 +193,8 @@ void FileLockClaims::claim_heads(std::size_t n, const std::stop_token& stop, Cla
     claimed.full = true;
 }
 
-// Locks candidates from `page`, starting at `row`, until it has enough or has skipped `max_skipped_rows`
-// rows. Returns the position of the last row examined.
+// Locks candidates from `page`, starting at `row`, until it has enough or has skipped
+// `max_skipped_rows` rows. Returns the position of the last row examined.
 Position FileLockClaims::lock_page(
     db::Result& page, std::size_t& row, ScanLimits limits, ClaimResult& claimed,
     LockedCandidates& held) {

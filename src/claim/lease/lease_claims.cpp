@@ -46,7 +46,7 @@ private:
     void before_write_lock() override { static_cast<void>(leases.begin_settling(number)); }
 };
 
-// Mirrors the condition under which the claim statement counts no attempt.
+// Flags suspected poison jobs, whose attempt the claim did not increment. Must match the claim SQL.
 void mark_uncounted_attempts(std::vector<ClaimedRow>& rows, int suspect_threshold) {
     if (suspect_threshold == 0) return;
     for (auto& row : rows)
@@ -303,8 +303,8 @@ void LeaseClaims::release_unread(const std::vector<ClaimedRow>& rows) noexcept t
     return;
 }
 
-// A short claim that started at the cursor may have missed rows at the head. It is therefore
-// reported as full, or repeated from the head if it found nothing, unless the cursor postpones that.
+// A claim that starts mid-queue and finds too few jobs may have missed earlier rows. So it asks for
+// another claim (`full` or `rescan_at`), or repeats from the head at once if it found nothing.
 ClaimResult LeaseClaims::claim(const ClaimRequest& request) {
     std::size_t n = request.limit;
     if (unclaimable_heads_) {

@@ -1,4 +1,3 @@
-// The lease renewer's timer thread and the threads that run its tasks.
 #include "claim/lease/lease_renewer.hpp"
 
 #include <algorithm>

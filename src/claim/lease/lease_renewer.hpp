@@ -51,8 +51,8 @@ public:
         // Resumes renewal of a lease whose settlement will be retried.
         void resume(LeaseTable::Number number);
 
-        // Renews settling leases on the calling thread, for `extra` longer than usual. Rows that
-        // are locked or lost keep their token. Throws Error.
+        // Renews leases whose jobs are being settled, for the lease length plus `extra`, on the
+        // calling thread. Skips rows that are locked or no longer ours. Throws Error.
         void extend(std::span<const LeaseTable::Number> numbers, std::chrono::milliseconds extra);
 
         // Stops all renewals permanently.

@@ -1,4 +1,3 @@
-// Renews the leases of one subscription and reports those that expire or are lost.
 #include "claim/lease/lease_renewer.hpp"
 #include "claim/schema_tracker.hpp"
 
@@ -196,7 +195,7 @@ std::map<Id, Timestamp> LeaseRenewer::LeaseSet::send(
             tokens = read_tokens(returning->update, results.back());
             return results;
         },
-        // An extension is part of a settlement and has its timeout.
+        // extend() runs during a settlement, so the short renewal response timeout does not apply.
         extra.count() > 0 ? db::Limits{.lock = renewal_lock_timeout} : limits());
     return tokens;
 }

@@ -1,4 +1,3 @@
-// Lease state transitions.
 #include "claim/lease/lease_table.hpp"
 
 #include <algorithm>

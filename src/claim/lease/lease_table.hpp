@@ -22,8 +22,8 @@ namespace rowq::detail::claim {
 // outcome is being committed) or lost. It is never renewing and settling at once. Its token is the
 // expiry time stored in the row. Leases are renewed in batches, called rounds.
 //
-// Any change can move next_round() and next_expiry(); the owner must then wake the thread that sleeps
-// until those times. Not thread safe.
+// Any change can move next_round() and next_expiry(); the owner must then wake the thread that
+// sleeps until those times. Not thread safe.
 class LeaseTable {
 public:
     using Number = std::uint64_t; // identifies a lease in this table; never reused
@@ -62,16 +62,16 @@ public:
     // passed to end_round(). Empty if no lease is held or a round is in progress.
     [[nodiscard]] std::optional<Timestamp> next_round() const;
 
-    // held -> renewing, for every lease that has used a quarter of its length, so that leases
-    // claimed at similar times share a round.
+    // Starts renewing every lease that has used a quarter of its length, so that leases claimed at
+    // similar times are renewed together.
     [[nodiscard]] std::vector<Renewal> begin_round(Timestamp now);
 
     // To finish a round, call renewed(), lost() or failed() for each lease, then end_round().
     void renewed(Number number, Timestamp token); // renewing -> held with its new token
     // renewing -> lost: the row is gone or has another token. Empty if the lease was already lost.
     [[nodiscard]] std::optional<Holder> lost(Number number);
-    // renewing -> held with the old token. If the renewal's outcome is unknown, `unconfirmed` is the
-    // token that it may have written.
+    // renewing -> held with the old token. If the renewal's outcome is unknown, `unconfirmed` is
+    // the token that it may have written.
     void failed(Number number, std::optional<Timestamp> unconfirmed = std::nullopt);
     void end_round(Timestamp next_not_before);
 

@@ -12,7 +12,7 @@ struct RenewalTiming {
 
     // A renewal is due when any lease has this much time left.
     [[nodiscard]] Duration due_margin() const { return lease / 2; }
-    // It also renews all leases with at most this much left, so that they share a statement.
+    // A renewal includes all leases with at most this much time left, so they share a statement.
     [[nodiscard]] Duration batch_margin() const { return lease * 3 / 4; }
     // The minimum time between renewals, since one that just failed would probably fail again.
     [[nodiscard]] Duration pause() const {

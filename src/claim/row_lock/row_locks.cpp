@@ -1,4 +1,3 @@
-// Chooses and runs the statements that lock due rows.
 #include "claim/row_lock/row_locks.hpp"
 
 #include "base/value_conversions.hpp"

@@ -22,7 +22,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::size_t max_batch_size = 1'000;
-constexpr int max_lock_timeouts = 3; // tolerated per table and round
+constexpr int max_lock_timeouts = 3; // per table and pass; beyond it, outcomes are postponed
 
 // Maximum retry delay for rows that stay locked. Retries back off because each costs a query.
 constexpr auto max_blocked_delay = 500ms;
@@ -106,7 +106,8 @@ Settler::~Settler() {
     slow_.arrived.notify_one();
 }
 
-// Returns false if there is no slow lane: SQLite has a single writer, or no thread is available.
+// Starts the thread for slow settlements. Returns false on SQLite (one writer) or if out of
+// threads.
 bool Settler::start_slow_lane() noexcept try {
     if (database_.pool() == nullptr) return false;
     if (!slow_.thread.joinable()) slow_.thread = std::jthread([this] { run(slow_); });
@@ -227,7 +228,7 @@ void Settler::settle(std::span<Item> items, Round& round) {
     if (failure->cause() == ErrorCause::lock_not_available) {
         const auto free = postpone_locked(items, std::make_shared<const Error>(*failure), round);
         if (free.size() < items.size()) return free.empty() ? void() : settle(free, round);
-        // Something other than the jobs' rows is locked. Single attempts show which jobs need it.
+        // The lock is not on the jobs' own rows. Settle each job alone to see which ones it blocks.
         if (items[0].source->abandoned_) return settle_one_by_one(items, round);
         for (auto& item : items) {
             item.alone = item.slow = true;
@@ -239,8 +240,8 @@ void Settler::settle(std::span<Item> items, Round& round) {
     settle(items.subspan(items.size() / 2), round);
 }
 
-// Settles each job in its own transaction. Skips jobs whose rows are still locked, unless
-// expired_while_blocked(). A round allows only a few lock waits, so the least recently tried go first.
+// Settles each job in its own transaction, least recently tried first, because a pass allows only a
+// few lock waits. Postpones jobs whose rows are still locked, unless their lease has expired.
 void Settler::settle_one_by_one(std::span<Item> items, Round& round) {
     const auto known = std::stable_partition(items.begin(), items.end(), [](const Item& item) {
         return !item.locked || expired_while_blocked(item);
@@ -502,8 +503,8 @@ bool Settler::expired_while_blocked(const Item& item) {
            source.leases_->ended(item.lease, source.queue_.clock.now());
 }
 
-// Suspends renewal for one attempt and fetches the current tokens. Leases that could expire during
-// the attempt's lock wait are extended first.
+// Suspends lease renewal for the coming commit and fetches the current fencing tokens. Leases that
+// could expire while that commit waits for a lock are extended first.
 void Settler::prepare_leases(std::span<Item> items) const {
     const auto margin = database_.max_lock_wait(settlement_lock_timeout);
     const auto needed_until = items.front().source->queue_.clock.now() + margin;

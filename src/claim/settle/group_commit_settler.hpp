@@ -97,7 +97,7 @@ private:
             false;          // an earlier commit may have succeeded, but its reply was lost
         bool alone = false; // to be tried in a transaction of its own
         Time retry_at{};
-        bool slow = false; // belongs in the slow lane
+        bool slow = false; // may wait for locks, so it is committed on the second thread
         Time tried_at{};
         std::optional<Time> warn_at = {}; // set when first blocked; max() after the warning
         // The error of the last try, if that was a lock timeout.
@@ -113,7 +113,7 @@ private:
         std::pmr::deque<Item> waiting{&entries};
         Time next = Time::max(); // when the earliest waiting outcome is due
         bool busy = false;       // a commit is under way
-        SettlementBatch batch;   // the statements of that commit
+        SettlementBatch batch;   // the statements of the current commit
         std::jthread thread;
     };
 
@@ -131,7 +131,7 @@ private:
         int rows = 0;
         bool table = false; // the whole table is locked
     };
-    // One pass over a lane's due outcomes. `retries` collects those to retry; `lock_timeouts` is by table.
+    // The state of one pass over due outcomes: those to retry, and the lock timeouts per table.
     struct Round {
         Lane& lane;
         Items retries = {};

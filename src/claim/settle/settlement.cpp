@@ -1,4 +1,3 @@
-// Chooses the statements for a settlement and builds its error messages.
 #include "claim/settle/settlement.hpp"
 
 #include "claim/custom_statements.hpp"
@@ -78,7 +77,7 @@ SettlementCalls settlement_calls(
     if (queue.name.empty()) inputs.queue = content.queue;
     inputs.id = content.id;
     inputs.due_at = settlement.due_at;
-    // A release undoes the claim exactly, so the evidence of a crash stays for the next claim.
+    // If the claim took over an expired lease, a release restores one, as evidence of the crash.
     if (content.lease_expired) inputs.released_lease = inputs.now - queue.lease;
     inputs.refunds_attempt = !content.attempt_uncounted;
     if (token) inputs.token = *token;
@@ -114,7 +113,8 @@ Error unchanged_error(
         return queue.located(Error(code, text + std::string(why)), id);
     };
     const auto lost = lease ? ErrorCode::lease_lost : ErrorCode::lock_lost;
-    if (found_rows.front().rows() == 0) return error(lost, "the row is gone");
+    if (found_rows.front().rows() == 0)
+        return error(lost, "the row is gone; it was deleted after the job was claimed");
     const auto row = read_claimed(queue.plan.inspection.find_row, found_rows.front(), 0);
     if (lease &&
         (!row.token || std::find(tokens.begin(), tokens.end(), *row.token) == tokens.end()))

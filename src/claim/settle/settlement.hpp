@@ -66,9 +66,9 @@ using SettlementCalls = SmallVector<db::Call, 2>;
 // Builds the query that inspects a row after its settlement changed nothing.
 [[nodiscard]] std::vector<db::Call> find_row_calls(const Queue& queue, const Id& id);
 
-// Explains why a settlement changed nothing, given the result of find_row_calls(). The code is `lock_lost`
-// or `lease_lost` if the row is gone or has another token, and `database` if the database ignored
-// the change. `tokens` are the lease tokens that were tried.
+// Explains why a settlement changed nothing, given the result of find_row_calls(). The code is
+// `lock_lost` or `lease_lost` if the row is gone or has another token, and `database` if the
+// database ignored the change. `tokens` are the lease tokens that were tried.
 [[nodiscard]] Error unchanged_error(
     const Queue& queue, Outcome::Kind kind, const Id& id, db::Results found_rows,
     std::span<const Timestamp> tokens = {});

@@ -1,4 +1,3 @@
-// Builds the statements that settle many jobs in one transaction.
 #include "claim/settle/settlement_batch.hpp"
 
 #include "claim/custom_statements.hpp"

@@ -1,4 +1,3 @@
-// Statements whose values are sent to MySQL or MariaDB as server-side parameters.
 #include "db/mysql/bound_statements.hpp"
 
 #include "base/value_conversions.hpp"
@@ -50,7 +49,7 @@ private:
     TimestampText time_{};
 };
 
-// Receives one column as text, so that read_field() serves both protocols.
+// Receives one column of a prepared statement as text, so that read_field() can decode it.
 class BoundColumn {
 public:
     [[nodiscard]] MYSQL_BIND into(char* data, std::size_t size) {
@@ -64,7 +63,7 @@ public:
     }
     [[nodiscard]] MYSQL_BIND into_buffer() { return into(buffer_.data(), buffer_.size()); }
 
-    // Empty if the client library fails.
+    // Returns the column's value in the current row, or empty if the client library fails.
     [[nodiscard]] std::optional<Value> read(MYSQL_STMT* statement, unsigned column) {
         if (is_null_ != 0) return Value();
         const MYSQL_FIELD& field = mariadb_stmt_fetch_fields(statement)[column];
@@ -137,8 +136,9 @@ bool has_wildcard(std::string_view text) {
 
 } // namespace
 
-// The client library fails if a table has gained a column since a wildcard was expanded. MySQL
-// converts text to a number if the same parameter was a number in an earlier execution.
+// A prepared statement is not reused in two cases. With SELECT *, the client library fails if the
+// table has gained a column. If a parameter changes from a number to text, MySQL would still
+// convert it to a number.
 bool MysqlBoundStatements::Entry::accepts(const Parameters& values) {
     if (!has_fixed_columns || values.size() != types.size()) return false;
     for (std::size_t i = 0; i < types.size(); ++i) {
@@ -169,7 +169,7 @@ MysqlBoundStatements::Outcome MysqlBoundStatements::run(MYSQL* connection, const
     if (auto result = execute_bound(entry->statement.get(), entry->order, call.parameters))
         return std::move(*result);
     auto failure = failure_of(entry->statement.get());
-    // An error ends the response, but the client library would wait for the announced results.
+    // No results follow an error. Clear the flag, or the client library would wait for more.
     connection->server_status &= ~unsigned{SERVER_MORE_RESULTS_EXIST};
     clear();
     return failure;

@@ -33,7 +33,8 @@ private:
         [[nodiscard]] bool accepts(const Parameters& values);
     };
 
-    // The server limits the total over all connections (max_prepared_stmt_count, 16,382).
+    // Prepared statements kept per connection. Small, because the server limits the total over all
+    // connections (max_prepared_stmt_count, 16,382 by default).
     static constexpr std::size_t max_cached = 32;
     PreparedStatements<Entry, max_cached> cache_;
 };

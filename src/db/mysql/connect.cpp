@@ -1,4 +1,3 @@
-// Opens a MySQL or MariaDB connection and applies rowq's session settings.
 #include "db/mysql/connect.hpp"
 
 #include "db/mysql/error.hpp"

@@ -35,7 +35,7 @@ bool moves_rows(const Run& run) {
     return std::ranges::any_of(run.calls, [](const Call& call) { return call.completes_move; });
 }
 
-// Whether a short statement timeout has to leave time for the server's lock timeout to fire.
+// Whether the statements rely on the server's lock timeout, so rowq must not time out before it.
 bool expects_lock_timeout(const Frame& frame) {
     return frame.lock_wait != nullptr ||
            (frame.limits.lock.count() > 0 && frame.limits.response == Limits().response);
@@ -73,8 +73,9 @@ Results MysqlConnection::run(std::span<const Call> calls, Frame frame) {
     }
 }
 
-// A lock timeout undoes only the blocked statement. A run in an already open transaction `resumes`
-// at that statement, with all row locks still held. Any other run starts over.
+// Retries statements for as long as they hit the lock timeout, which undoes only the blocked
+// statement. With `resumes` (the transaction was already open), continues at that statement and
+// keeps its row locks. Otherwise rolls back and starts over.
 Results MysqlConnection::retry_while_locked(const Run& blocked, bool resumes, Error error) try {
     Frame frame = blocked.frame;
     if (resumes) frame.commit = false; // check_moves() needs the results of all calls first
@@ -82,7 +83,8 @@ Results MysqlConnection::retry_while_locked(const Run& blocked, bool resumes, Er
     for (;;) {
         if (resumes) {
             for (auto& result : completed_) results.push_back(std::move(result));
-            // An error packet has no transaction status, and innodb_rollback_on_timeout ends it.
+            // Refresh the transaction status with a no-op: errors do not report it, and with
+            // innodb_rollback_on_timeout the server has rolled the transaction back.
             with_timeout([&] { command("DO 0"); });
             if (!is_open()) throw Error(error);
         } else {
@@ -271,11 +273,12 @@ Result MysqlConnection::command(std::string_view text, bool may_commit, bool wit
     return result;
 }
 
-// Runs within a transaction, with server-side parameters.
+// Runs one statement with server-side parameters. A transaction must be open.
 Result MysqlConnection::run_bound(const Call& call) {
     const std::string& text = call.query->text();
     writes_ = false;
-    // Preparing costs a round trip. Without values it only serves to reject several statements.
+    // Preparing costs a round trip, so skip it unless there are values to bind, or the text may
+    // have placeholders or several statements that the server should reject.
     if (!call.parameters.empty() || text.find_first_of(";?$") != std::string::npos) {
         auto outcome = bound_.run(handle_.get(), call);
         const auto* const failure = std::get_if<MysqlFailure>(&outcome);
@@ -341,7 +344,8 @@ void MysqlConnection::unlock_names() {
     if (std::exchange(names_locked_, false)) command(unlock_all);
 }
 
-// The server skips the rest of a message after an error.
+// Throws the error for a failed statement, and closes the connection if it is no longer usable. No
+// results remain to be read: after an error, the server skips the rest of the statements sent.
 void MysqlConnection::fail(const MysqlFailure& failure, bool may_be_committed) {
     if (exceeds_packet_limit(failure)) {
         close();
@@ -370,7 +374,7 @@ void MysqlConnection::rollback() noexcept {
     try {
         with_timeout([&] {
             if (is_open()) {
-                command("ROLLBACK AND NO CHAIN NO RELEASE"); // whatever completion_type is
+                command("ROLLBACK AND NO CHAIN NO RELEASE"); // overrides completion_type
                 session_state_.rolled_back();
             }
             unlock_names();
@@ -381,7 +385,7 @@ void MysqlConnection::rollback() noexcept {
 }
 
 void MysqlConnection::savepoint() {
-    // Sent as a run, which restores the server's lock timeouts for the handler's statements.
+    // Use run(), because it restores the default lock timeouts for the handler's statements.
     static const Query query("SAVEPOINT rowq_work");
     run(std::array{Call{&query, {}}}, {});
 }
@@ -401,7 +405,7 @@ void MysqlConnection::prepare(const Query& query) {
         if (mysql_stmt_prepare(statement.get(), text.data(), text.size()) == 0) return;
         const auto failure = failure_of(statement.get());
         if (!ends_session(failure)) throw observed(statement_error(failure, true));
-        busy_ = true; // it must not be used again
+        busy_ = true; // makes usable() return false
         throw connection_error(shared_.name, "was lost");
     });
 }

@@ -100,7 +100,7 @@ private:
     [[noreturn]] void fail(const MysqlFailure& failure, bool may_be_committed);
     void check_connected() const;
 
-    MysqlBoundStatements bound_; // destroyed after handle_, so that closing them sends nothing
+    MysqlBoundStatements bound_; // destroyed after handle_, so freeing statements does no I/O
     MysqlShared& shared_;
     MysqlHandle handle_;
     CloseOnFork close_on_fork_{static_cast<int>(mysql_get_socket(handle_.get()))};
@@ -111,7 +111,7 @@ private:
     bool busy_ = false;                  // there may be unread results
     bool first_ = false;        // the next result is the first, which send() has already awaited
     bool first_failed_ = false; // the first result is an error
-    bool writes_ = false;       // RunLayout::writes of the part that is being read
+    bool writes_ = false;       // the statements whose results are being read commit changes
     bool names_locked_ = false;
     Results completed_; // results of the calls before the one that failed
     MysqlLockTimeouts lock_timeouts_{shared_.statement_timeout};

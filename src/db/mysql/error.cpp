@@ -1,4 +1,3 @@
-// Converts MySQL and MariaDB errors to rowq::Error by their error number.
 #include "db/mysql/error.hpp"
 
 #include <errmsg.h>
@@ -90,7 +89,8 @@ bool is_transient(unsigned number) {
         number, {ER_CON_COUNT_ERROR, ER_READ_ONLY_MODE, ER_RECORD_FILE_FULL, ER_DISK_FULL});
 }
 
-// ER_OPTION_PREVENTS_STATEMENT also covers SELECT INTO OUTFILE. Option names are not translated.
+// Whether the error means that the server or session is read-only. secure-file-priv causes the same
+// error number, so it is excluded by its name, which appears in the message in every language.
 bool is_read_only(const MysqlFailure& failure) {
     if (failure.number == ER_READ_ONLY_MODE || failure.state == "25006") return true;
     return failure.number == ER_OPTION_PREVENTS_STATEMENT &&

@@ -20,9 +20,9 @@ public:
 
     void invalidate() noexcept { current_ = unknown; }
 
-    // Returns the statement that the run needs first, if any. A run that `follows` a settlement in
-    // the same message inherits its timeouts, so a worker that alternates between settling and
-    // claiming never sets them.
+    // Returns the SET statement for the lock timeouts that `frame` needs, or empty if none is
+    // needed. With `follows`, statements sent directly after a settlement keep its timeouts, so a
+    // worker that alternates between settling and claiming does not have to switch them.
     [[nodiscard]] std::optional<std::string> update(const Frame& frame, bool follows) {
         if (frame.lock_wait != nullptr) {
             if (std::exchange(current_, retried) == retried) return std::nullopt;
@@ -41,7 +41,7 @@ private:
     using Seconds = std::chrono::seconds; // both servers count whole seconds
     static constexpr Seconds slack{3};    // a timeout of one second can take two to fire
     static constexpr std::int64_t unknown = -1;
-    static constexpr std::int64_t retried = -2; // the timeouts for Frame::lock_wait
+    static constexpr std::int64_t retried = -2; // the timeouts for Frame::lock_wait are in effect
 
     static std::string statement(const auto& row, const auto& metadata, const auto& total) {
         return fmt::format(
@@ -51,7 +51,7 @@ private:
     }
 
     std::chrono::milliseconds response_timeout_;
-    std::int64_t current_ = 0; // in seconds, 0 for the server's default, or a constant above
+    std::int64_t current_ = 0; // lock timeout in seconds, 0 (default), `unknown` or `retried`
 };
 
 } // namespace rowq::detail::db

@@ -1,4 +1,3 @@
-// Keeps a handler's MySQL session state away from rowq's statements and from the next job.
 #include "db/mysql/session_state.hpp"
 
 #include "base/value_conversions.hpp"
@@ -20,7 +19,8 @@ bool is_any_keyword(std::string_view token, std::initializer_list<std::string_vi
     return std::ranges::any_of(keywords, [&](auto keyword) { return is_keyword(token, keyword); });
 }
 
-// Such a statement cannot end the transaction. The server does not report `@variable := value`.
+// Whether the statement is a query or DML, which cannot end the transaction. False if it uses
+// GET_LOCK() or a user variable, because the server may not report those session changes.
 bool is_plain_dml(std::string_view text) {
     if (!is_any_keyword(
             take_token(text), {"select", "insert", "update", "delete", "replace", "with", "("}))
@@ -42,8 +42,9 @@ bool replaces_transaction(std::string_view text) {
            !is_any_keyword(second, {"to", "not"}); // ROLLBACK TO, BEGIN NOT ATOMIC
 }
 
-// Each column is a statement that restores a setting which can affect rowq's statements. The role
-// and database come last, because their names are in UTF-8.
+// Builds a query that captures the session settings that can affect rowq's statements. Each result
+// column is the SQL that restores one setting. The role and database come last, because their names
+// are in UTF-8.
 std::string snapshot_query(bool mariadb) {
     std::string text;
     const auto add = [&](std::string_view parts) {
@@ -96,7 +97,8 @@ void MysqlSessionState::restore_baseline(const Snapshot& current) {
 }
 
 void MysqlSessionState::resume() {
-    // The handler's statements would now reach the permanent table of the same name.
+    // rowq dropped a temporary table of the handler, whose statements would now reach the permanent
+    // table of the same name.
     if (job_.dropped_table) throw shadowed_table_error();
     if (baseline_.empty()) {
         command(report_state_changes);
@@ -108,7 +110,8 @@ void MysqlSessionState::resume() {
     }
 }
 
-// The savepoint disappears if the handler ends the transaction, even if it then begins another.
+// Sets a savepoint to detect later whether the handler has ended the transaction. The savepoint is
+// then gone, even if the handler has begun another.
 void MysqlSessionState::mark_transaction() {
     job_.dirty = true;
     if (!std::exchange(job_.marked, true)) command("SAVEPOINT rowq_handler");
@@ -138,12 +141,12 @@ Result MysqlSessionState::run_user(const Call& call) {
     }
     const bool plain = is_plain_dml(call.query->text());
     if (!plain) mark_transaction();
-    const bool was_dirty = std::exchange(job_.dirty, true); // an error reports no changes
+    const bool was_dirty = std::exchange(job_.dirty, true); // stays set if the statement fails
     auto result = connection_.run_bound(call);
     job_.dirty = was_dirty;
     note_report();
     if (!plain) {
-        connection_.bound_.clear(); // they keep the database and mode they were prepared with
+        connection_.bound_.clear(); // cached statements keep the old database and sql_mode
         job_.ended = replaces_transaction(call.query->text());
     }
     return result;
@@ -155,8 +158,8 @@ void MysqlSessionState::expose_native() {
     job_.native = true;
 }
 
-// A temporary table hides a permanent one even if the name is qualified. It can neither be listed
-// nor renamed within a transaction, so this tries to drop one for each table in the statement.
+// Drops a handler's temporary tables that hide tables used by `statement`, which they do even if
+// the name is qualified. They cannot be listed or renamed in a transaction, so each name is tried.
 void MysqlSessionState::drop_shadowing_tables(std::string_view statement) {
     while (!statement.empty()) {
         if (!is_any_keyword(take_token(statement), {"from", "into", "update", "join"})) continue;
@@ -178,7 +181,7 @@ void MysqlSessionState::suspend(std::span<const Call> calls, bool commits) {
     const bool was_open = connection_.is_open();
     if (!job_.suspended) restore_baseline(job_.suspended.emplace(snapshot()));
     if (was_open && !connection_.is_open()) throw transaction_ended_error();
-    // These would commit an open transaction, or have no effect on it.
+    // Run these resets only outside a transaction: inside one they would commit it or do nothing.
     if (!was_open)
         command("UNLOCK TABLES; SET autocommit = 1; "
                 "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED, READ WRITE");

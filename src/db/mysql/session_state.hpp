@@ -13,15 +13,15 @@ namespace rowq::detail::db {
 
 class MysqlConnection;
 
-// Session state is not transactional here, and resetting it takes several round trips. So plain
-// queries and DML leave the session clean unless the server reports a change, for example by a
-// stored function. Any other statement, an error or use of the native handle makes it dirty.
-// The connection must have a timeout set during all calls that are not noexcept.
+// Tracks whether a handler has changed the session, because a rollback does not undo that and a
+// reset takes several round trips. Queries and DML count as changes only if the server reports one.
+// Any other statement, an error or use of the native handle always counts. The connection must have
+// a timeout set during all calls that are not noexcept.
 class MysqlSessionState {
 public:
     explicit MysqlSessionState(MysqlConnection& connection) noexcept : connection_(connection) {}
 
-    // Whether the session may differ from its baseline.
+    // Whether a handler may have changed the session's state, such as its settings.
     [[nodiscard]] bool active() const noexcept { return job_.dirty || job_.unreported; }
     [[nodiscard]] bool transaction_ended() const noexcept { return job_.ended; }
 
@@ -31,7 +31,7 @@ public:
     void suspend(std::span<const Call> calls, bool commits);
     // Call directly after a full rollback, or one to the savepoint before the handler's work.
     void rolled_back() noexcept;
-    // Also releases named locks, so the connection must no longer hold a job.
+    // Discards the handler's session state. This releases named locks, so no job may be claimed.
     void reset();
 
 private:
@@ -41,7 +41,7 @@ private:
         bool dirty = false;
         bool unreported = false; // MySQL reports changes only in a response without rows
         bool native = false;
-        bool marked = false; // a savepoint identifies the transaction
+        bool marked = false; // mark_transaction() has set its savepoint
         bool ended = false;
         bool dropped_table = false;
         std::optional<Snapshot> suspended; // the handler's settings while rowq's are in effect
@@ -57,7 +57,7 @@ private:
     void drop_shadowing_tables(std::string_view statement);
 
     MysqlConnection& connection_;
-    Snapshot baseline_; // empty until the first handler uses the connection
+    Snapshot baseline_; // rowq's own settings; read when a handler first uses the connection
     JobState job_;
 };
 

@@ -21,12 +21,12 @@ void append_statement(std::string& text, std::string_view statement, const Param
 // Replaces placeholders with plain question marks, so that the server can prepare the statement.
 [[nodiscard]] std::string to_prepare(std::string_view statement);
 
-// Whether the call has a value so large that a hexadecimal literal might exceed max_allowed_packet.
-// Always false for a statement with a list, which cannot be bound. A user's values are always
-// bound.
+// Whether the call's values must be sent as server-side parameters instead of literals. True for a
+// user's values, and for a value whose literal might exceed max_allowed_packet, unless the
+// statement has a list parameter, which cannot be bound.
 [[nodiscard]] bool needs_binding(const Call& call);
 
-// A statement with the server's own placeholders.
+// A statement whose placeholders are plain question marks, as MySQL requires.
 struct PositionalStatement {
     std::string text;
     std::vector<std::size_t> order; // for each placeholder, the index of its value

@@ -27,13 +27,13 @@ void after_mysql_io(int is_write, MYSQL* connection, const unsigned char*, std::
     if (is_write == 0 || connection != awaiting_tls_request) return;
     awaiting_tls_request = nullptr;
     verify_certificate(connection, false);
-    connection->client_flag &= ~CLIENT_SSL_VERIFY_SERVER_CERT; // where older versions keep it
+    connection->client_flag &= ~CLIENT_SSL_VERIFY_SERVER_CERT; // older Connector/C reads this
 }
 
 } // namespace
 
 MysqlTlsSetup::MysqlTlsSetup(MYSQL* connection, const MysqlUrl& url) {
-    // Registration is not thread safe, so it precedes the first connection whatever its mode.
+    // Registering is not thread safe, so do it before the first connection, even one without TLS.
     [[maybe_unused]] static const int registered = ma_pvio_register_callback(1, after_mysql_io);
     const bool local = !url.socket.empty() || url.host.empty() || url.host == "localhost";
     if (url.tls == MysqlTls::off || (url.tls == MysqlTls::preferred && local)) return;

@@ -1,4 +1,3 @@
-// Parses and validates a MySQL or MariaDB connection URL.
 #include "db/mysql/url.hpp"
 
 #include "base/value_conversions.hpp"
@@ -33,7 +32,7 @@ void MysqlUrl::set(std::string_view key, const std::string& value) {
     } else if (key == "connect_timeout") {
         connect_timeout = std::chrono::seconds(number("connect_timeout", value, 86'400));
     } else if (key == "ssl_mode") {
-        constexpr std::array modes{"disabled", "preferred", "required", "verified"}; // as MysqlTls
+        constexpr std::array modes{"disabled", "preferred", "required", "verified"}; // enum order
         const auto* const mode = std::find(modes.begin(), modes.end(), value);
         if (mode == modes.end())
             reject("ssl_mode must be disabled, preferred, required or verified");

@@ -1,4 +1,3 @@
-// Opens and configures a PostgreSQL connection without blocking past a deadline.
 #include "db/postgres/connect.hpp"
 
 #include "db/postgres/error.hpp"

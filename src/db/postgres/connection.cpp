@@ -18,7 +18,8 @@ namespace rowq::detail::db {
 
 namespace {
 
-// Always false before PostgreSQL 14, which does not report these parameters.
+// Whether the server is a primary whose transactions are writable by default. Always false before
+// PostgreSQL 14, which does not report these parameters.
 bool reports_writable(const PGconn* connection) {
     const auto is_off = [&](const char* name) {
         const char* const value = PQparameterStatus(connection, name);
@@ -163,9 +164,9 @@ void PostgresConnection::prepare_missing(Deadline deadline, const Frame& frame, 
     statements_.store(std::span(responses).subspan(first));
 }
 
-// A server-side timeout would abort the transaction and release its row locks. Disables both until
-// the transaction ends; the first result column says whether one was set. Returns false if it
-// sent nothing.
+// For statements that must wait for locks indefinitely, disables lock_timeout and statement_timeout
+// until the transaction ends: either would abort it and release its row locks. The first result
+// column says whether one was set. Returns false if nothing was sent.
 bool PostgresConnection::suspend_server_timeouts(SentRun& sent) const {
     if (sent.lock_wait == nullptr || shared_.dialect) return false;
     sent.pipeline.execute(
@@ -181,9 +182,9 @@ PostgresConnection::SentRun PostgresConnection::send_run(
     const Run& run, Deadline deadline, bool in_transaction, bool followed) {
     Frame frame = run.frame;
     const auto lock_timeout = frame.limits.lock.count();
-    // BEGIN and COMMIT can be omitted, because everything before a Sync forms an implicit
-    // transaction. Several calls may depend on an explicit one. A lock timeout needs set_config(),
-    // which a server with a custom dialect may lack.
+    // Omit BEGIN and COMMIT around a single statement, because everything before a pipeline Sync
+    // forms an implicit transaction. A lock timeout then needs set_config(), which a server with a
+    // custom dialect may lack.
     const bool implicit_transaction = frame.begin && frame.commit && run.calls.size() <= 1 &&
                                       !frame.limits.isolation &&
                                       (lock_timeout == 0 || !shared_.dialect);
@@ -198,7 +199,7 @@ PostgresConnection::SentRun PostgresConnection::send_run(
     if (implicit_transaction && lock_timeout != 0) // SET LOCAL would cause a warning here
         sent.pipeline.execute(
             fmt::format("VALUES (set_config('lock_timeout', '{}', true))", lock_timeout).c_str());
-    // In a transaction that stays open, a handler may have set timeouts of its own.
+    // Also disable server timeouts if the transaction stays open: a handler may have set its own.
     if (has_server_timeouts_.value_or(true) || !run.frame.commit)
         sent.suspends_timeouts = suspend_server_timeouts(sent);
     sent.before_calls = sent.pipeline.steps();
@@ -213,7 +214,7 @@ PostgresConnection::SentRun PostgresConnection::send_run(
     sent.ends_by_commit = frame.commit;
     // A session that has already ended cannot commit.
     sent.commits = (frame.commit || implied) && !ended_;
-    // After an explicit COMMIT, the next run's Sync is sufficient.
+    // Omit the Sync message if these statements end with COMMIT and more follow in this round trip.
     finish_sending(sent, !followed || !frame.commit);
     return sent;
 }
@@ -268,8 +269,8 @@ Results PostgresConnection::receive(SentRun& sent) {
     if (sent.ends_by_commit && !committed)
         throw Error(
             ErrorCode::database,
-            "PostgreSQL rolled the transaction back instead of committing it: an earlier statement had "
-            "failed");
+            "PostgreSQL rolled the transaction back instead of committing it: an earlier "
+            "statement had failed");
     return results;
 }
 
@@ -283,7 +284,7 @@ void PostgresConnection::read_results(SentRun& sent, const OnResult& on_result, 
             return true;
         };
     const auto outcome = sent.pipeline.receive(sent.deadline, on_result, is_blocked);
-    // A configuration reload may have introduced a timeout.
+    // The failure may be a timeout added by a server configuration reload, so assume there is one.
     if (outcome.failure && sent.lock_wait != nullptr) has_server_timeouts_ = true;
     reading_ = false;
     if (outcome.status != PipelineStatus::complete) fail_connection(outcome, sent);
@@ -329,7 +330,7 @@ void PostgresConnection::fail_connection(const PipelineOutcome& outcome, const S
         details);
 }
 
-// Runs a statement without preparing it, which would fail in an aborted transaction.
+// Runs a statement unprepared, because preparing would fail in an aborted transaction.
 void PostgresConnection::command(const char* text) {
     restore_pipeline_mode();
     SentRun sent{PgPipeline(handle_.get()), deadline_of({})};
@@ -372,14 +373,15 @@ NativeSession PostgresConnection::native() {
 
 void PostgresConnection::restore_pipeline_mode() {
     if (!handle_) throw connection_error(shared_.url.name(), "is already closed");
-    if (native_in_use_) PQsetnonblocking(handle_.get(), 1); // timeouts depend on it
+    if (native_in_use_) PQsetnonblocking(handle_.get(), 1); // or timeouts would not work
     if (!std::exchange(native_in_use_, false) ||
         PQpipelineStatus(handle_.get()) != PQ_PIPELINE_OFF ||
         PQenterPipelineMode(handle_.get()) == 1)
         return;
     close();
     throw connection_error(
-        shared_.url.name(), "was closed because its native handle had unread results");
+        shared_.url.name(),
+        "was closed because a handler left unread results on its native handle");
 }
 
 void PostgresConnection::prepare(const Query& query) {

@@ -55,10 +55,10 @@ private:
         std::size_t before_calls = 0; // number of messages before the first call
         // Number of messages before the commit. If one of them fails, nothing has been committed.
         std::size_t before_commit = 0;
-        bool suspends_timeouts = false; // in the last step before the calls
-        bool names_columns = false;     // of the last call
+        bool suspends_timeouts = false; // the message before the calls disables server timeouts
+        bool names_columns = false;     // the last call's result needs column names
         bool ends_by_commit = false;
-        bool commits = false; // explicitly with COMMIT, or implicitly at the Sync
+        bool commits = false; // commits, either with COMMIT or implicitly at the pipeline's Sync
     };
 
     // Runs under the session's current settings, even if a handler has changed them.
@@ -67,11 +67,9 @@ private:
     [[nodiscard]] Deadline deadline_of(const Frame& frame) const;
     void restore_pipeline_mode();
 
-    // Preparing.
     [[nodiscard]] Deadline prepare_runs(std::initializer_list<Run> runs);
     void prepare_missing(Deadline deadline, const Frame& frame, bool preparing);
 
-    // Sending.
     [[nodiscard]] SentRun send_run(
         const Run& run, Deadline deadline, bool in_transaction, bool followed);
     void send_begin(PgPipeline& pipeline, const Limits& limits);
@@ -80,7 +78,6 @@ private:
     void finish_sending(SentRun& sent, bool sync = true);
     void command(const char* text);
 
-    // Receiving.
     [[nodiscard]] Results receive(SentRun& sent);
     void read_results(SentRun& sent, const OnResult& on_result, bool preparing = false);
     [[noreturn]] void fail_statement(const PGresult& failure, bool preparing);

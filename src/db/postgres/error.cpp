@@ -1,4 +1,3 @@
-// Converts PostgreSQL errors to rowq::Error by their SQLSTATE.
 #include "db/postgres/error.hpp"
 
 #include <fmt/format.h>
@@ -28,7 +27,7 @@ bool is_one_of(std::string_view state, std::span<const std::string_view> states)
     return std::ranges::find(states, state) != states.end();
 }
 
-// Shutdown, crash, not accepting connections, the two idle timeouts, and database dropped.
+// SQLSTATEs that end a session: shutdown, crash, cannot connect, idle timeouts, database dropped.
 constexpr std::array<std::string_view, 6> session_ended{"57P01", "57P02", "57P03",
                                                         "57P05", "25P03", "57P04"};
 constexpr std::array<std::string_view, 6> retryable_states{"25006", "40001", "40P01",
@@ -105,8 +104,8 @@ bool ends_session(const PGresult& response) {
 bool is_stale_statement(const PGresult& response) {
     const std::string state = sqlstate_of(response);
     if (state == "26000" || state == "42P05") return true;
-    // 0A000 also means "feature not supported". The source function distinguishes the two cases
-    // and, unlike the message, is never translated.
+    // 0A000 means either an outdated cached plan or "feature not supported". The name of the server
+    // function that raised it distinguishes them and, unlike the message, is never translated.
     return state == "0A000" && field(response, PG_DIAG_SOURCE_FUNCTION) == "RevalidateCachedQuery";
 }
 

@@ -16,8 +16,8 @@ class PgLockMonitor {
 public:
     explicit PgLockMonitor(PgShared& shared) : shared_(shared) {}
 
-    // Returns false if the server cannot be asked. A proxy hides process ids, so behind one this
-    // is true if any session of the same user and database waits.
+    // Whether the backend is waiting for a lock; false if the check fails. A proxy hides process
+    // ids, so behind one this is true if any session of the same user and database is waiting.
     [[nodiscard]] bool waits_for_lock(int backend_pid);
 
 private:

@@ -1,4 +1,3 @@
-// Encodes statement parameters for libpq.
 #include "db/postgres/parameters.hpp"
 
 #include "base/value_conversions.hpp"

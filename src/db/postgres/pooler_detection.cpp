@@ -35,7 +35,8 @@ Pooling detect_pooling(
     Deadline soon = deadline;
     soon.at = std::min(soon.at, std::chrono::steady_clock::now() + max_wait);
     for (int probe = 0; probe < pooler_probes; ++probe) {
-        // Without an extra query, round robin over two backends would always give us the same one.
+        // Shift the pooler's rotation with an extra query. A pooler that alternates between two
+        // backends could otherwise always give `session` the same one and go undetected.
         if (probe == 1) static_cast<void>(backend_pid_of(other.get(), soon));
         const auto theirs =
             run_simple_query(other.get(), "BEGIN; VALUES (pg_backend_pid())", soon).value;

@@ -1,4 +1,3 @@
-// Decodes column values from PostgreSQL's binary and text formats.
 #include "db/postgres/result_decoding.hpp"
 
 #include "base/unique_handle.hpp"

@@ -1,4 +1,3 @@
-// The values of rowq's PostgreSQL session settings.
 #include "db/postgres/session_settings.hpp"
 
 #include <fmt/format.h>

@@ -1,4 +1,3 @@
-// Keeps a handler's PostgreSQL session state away from rowq's statements and from the next job.
 #include "db/postgres/session_state.hpp"
 
 #include "base/value_conversions.hpp"
@@ -16,8 +15,8 @@ namespace rowq::detail::db {
 
 namespace {
 
-// The settings that can change the effect of rowq's statements. The identity comes first, because
-// it decides which of the others may be set.
+// The settings that can change the effect of rowq's statements. The session user and role come
+// first, because they decide which of the others may be set.
 constexpr auto suspended_settings = std::to_array<std::string_view>(
     {"session_authorization", "role", "client_encoding", "search_path", "TimeZone", "DateStyle",
      "IntervalStyle", "standard_conforming_strings", "array_nulls", "row_security",
@@ -27,7 +26,7 @@ constexpr std::size_t identity_settings = 2;
 
 using SettingValues = std::map<std::string, std::string, std::less<>>;
 
-// An expression that does not depend on client_encoding or standard_conforming_strings.
+// Returns `value` as SQL that is valid under any client_encoding and standard_conforming_strings.
 std::string setting_literal(std::string_view value) {
     if (std::ranges::all_of(
             value, [](char c) { return c >= ' ' && c <= '~' && c != '\'' && c != '\\'; }))
@@ -37,7 +36,7 @@ std::string setting_literal(std::string_view value) {
     return fmt::format("convert_from(decode('{}', 'hex'), 'UTF8')", hex);
 }
 
-// Skips an unchanged setting, which the user may not be allowed to set.
+// Returns SQL that changes a setting only if it differs, as the user may lack the privilege to.
 std::string set_if_different(std::string_view name, std::string_view value, bool local) {
     return fmt::format(
         "CASE WHEN current_setting('{0}') <> {1} THEN set_config('{0}', {1}, {2}) END", name, value,
@@ -50,9 +49,10 @@ Query values_query(const std::vector<std::string>& columns) {
     return Query(text + ")");
 }
 
-// Returns suspended_settings, synchronous_commit and the transaction marker, in this order.
+// Builds the query that switches from a handler's settings to rowq's (`baseline`). It returns the
+// previous values of suspended_settings, synchronous_commit and transaction_marker, in this order.
 Query suspend_query(SettingValues baseline) {
-    // Temporary tables are searched first unless the path lists them.
+    // List pg_temp last, or a handler's temporary tables would hide rowq's tables.
     auto& path = baseline["search_path"];
     path += path.empty() ? "pg_temp" : ", pg_temp";
     std::vector<std::string> columns;
@@ -72,7 +72,7 @@ Query suspend_query(SettingValues baseline) {
     return values_query(columns);
 }
 
-// Takes the values of suspended_settings, and applies the identity last.
+// The query that restores a handler's settings, passed as parameters. Sets the user and role last.
 const Query& resume_query() {
     static const Query query = [] {
         std::vector<std::string> columns(suspended_settings.size());
@@ -91,10 +91,10 @@ Query restore_query(const SettingValues& baseline, bool pooled) {
     std::vector<std::string> columns;
     for (const auto name : names) {
         const auto found = baseline.find(name);
-        // The baseline of lock_timeout may have been local to the transaction that read it.
+        // Skip lock_timeout, because its recorded value may have come from a SET LOCAL.
         if (found == baseline.end() || name == "lock_timeout") continue;
         const auto value = setting_literal(found->second);
-        // RESET ALL leaves the identity alone, and SET LOCAL may hide a session-level change.
+        // Always set the user and role: RESET ALL skips them, and SET LOCAL may hide a change.
         columns.push_back(
             columns.size() < identity_settings
                 ? fmt::format("set_config('{}', {}, false)", name, value)
@@ -105,7 +105,8 @@ Query restore_query(const SettingValues& baseline, bool pooled) {
 
 } // namespace
 
-// Runs once per connection. SHOW takes no snapshot, so SET TRANSACTION remains possible.
+// Records rowq's session settings, once per connection. Uses SHOW, which takes no snapshot, so the
+// handler can still run SET TRANSACTION.
 void PgSessionState::read_baseline() {
     static const Query all("SHOW ALL");
     static const Query user("SHOW session_authorization");
@@ -123,7 +124,8 @@ void PgSessionState::read_baseline() {
     suspend_ = suspend_query(std::move(baseline));
 }
 
-// Uses one round trip, unless a call has yet to be prepared under the settings from `first`.
+// Runs `first`, which switches settings, and then `calls`. Takes one round trip, unless a call has
+// yet to be prepared under the new settings.
 Results PgSessionState::run_after(Call first, std::span<const Call> calls, const Frame& frame) {
     std::vector<Call> all;
     all.push_back(std::move(first));
@@ -176,7 +178,7 @@ Results PgSessionState::suspend_and_run(std::span<const Call> calls, const Frame
 
 Results PgSessionState::run_internal(std::span<const Call> calls, Frame frame) {
     if (!frame.commit) return suspend_and_run(calls, frame);
-    // The handler's deferred triggers run under its settings, and it chooses the durability.
+    // Fire deferred triggers under the handler's settings, and commit with its synchronous_commit.
     static const Query fire_deferred("SET CONSTRAINTS ALL IMMEDIATE");
     static const Query durability("VALUES (set_config('synchronous_commit', $1, true))");
     try {
@@ -195,7 +197,8 @@ Results PgSessionState::run_internal(std::span<const Call> calls, Frame frame) {
     }
 }
 
-// DISCARD ALL cannot run in a transaction, and would drop rowq's statements and advisory locks.
+// Appends the statements that reset the session. Avoids DISCARD ALL, which cannot run in a
+// transaction and would drop rowq's prepared statements and advisory locks.
 void PgSessionState::add_reset(std::vector<Call>& calls) const {
     static const std::array queries{
         Query("RESET ALL"), Query("CLOSE ALL"), Query("UNLISTEN *"), Query("DISCARD TEMP")};
@@ -203,7 +206,7 @@ void PgSessionState::add_reset(std::vector<Call>& calls) const {
     calls.push_back({&restore_, {}});
 }
 
-// A rollback undoes the handler's changes, unless the handler has committed them.
+// After a rollback, resets the session only if the handler may have committed changes to it.
 void PgSessionState::rolled_back() {
     const bool may_have_committed = std::exchange(ended_, false) || native_;
     if (std::exchange(mode_, Mode::clean) == Mode::clean || !may_have_committed) return;

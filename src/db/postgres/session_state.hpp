@@ -12,9 +12,9 @@ namespace rowq::detail::db {
 
 class PostgresConnection;
 
-// The server does not report most changes, so every handler statement is assumed to make some.
-// The statements that suspend, resume and reset settings are pipelined with those they protect.
-// The reset precedes COMMIT: it is atomic with the ack, and works behind a transaction pooler.
+// Switches between a handler's session settings and rowq's, in the same round trip as their
+// statements. PostgreSQL reports few changes, so any handler statement is assumed to make some. The
+// session is reset before COMMIT, which is atomic with the ack and works behind a pooler.
 class PgSessionState {
 public:
     explicit PgSessionState(PostgresConnection& connection) noexcept : connection_(connection) {}
@@ -27,7 +27,7 @@ public:
 
     [[nodiscard]] Result run_user(std::span<const Call> calls);
     void expose_native();
-    // Runs rowq's own statements while active().
+    // Runs rowq's statements, under rowq's settings, in a transaction that a handler has used.
     [[nodiscard]] Results run_internal(std::span<const Call> calls, Frame frame);
 
     void note_command_tag(const char* tag) { last_tag_ = tag; }
@@ -44,9 +44,9 @@ private:
     void add_reset(std::vector<Call>& calls) const;
 
     PostgresConnection& connection_;
-    Query suspend_;            // returns the handler's settings and applies the baseline
-    Query restore_;            // applies the baseline after RESET ALL
-    std::vector<Value> saved_; // the handler's settings while suspended
+    Query suspend_;            // returns the handler's settings and applies rowq's
+    Query restore_;            // applies rowq's settings after RESET ALL
+    std::vector<Value> saved_; // the handler's settings while rowq's are in effect
     Value synchronous_commit_;
     std::string last_tag_;
     Mode mode_ = Mode::clean;

@@ -29,8 +29,8 @@ public:
 
     [[nodiscard]] const PgStatement* find(const Query& query) { return cache_.find(query); }
 
-    // The server's copies are deallocated before the next prepare; otherwise a recurring error
-    // would fill the server's memory.
+    // Empties the cache. The server's copies are deallocated before the next prepare; otherwise a
+    // recurring error would fill the server's memory.
     void clear() noexcept {
         deallocate_all_ = !shared_.pools_transactions();
         cache_.clear();
@@ -39,7 +39,7 @@ public:
 private:
     const PgShared& shared_;
     PreparedStatements<PgStatement> cache_;
-    std::vector<std::pair<const Query*, std::string>> missing_; // with their future names
+    std::vector<std::pair<const Query*, std::string>> missing_; // to prepare, and their names
     std::string prefix_; // makes statement names unique across connections
     std::uint64_t last_number_ = 0;
     bool deallocate_all_ = false;

@@ -1,4 +1,3 @@
-// Parses a PostgreSQL connection URL into libpq options for each host.
 #include "db/postgres/url.hpp"
 
 #include "base/unique_handle.hpp"

@@ -176,7 +176,7 @@ std::unique_ptr<UserSession> wrap_postgres_connection(
     auto* const connection = static_cast<PGconn*>(handle);
     if (PQstatus(connection) != CONNECTION_OK) reject_user_connection("it is not connected");
     if (PQpipelineStatus(connection) != PQ_PIPELINE_OFF)
-        reject_user_connection("it is in pipeline mode");
+        reject_user_connection("it is in pipeline mode; call PQexitPipelineMode() first");
     switch (PQtransactionStatus(connection)) {
     case PQTRANS_IDLE:
     case PQTRANS_INTRANS: break;

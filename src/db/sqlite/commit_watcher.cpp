@@ -1,4 +1,3 @@
-// Detects external commits to an SQLite file with inotify.
 #include "db/sqlite/commit_watcher.hpp"
 
 #include "base/value_conversions.hpp"

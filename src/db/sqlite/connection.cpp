@@ -112,7 +112,9 @@ void SqliteConnection::check_opened(int code) const {
 }
 
 void SqliteConnection::check_usable() const {
-    if (!usable()) throw Error(ErrorCode::closed, fmt::format("{} is closed", name_));
+    if (!usable())
+        throw Error(
+            ErrorCode::closed, fmt::format("this connection to {} is already closed", name_));
 }
 
 // Enables WAL mode. Needs its own retry loop, because SQLite does not always call the busy handler
@@ -332,7 +334,8 @@ void SqliteConnection::prepare(const Query& query) {
 }
 
 Result SqliteConnection::execute(const Call& call) {
-    if (call.query == nullptr) throw Error(ErrorCode::database, "a call has no statement");
+    if (call.query == nullptr)
+        throw Error(ErrorCode::database, "internal error: no SQL statement to execute");
     sqlite3_stmt* const prepared = statement(*call.query);
     if (read_only_ && sqlite3_stmt_readonly(prepared) == 0)
         throw Error(ErrorCode::database, "cannot run a statement that writes in a read-only call");
@@ -381,7 +384,8 @@ void SqliteConnection::bind(sqlite3_stmt* prepared, const Call& call) {
             throw Error(
                 ErrorCode::database,
                 fmt::format(
-                    "unexpected placeholder {}: write $1 to ${}, without gaps or other placeholder styles",
+                    "unexpected placeholder {}: write $1 to ${}, without gaps or other "
+                    "placeholder styles",
                     name != nullptr ? name : "?", expected));
         const int code = bind_value(prepared, index, call.parameters[number - 1]);
         if (code != SQLITE_OK) fail(code);

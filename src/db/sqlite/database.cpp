@@ -1,4 +1,3 @@
-// The Database implementation for SQLite.
 #include "db/sqlite/database.hpp"
 
 #include "db/sqlite/commit_watcher.hpp"
@@ -122,7 +121,8 @@ std::unique_ptr<SqliteConnection> SqliteDatabase::open_reader() {
 void SqliteDatabase::check_open() const {
     if (closed_)
         throw Error(
-            ErrorCode::closed, fmt::format("the database {} was closed", url_.display_name()));
+            ErrorCode::closed,
+            fmt::format("rowq has already closed its connections to {}", url_.display_name()));
 }
 
 void SqliteDatabase::check_may_wait() const {

@@ -1,4 +1,3 @@
-// Translates SQLite result codes to rowq errors.
 #include "db/sqlite/error.hpp"
 
 #include "db/sqlite/lock_holder.hpp"
@@ -61,7 +60,7 @@ std::string text_of(int code, std::string_view display_name, std::chrono::millis
         return fmt::format("{} or one of its auxiliary files cannot be opened", display_name);
     case SQLITE_CORRUPT: return fmt::format("{} is damaged", display_name);
     case SQLITE_NOTADB: return fmt::format("{} is not an SQLite database", display_name);
-    case SQLITE_NOMEM: return fmt::format("no memory left for {}", display_name);
+    case SQLITE_NOMEM: return fmt::format("SQLite ran out of memory on {}", display_name);
     case SQLITE_INTERRUPT:
         return fmt::format(
             "a statement on {} ran longer than {} ms and was stopped", display_name,

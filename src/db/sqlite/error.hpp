@@ -28,7 +28,6 @@ namespace rowq::detail::db {
 [[nodiscard]] Error sqlite_open_error(
     sqlite3* db, int code, const std::string& path, std::chrono::milliseconds waited);
 
-// Builds a `connect` error with the given explanation.
 [[nodiscard]] Error cannot_open(
     std::string_view path, std::string_view why, Error::Details details = {});
 

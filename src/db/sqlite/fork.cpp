@@ -25,8 +25,8 @@ namespace {
 struct SqliteForkState {
     using Files = std::set<std::pair<dev_t, ino_t>>;
     std::mutex mutex;
-    Files opened;    // by this process, under the mutex
-    Files inherited; // opened by its ancestors; constant after fork()
+    Files opened;    // databases opened by this process; guarded by mutex
+    Files inherited; // databases opened by ancestor processes; constant after fork()
 };
 SqliteForkState* sqlite_fork_state = nullptr; // never destroyed: SQLite may be used during exit()
 
@@ -51,7 +51,7 @@ template <class File>
 void remap_inherited_devices(sqlite3_vfs& vfs, const char* system_call) {
     using Stat = int (*)(File, struct stat*);
     static Stat original = nullptr;
-    if (original != nullptr) return; // wrapped by an ancestor
+    if (original != nullptr) return; // an ancestor process has already installed the wrapper
     original = reinterpret_cast<Stat>(vfs.xGetSystemCall(&vfs, system_call));
     const Stat wrapper = [](File file, struct stat* status) {
         const int result = original(file, status);

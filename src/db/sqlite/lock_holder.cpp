@@ -1,4 +1,3 @@
-// Identifies the process that holds SQLite's write lock, for error messages.
 #include "db/sqlite/lock_holder.hpp"
 
 #include <fmt/format.h>

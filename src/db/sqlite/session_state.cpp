@@ -1,4 +1,3 @@
-// Keeps a handler's SQLite connection state away from rowq's statements and from the next job.
 #include "db/sqlite/session_state.hpp"
 
 #include "base/value_conversions.hpp"
@@ -42,7 +41,8 @@ constexpr std::array connection_pragmas{
     "wal_autocheckpoint",
     "writable_schema"};
 
-// Newest first, so that a table is dropped before those that it references.
+// Builds a query that returns a DROP statement for each temporary object that meets `condition`.
+// The newest comes first, so that a table is dropped before those that it references.
 std::string temporary_drops(std::string_view condition) {
     return fmt::format(
         "SELECT printf('DROP %s IF EXISTS temp.\"%w\"', type, name) FROM sqlite_temp_master "
@@ -66,7 +66,7 @@ void SqliteSessionState::execute(const std::string& statement) {
         connection_.fail(code);
 }
 
-// Runs a query whose rows are statements.
+// Runs a query that generates SQL statements, and returns them without executing them.
 SqliteSessionState::Statements SqliteSessionState::generate(std::string query, Parameters values) {
     const Query text(std::move(query));
     const auto result = connection_.execute({&text, std::move(values)});
@@ -92,7 +92,8 @@ void SqliteSessionState::apply(const Statements& wanted, const Statements& curre
 }
 
 void SqliteSessionState::resume() {
-    // The handler's statements would now reach the permanent table of the same name.
+    // rowq dropped a temporary object of the handler, whose statements might now reach the
+    // permanent table of the same name.
     if (dropped_object_) throw shadowed_table_error();
     if (baseline_.empty()) baseline_ = snapshot();
     if (const auto saved = std::exchange(suspended_, std::nullopt)) apply(*saved, baseline_);

@@ -12,22 +12,22 @@ namespace rowq::detail::db {
 
 class SqliteConnection;
 
-// The authorizer sees every PRAGMA, ATTACH and temporary object, also on the native handle, so a
-// handler that uses none of them costs nothing. The connection is repaired in place: it may hold
-// an in-memory database, or the uncommitted writes of other jobs.
+// Undoes a handler's PRAGMAs, ATTACHes and temporary objects. SQLite's authorizer callback detects
+// them, so other handlers cost nothing. The connection is reset rather than reopened, because it
+// may hold an in-memory database or the uncommitted writes of other jobs.
 class SqliteSessionState {
 public:
     explicit SqliteSessionState(SqliteConnection& connection) noexcept : connection_(connection) {}
 
-    // Takes the authorizer's action code and database name while a handler has the connection.
+    // Records whether a handler's statement changes connection state. Called by the authorizer.
     void observe(int action, const char* database) noexcept;
 
-    // Call before the handler's statements.
+    // Restores the pragmas that the handler has set. Call before the handler's statements.
     void resume();
-    // Call before rowq's own statements.
+    // Restores rowq's pragmas and drops temporary objects that would interfere with its `calls`.
     void suspend(std::span<const Call> calls);
-    // Call after the handler, and again before a transaction: a database that a transaction has
-    // used cannot be detached until it ends.
+    // Discards the handler's connection state. Call after the handler and again before the next
+    // transaction, because a database cannot be detached during a transaction that has used it.
     void reset();
 
 private:
@@ -39,7 +39,7 @@ private:
     [[nodiscard]] Statements generate(std::string query, Parameters values = {});
 
     SqliteConnection& connection_;
-    Statements baseline_;                 // empty until the first handler uses the connection
+    Statements baseline_;                 // rowq's pragmas; read before the first handler runs
     std::optional<Statements> suspended_; // the handler's pragmas while rowq's are in effect
     bool dirty_ = false;
     bool dropped_object_ = false;

@@ -1,4 +1,3 @@
-// Process-wide shared state of an SQLite database file.
 #include "db/sqlite/shared_file.hpp"
 
 #include "db/fork.hpp"

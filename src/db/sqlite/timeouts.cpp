@@ -1,4 +1,3 @@
-// Lock and statement timeouts for SQLite.
 #include "db/sqlite/timeouts.hpp"
 
 #include "base/backoff.hpp"

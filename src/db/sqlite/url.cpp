@@ -1,4 +1,3 @@
-// Parsing of SQLite connection URLs.
 #include "db/sqlite/url.hpp"
 
 #include "base/value_conversions.hpp"

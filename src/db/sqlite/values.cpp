@@ -1,4 +1,3 @@
-// Binds SQLite parameters and reads result columns.
 #include "db/sqlite/values.hpp"
 
 #include "base/value_conversions.hpp"
@@ -41,7 +40,7 @@ int bind_value(sqlite3_stmt* prepared, int index, const Value& value) {
         return sqlite3_bind_int(prepared, index, *flag ? 1 : 0);
     if (const auto* real = std::get_if<double>(&value)) {
         if (!std::isnan(*real)) return sqlite3_bind_double(prepared, index, *real);
-        throw Error(ErrorCode::database, "SQLite has no NaN and would store NULL for it");
+        throw Error(ErrorCode::database, "a parameter is NaN, which SQLite cannot store");
     }
     if (const auto* bytes = std::get_if<Bytes>(&value)) {
         // An empty vector's data() may be null, which SQLite would bind as NULL.

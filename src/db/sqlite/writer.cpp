@@ -1,4 +1,3 @@
-// The single writer thread of an SQLite database, with group commit.
 #include "db/sqlite/writer.hpp"
 
 #include <rowq/error.hpp>
@@ -51,7 +50,7 @@ void SqliteWriter::check_may_wait() const {
         throw Error(
             ErrorCode::invalid_config,
             "this thread has a transaction open, and SQLite allows only one writer at a "
-            "time; write through the transaction");
+            "time; write through the transaction (the handler's Tx) to avoid a deadlock");
 }
 
 void SqliteWriter::post(const RequestPtr& request) {
@@ -195,7 +194,7 @@ bool SqliteWriter::begin(Batch& batch, bool may_grow) {
             fail_all(batch, std::current_exception());
             break;
         }
-        // Checked after the attempt, so that even a request that expired in the queue gets one.
+        // Check deadlines after trying the lock, so that every request gets at least one attempt.
         const auto expired = [now = clock::now()](const RequestPtr& request) {
             return request->lock_deadline <= now;
         };
@@ -224,7 +223,6 @@ void SqliteWriter::take_more(Batch& batch, bool interactive, bool foreign_keys) 
     }
 }
 
-// Removes the matching requests and returns them.
 template <class Requests, class Predicate>
 SqliteWriter::Batch SqliteWriter::extract_if(Requests& from, Predicate matches) {
     Batch extracted;
@@ -239,7 +237,8 @@ void SqliteWriter::drop_cancelled(Batch& batch) {
     for (const Batch& dropped : {extract_if(batch, cancelled), extract_if(queue_, cancelled)}) {
         if (dropped.empty()) continue;
         fail_all(
-            dropped, std::make_exception_ptr(Error(ErrorCode::closed, "the database was closed")));
+            dropped, std::make_exception_ptr(Error(
+                         ErrorCode::closed, "request cancelled: rowq has closed the database")));
     }
 }
 
@@ -249,9 +248,8 @@ void SqliteWriter::fail_locked(const Batch& expired) {
             std::make_exception_ptr(connection_->lock_timeout_error(request->limits.lock)));
 }
 
-// Fails cancelled and timed-out requests while the connection is checked out. Other interactive
-// requests come from handlers too, so they wait until their shutdown deadline instead of timing
-// out.
+// Fails cancelled and timed-out requests while a handler is using the writer's connection. Requests
+// from open_transaction() have no lock timeout here: they wait until their shutdown deadline.
 void SqliteWriter::fail_overdue_requests() {
     Batch none;
     drop_cancelled(none);
@@ -277,7 +275,7 @@ bool SqliteWriter::run_request(Request& request, bool alone) {
     if (!alone) connection_->savepoint();
     try {
         request.results = request.work(*connection_);
-        // At the commit, a violation would also fail the other requests of the batch.
+        // Check deferred foreign keys now: at COMMIT, a violation would fail the whole batch.
         connection_->check_deferred_foreign_keys();
     } catch (...) {
         request.error = std::current_exception();
@@ -309,7 +307,7 @@ void SqliteWriter::commit(const Batch& batch) {
             batch, [](const RequestPtr& request) { return request->error != nullptr; })) {
         connection_->rollback(); // nothing to commit
     } else if (!connection_->try_commit(clock::now() + timeout)) {
-        connection_->rollback(); // first, or the error would name this process as the holder
+        connection_->rollback(); // unlock first, or the error would blame this process
         throw connection_->lock_timeout_error(batch.front()->limits.lock);
     }
     for (const RequestPtr& request : batch) request->finish();
@@ -366,7 +364,8 @@ private:
             if (session != nullptr) {
                 throw Error(
                     ErrorCode::database,
-                    "SQLite rolled back the transaction after a failure in the same group commit",
+                    "SQLite rolled back this transaction because a write that was to be "
+                    "committed together with it failed; run the transaction again",
                     {.retryable = true, .cause = ErrorCause::conflict});
             }
             session = &connection;
@@ -378,7 +377,9 @@ private:
             writer.checked_out_until_ = clock::now();
             session->set_handler_access(false);
             if (!commits_writes)
-                throw Error(ErrorCode::database, "the transaction was rolled back by its caller");
+                throw Error(
+                    ErrorCode::database,
+                    "the transaction was rolled back because it was destroyed without commit()");
             return {};
         }
 

@@ -94,7 +94,7 @@ private:
         bool interactive = false;
         SqliteLimits limits;
         clock::time_point lock_deadline;
-        const SharedDeadline* end = nullptr; // for an interactive request
+        const SharedDeadline* end = nullptr; // shutdown deadline; set by open_transaction() only
         bool cancelled = false;              // guarded by the writer's mutex
         Results results;                     // kept until the commit
         std::exception_ptr error;            // this request's failure, kept until the commit

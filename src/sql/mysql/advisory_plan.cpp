@@ -47,8 +47,8 @@ Statement lock_first_free_key(const TableSql& t) {
         ") END LIMIT 1 INTO @rowq_id, @rowq_lock");
 }
 
-// Always returns one row. Even if the update made the job disappear from a view, the caller needs
-// the lock name to release it.
+// Claims the first due job whose advisory lock is free. Always returns one row: even if the update
+// made the job disappear from a view, the caller needs the lock name to release it.
 ClaimQuery claim_free_key(const TableSql& t, bool counts) {
     const std::string found = t.id + " = @rowq_id";
     std::vector setup{Statement("SET @rowq_id = NULL"), lock_first_free_key(t)};
@@ -61,8 +61,8 @@ ClaimQuery claim_free_key(const TableSql& t, bool counts) {
         setup, t.select(columns, "(SELECT 1) AS rowq_one LEFT JOIN " + t.name + " ON " + found)};
 }
 
-// If free keys remain, the claim lost all its candidates to other workers; the statement then
-// returns `limit` so that the claim is retried. Otherwise it returns 1 if any row is due, or 0.
+// Explains an empty claim. Selects `limit` if due jobs with free lock keys remain, so the claim
+// lost a race and should be retried; 1 if all due jobs have locked keys; 0 if no job is due.
 Statement count_key_candidates(const TableSql& t) {
     return t.statement(
         "SELECT CASE WHEN EXISTS (" + select_free_keys(t) + ") THEN " + Parameter::limit +

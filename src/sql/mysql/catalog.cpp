@@ -1,4 +1,3 @@
-// MySQL and MariaDB: catalog queries for columns and indexes.
 #include "sql/mysql/catalog.hpp"
 
 #include "sql/text.hpp"

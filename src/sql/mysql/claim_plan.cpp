@@ -62,8 +62,8 @@ Statement lock_due_rows(const TableSql& t, const Sql& range = {}) {
                                joined(order, ", ") + " LIMIT " + Parameter::limit + skip_locked);
 }
 
-// Compares column by column, because neither server uses an index for a row comparison. Whether the
-// statement exists must not depend on indexes, which can change while the subscription runs.
+// Locks due rows after the cursor. Compares column by column, because MySQL and MariaDB use no
+// index for a row comparison. Built even without a suitable index, since one may be added later.
 std::optional<Statement> lock_after_cursor(const TableSql& t) {
     if (t.table.fifo() || t.nullable(Role::retry_after) || t.nullable(Role::priority)) return {};
     Sql after;
@@ -136,8 +136,8 @@ Sql group_page(const TableSql& t) {
            " LIMIT " + (many ? "100" : "20") + ") AS rowq_groups";
 }
 
-// Like group_has_no(), but reads only the latest lease, the group's last index entry, because a
-// filter would scan every entry. That is not possible if finished rows could be in the way.
+// Condition: the FIFO group being scanned has no lease of the given kind. For speed it reads only
+// the group's latest lease from the index, unless that lease could belong to a finished row.
 Sql scanned_group_has_no(const TableSql& t, Leases leases) {
     if (!t.uses(ClaimStrategy::lease) || !t.table.condition().empty() ||
         (t.has(Role::processed_at) && !t.lease_index().skips_finished))
@@ -150,7 +150,8 @@ Sql scanned_group_has_no(const TableSql& t, Leases leases) {
     return "COALESCE(" + latest + " <= " + Parameter::lease_cutoff + ", true)";
 }
 
-// Must be given the same Parameter::queue cursor as the scan that found the groups.
+// Locks the first unfinished job of each listed FIFO group. Bind Parameter::queue to the same page
+// cursor as in the scan that found the groups.
 std::optional<Statement> lock_heads(const TableSql& t) {
     if (!t.table.all_groups()) return std::nullopt;
     const Sql claimable = where(

@@ -68,7 +68,8 @@ public:
         return statement;
     }
     std::string list_of(std::span<const Id> ids) const override;
-    // Ids above 2^63 and partition keys are text, which IN would compare with a number as doubles.
+    // "u" makes the driver write list elements as unsigned numbers. rowq holds ids from 2^63 and
+    // partition keys as text, which IN would compare with the column inexactly, as doubles.
     std::string_view list_suffix(std::string_view type) const noexcept override {
         return type.starts_with("bigint") && type.find("unsigned") != std::string_view::npos ? "u"
                                                                                              : "";

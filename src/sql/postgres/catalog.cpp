@@ -1,4 +1,3 @@
-// PostgreSQL: catalog queries for columns and indexes.
 #include "sql/postgres/catalog.hpp"
 
 #include "sql/text.hpp"

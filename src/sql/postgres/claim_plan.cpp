@@ -40,7 +40,7 @@ ResultColumn save_ctid() {
 // Returns the SELECT of a claim's candidates.
 using SelectDue = Sql (*)(const TableSql&, const Sql& columns, const Sql& locking);
 
-// Builds the variants of a claim by calling `claim` with each source of candidates.
+// Calls `claim` to build a claim from the queue's head and, if possible, one from a cursor.
 ClaimQuery claim_query(const TableSql& t, const std::function<Statement(SelectDue)>& claim) {
     if (t.table.fifo()) return {postgres_fifo_setup(t), claim(postgres_due_heads)};
     if (t.nullable(Role::priority) || t.table.keyed()) return {{}, claim(postgres_due_rows)};
@@ -118,7 +118,7 @@ Sql try_key(const TableSql& t) {
            unlock_in_claim(t.dialect, unlock, "pg_advisory_unlock(rowq_lock)") + ") END";
 }
 
-// Output::awaited: the locks held by this subscription for which the claim skipped jobs.
+// Selects the advisory locks that this subscription holds and that other due jobs are waiting for.
 Sql awaited_locks(const TableSql& t) {
     return "(SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,"
            " rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), " +

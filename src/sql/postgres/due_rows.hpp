@@ -10,7 +10,7 @@ namespace rowq::detail::sql {
 // scanning delayed rows of more urgent priorities.
 [[nodiscard]] Sql postgres_due_rows(const TableSql& t, const Sql& columns, const Sql& locking);
 
-// The same for the rows after a cursor. The priority must not be nullable.
+// Like postgres_due_rows(), for the rows after a cursor. The priority must not be nullable.
 [[nodiscard]] Sql postgres_due_rows_after(
     const TableSql& t, const Sql& columns, const Sql& locking);
 

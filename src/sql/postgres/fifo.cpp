@@ -26,7 +26,7 @@ Sql try_group_xact_lock(const TableSql& t, const Sql& group) {
            " AS regclass) AS bigint)))";
 }
 
-// Visits `groups` until it has locked `limit` with a claimable head.
+// Scans the FIFO `groups` and locks up to `limit` of those whose first job can be claimed.
 Statement lock_free_groups(const TableSql& t, const Sql& groups) {
     const Sql free = conjunction(
         {has_due_head(t, scanned_group), group_has_no(t, Leases::active, scanned_group)});

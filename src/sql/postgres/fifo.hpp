@@ -5,7 +5,7 @@
 
 namespace rowq::detail::sql {
 
-// The ClaimQuery::setup of a FIFO claim.
+// Statements that precede a FIFO claim: they lock the group and clear its expired leases.
 [[nodiscard]] std::vector<Statement> postgres_fifo_setup(const TableSql& t);
 
 // Selects the claimable head of each group that the setup or the group scan has locked.

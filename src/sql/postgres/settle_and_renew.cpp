@@ -1,4 +1,3 @@
-// PostgreSQL: the statements that ack in bulk, move a job to a dead-letter table and renew leases.
 #include "sql/postgres/settle_and_renew.hpp"
 
 #include "sql/postgres/lists.hpp"

@@ -1,4 +1,3 @@
-// SQLite: catalog queries for columns and indexes.
 #include "sql/sqlite/catalog.hpp"
 
 #include "sql/text.hpp"

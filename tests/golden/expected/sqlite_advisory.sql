@@ -2,18 +2,19 @@
 
 -- claim: ?1 excluded ids, ?2 limit -> id, key
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS
-    text), '') FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true) ORDER
-    BY "id" LIMIT ?2;
+    text), '') FROM "jobs" WHERE (?1 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?1)), true)) ORDER BY "id" LIMIT ?2;
 
 -- claim: ?1 cursor id, ?2 excluded ids, ?3 limit -> id, key
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS
-    text), '') FROM "jobs" WHERE "id" > ?1 AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?2)), true) ORDER BY "id" LIMIT ?3;
+    text), '') FROM "jobs" WHERE "id" > ?1 AND (?2 IS NULL OR COALESCE("id" NOT IN (SELECT value
+    FROM json_each(?2)), true)) ORDER BY "id" LIMIT ?3;
 
 -- claim: ?1 ids, ?2 excluded ids -> id, payload, key
 SELECT "id", "payload", 'accounts-' || COALESCE(CAST("account" AS text), '') || '/' ||
     COALESCE(CAST("cents" AS text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN
-    "jobs" WHERE "id" = rowq_id AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true);
+    "jobs" WHERE "id" = rowq_id AND (?2 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?2)), true));
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -35,12 +36,12 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
 -- polling for due jobs: ?1 ids, ?2 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
-    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?2)), true));
+    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE (?2 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?2)), true)));
 
 -- finding unfinished jobs: ?1 skipped ids -> seen
-SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true)
-    LIMIT 1;
+SELECT 1 FROM "jobs" WHERE true AND (?1 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?1)), true)) LIMIT 1;
 
 -- insert: ?1 payload -> id
 INSERT INTO "jobs" ("payload") VALUES (?1) RETURNING "id";
@@ -67,22 +68,23 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 -- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, key, retry_after
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM "jobs" WHERE
-    "queue" = ?1 AND "retry_after" <= ?2 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)),
-    true) ORDER BY "retry_after", "id" LIMIT ?4;
+    "queue" = ?1 AND "retry_after" <= ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?3)), true)) ORDER BY "retry_after", "id" LIMIT ?4;
 
 -- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, key, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM
-    "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND "queue" = ?3 AND COALESCE("id" NOT IN (SELECT
-    value FROM json_each(?4)), true) ORDER BY "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM
-    (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM "jobs"
-    WHERE "retry_after" > ?1 AND "queue" = ?3 AND "retry_after" <= ?6 AND COALESCE("id" NOT IN
-    (SELECT value FROM json_each(?4)), true) ORDER BY "retry_after", "id" LIMIT ?5) LIMIT ?5;
+    "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND "queue" = ?3 AND (?4 IS NULL OR COALESCE("id"
+    NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "retry_after", "id" LIMIT ?5) UNION
+    ALL SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''),
+    "retry_after" FROM "jobs" WHERE "retry_after" > ?1 AND "queue" = ?3 AND "retry_after" <= ?6 AND
+    (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY
+    "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
 -- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, payload, key
 SELECT "id", COALESCE("attempt", 1), "payload", 'accounts-' || COALESCE(CAST("account" AS text), '')
     FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND
-    "queue" = ?2 AND "retry_after" <= ?3 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
-    true);
+    "queue" = ?2 AND "retry_after" <= ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?4)), true));
 
 -- claim: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
@@ -109,7 +111,7 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 -- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
+    ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)));
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -145,26 +147,26 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 -- claim: ?1 queue, ?2 excluded ids, ?3 limit, ?4 now -> id, key, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM
-    "jobs" WHERE "queue" = ?1 AND "retry_after" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?2)), true) ORDER BY "retry_after", "id" LIMIT ?3) UNION ALL SELECT * FROM (SELECT
-    "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM "jobs" WHERE
-    "queue" = ?1 AND "retry_after" <= ?4 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)),
-    true) ORDER BY "retry_after", "id" LIMIT ?3) LIMIT ?3;
+    "jobs" WHERE "queue" = ?1 AND "retry_after" IS NULL AND (?2 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?2)), true)) ORDER BY "retry_after", "id" LIMIT ?3) UNION ALL
+    SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after"
+    FROM "jobs" WHERE "queue" = ?1 AND "retry_after" <= ?4 AND (?2 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?2)), true)) ORDER BY "retry_after", "id" LIMIT ?3) LIMIT ?3;
 
 -- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, key, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM
-    "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND "queue" = ?3 AND COALESCE("id" NOT IN (SELECT
-    value FROM json_each(?4)), true) ORDER BY "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM
-    (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "retry_after" FROM "jobs"
-    WHERE "retry_after" > COALESCE(?1, -9e999) AND "queue" = ?3 AND "retry_after" <= ?6 AND
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY "retry_after", "id" LIMIT
-    ?5) LIMIT ?5;
+    "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND "queue" = ?3 AND (?4 IS NULL OR COALESCE("id"
+    NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "retry_after", "id" LIMIT ?5) UNION
+    ALL SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''),
+    "retry_after" FROM "jobs" WHERE "retry_after" > COALESCE(?1, -9e999) AND "queue" = ?3 AND
+    "retry_after" <= ?6 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
+    true)) ORDER BY "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
 -- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, payload, key
 SELECT "id", "payload", 'accounts-' || COALESCE(CAST("account" AS text), '') FROM (SELECT value AS
     rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND
-    ("retry_after" IS NULL OR "retry_after" <= ?3) AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?4)), true);
+    ("retry_after" IS NULL OR "retry_after" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?4)), true));
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -181,7 +183,8 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 -- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS
-    NULL OR "retry_after" <= ?2) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
+    NULL OR "retry_after" <= ?2) AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?3)), true)));
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -218,18 +221,18 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 -- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, key, priority, retry_after
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM
     "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS
-    NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?5;
+    NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY
+    "priority", "retry_after", "id" LIMIT ?5;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, key, priority, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
     "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND
-    "queue" = ?4 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?5)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?6) UNION ALL SELECT * FROM
-    (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after"
-    FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND "retry_after" <=
-    ?7 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)
-    ORDER BY "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
+    "queue" = ?4 AND "processed_at" IS NULL AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value
+    FROM json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6) UNION ALL SELECT
+    * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
+    "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND
+    "retry_after" <= ?7 AND "processed_at" IS NULL AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
 -- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
@@ -238,8 +241,8 @@ SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue
 -- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, headers, payload, key
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", 'accounts-' || COALESCE(CAST("account" AS
     text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" =
-    rowq_id AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND COALESCE("id"
-    NOT IN (SELECT value FROM json_each(?4)), true);
+    rowq_id AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
 -- claim: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
@@ -266,7 +269,8 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 -- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
+    ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?3)), true)));
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "processed_at" IS NULL LIMIT 1;
@@ -342,19 +346,21 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 -- claim: ?1 cursor priority, ?2 queue, ?3 partition keys, ?4 now, ?5 excluded ids, ?6 limit -> id, key, priority, retry_after
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM
     "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND COALESCE(CAST("account" AS text) NOT IN
-    (SELECT value FROM json_each(?3)), true) AND "retry_after" <= ?4 AND COALESCE("id" NOT IN
-    (SELECT value FROM json_each(?5)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?6;
+    (SELECT value FROM json_each(?3)), true) AND "retry_after" <= ?4 AND (?5 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?6;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 partition keys, ?6 excluded ids, ?7 limit, ?8 now -> id, key, priority, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
     "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND
     "queue" = ?4 AND COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?5)),
-    true) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?7) UNION ALL SELECT * FROM (SELECT "id", 'accounts-' ||
+    true) AND (?6 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true)) ORDER BY
+    "priority", "retry_after", "id" LIMIT ?7) UNION ALL SELECT * FROM (SELECT "id", 'accounts-' ||
     COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM "jobs" WHERE "priority" IS
     ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND COALESCE(CAST("account" AS text) NOT IN (SELECT
-    value FROM json_each(?5)), true) AND "retry_after" <= ?8 AND COALESCE("id" NOT IN (SELECT value
-    FROM json_each(?6)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?7) LIMIT ?7;
+    value FROM json_each(?5)), true) AND "retry_after" <= ?8 AND (?6 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?6)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?7)
+    LIMIT ?7;
 
 -- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
@@ -364,8 +370,8 @@ SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue
 SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload", 'accounts-' ||
     COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS
     JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND COALESCE(CAST("account" AS text) NOT IN
-    (SELECT value FROM json_each(?3)), true) AND "retry_after" <= ?4 AND COALESCE("id" NOT IN
-    (SELECT value FROM json_each(?5)), true);
+    (SELECT value FROM json_each(?3)), true) AND "retry_after" <= ?4 AND (?5 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true));
 
 -- claim: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
@@ -392,7 +398,7 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 -- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
+    ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)));
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -429,17 +435,18 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 -- claim: ?1 cursor priority, ?2 now, ?3 excluded ids, ?4 limit -> id, key, priority, retry_after
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM
-    "jobs" WHERE "priority" IS ?1 AND "retry_after" <= ?2 AND COALESCE("id" NOT IN (SELECT value
-    FROM json_each(?3)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?4;
+    "jobs" WHERE "priority" IS ?1 AND "retry_after" <= ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?3)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?4;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 excluded ids, ?5 limit, ?6 now -> id, key, priority, retry_after
 SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), ''), "priority",
-    "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY "priority",
+    "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND (?4
+    IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "priority",
     "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM (SELECT "id", 'accounts-' ||
     COALESCE(CAST("account" AS text), ''), "priority", "retry_after" FROM "jobs" WHERE "priority" IS
-    ?1 AND "retry_after" > ?2 AND "retry_after" <= ?6 AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?4)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?5) LIMIT ?5;
+    ?1 AND "retry_after" > ?2 AND "retry_after" <= ?6 AND (?4 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?4)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?5)
+    LIMIT ?5;
 
 -- claim: ?1 cursor priority -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
@@ -447,8 +454,8 @@ SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "
 -- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, headers, payload, key
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", 'accounts-' || COALESCE(CAST("account" AS
     text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" =
-    rowq_id AND "retry_after" <= ?2 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)),
-    true);
+    rowq_id AND "retry_after" <= ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?3)), true));
 
 -- claim: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
@@ -483,8 +490,8 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
 -- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
-    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "retry_after" <= ?2 AND COALESCE("id" NOT
-    IN (SELECT value FROM json_each(?3)), true));
+    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "retry_after" <= ?2 AND (?3 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)));
 
 -- finding unfinished jobs -> seen
 SELECT 1 FROM "jobs" WHERE true LIMIT 1;
@@ -542,19 +549,19 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 -- claim: ?1 excluded ids, ?2 limit -> id, key
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS
-    text), '') FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true) ORDER
-    BY "id" LIMIT ?2;
+    text), '') FROM "jobs" WHERE (?1 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?1)), true)) ORDER BY "id" LIMIT ?2;
 
 -- claim: ?1 cursor id, ?2 excluded ids, ?3 limit -> id, key
 SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS
-    text), '') FROM "jobs" WHERE "id" > ?1 AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?2)), true) ORDER BY "id" LIMIT ?3;
+    text), '') FROM "jobs" WHERE "id" > ?1 AND (?2 IS NULL OR COALESCE("id" NOT IN (SELECT value
+    FROM json_each(?2)), true)) ORDER BY "id" LIMIT ?3;
 
 -- claim: ?1 ids, ?2 excluded ids -> id, attempt, data, data, data, key
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents", 'accounts-' ||
     COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS text), '') FROM (SELECT
-    value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND COALESCE("id"
-    NOT IN (SELECT value FROM json_each(?2)), true);
+    value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND (?2 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true));
 
 -- claim: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
@@ -586,12 +593,12 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
 -- polling for due jobs: ?1 ids, ?2 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
-    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?2)), true));
+    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE (?2 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?2)), true)));
 
 -- finding unfinished jobs: ?1 skipped ids -> seen
-SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true)
-    LIMIT 1;
+SELECT 1 FROM "jobs" WHERE true AND (?1 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?1)), true)) LIMIT 1;
 
 -- insert: ?1 id, ?2 data -> id
 INSERT INTO "jobs" ("id", "account") VALUES (?1, ?2) RETURNING "id";

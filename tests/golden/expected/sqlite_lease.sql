@@ -1,12 +1,13 @@
 ---- lease_bare
 
 -- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, payload
-SELECT "id", "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true) ORDER BY "id" LIMIT ?3;
+SELECT "id", "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND (?2 IS
+    NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true)) ORDER BY "id" LIMIT ?3;
 
 -- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, payload
 SELECT "id", "payload" FROM "jobs" WHERE "id" > ?1 AND ("locked_until" IS NULL OR "locked_until" <=
-    ?2) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true) ORDER BY "id" LIMIT ?4;
+    ?2) AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER BY
+    "id" LIMIT ?4;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE "jobs" SET "locked_until" = ?1 WHERE "id" IN (SELECT value FROM json_each(?2));
@@ -50,11 +51,11 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
 -- polling for due jobs: ?1 ids, ?2 lease cutoff, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until"
-    <= ?2) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
+    <= ?2) AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)));
 
 -- finding unfinished jobs: ?1 skipped ids -> seen
-SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true)
-    LIMIT 1;
+SELECT 1 FROM "jobs" WHERE true AND (?1 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?1)), true)) LIMIT 1;
 
 -- insert: ?1 payload -> id
 INSERT INTO "jobs" ("payload") VALUES (?1) RETURNING "id";
@@ -86,19 +87,19 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 -- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, payload, retry_after, crashed attempt
 SELECT "id", COALESCE("attempt", 1), "payload", "retry_after", CASE WHEN "locked_until" IS NOT NULL
     THEN "attempt" END FROM "jobs" WHERE "queue" = ?1 AND "retry_after" <= ?2 AND ("locked_until" IS
-    NULL OR "locked_until" <= ?3) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)
-    ORDER BY "retry_after", "id" LIMIT ?5;
+    NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?4)), true)) ORDER BY "retry_after", "id" LIMIT ?5;
 
 -- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, payload, retry_after, crashed attempt
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "payload", "retry_after", CASE WHEN
     "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "retry_after" IS ?1 AND "id" >
-    ?2 AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND COALESCE("id" NOT
-    IN (SELECT value FROM json_each(?5)), true) ORDER BY "retry_after", "id" LIMIT ?6) UNION ALL
-    SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "payload", "retry_after", CASE WHEN
-    "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "retry_after" > ?1 AND "queue" =
-    ?3 AND "retry_after" <= ?7 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY "retry_after", "id" LIMIT
-    ?6) LIMIT ?6;
+    ?2 AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY "retry_after", "id"
+    LIMIT ?6) UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "payload",
+    "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE
+    "retry_after" > ?1 AND "queue" = ?3 AND "retry_after" <= ?7 AND ("locked_until" IS NULL OR
+    "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)),
+    true)) ORDER BY "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
 -- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= ?1 THEN
@@ -137,8 +138,8 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
 -- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND COALESCE("id" NOT IN (SELECT value
-    FROM json_each(?4)), true));
+    ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?4)), true)));
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -179,20 +180,21 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 -- claim: ?1 queue, ?2 lease cutoff, ?3 excluded ids, ?4 limit, ?5 now -> id, payload, retry_after
 SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND
-    "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND COALESCE("id" NOT
-    IN (SELECT value FROM json_each(?3)), true) ORDER BY "retry_after", "id" LIMIT ?4) UNION ALL
-    SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND
-    "retry_after" <= ?5 AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND COALESCE("id" NOT
-    IN (SELECT value FROM json_each(?3)), true) ORDER BY "retry_after", "id" LIMIT ?4) LIMIT ?4;
+    "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND (?3 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER BY "retry_after", "id"
+    LIMIT ?4) UNION ALL SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE
+    "queue" = ?1 AND "retry_after" <= ?5 AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND
+    (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER BY
+    "retry_after", "id" LIMIT ?4) LIMIT ?4;
 
 -- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, payload, retry_after
 SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE "retry_after" IS ?1 AND "id"
-    > ?2 AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND COALESCE("id" NOT
-    IN (SELECT value FROM json_each(?5)), true) ORDER BY "retry_after", "id" LIMIT ?6) UNION ALL
-    SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE "retry_after" >
-    COALESCE(?1, -9e999) AND "queue" = ?3 AND "retry_after" <= ?7 AND ("locked_until" IS NULL OR
-    "locked_until" <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY
-    "retry_after", "id" LIMIT ?6) LIMIT ?6;
+    > ?2 AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY "retry_after", "id"
+    LIMIT ?6) UNION ALL SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE
+    "retry_after" > COALESCE(?1, -9e999) AND "queue" = ?3 AND "retry_after" <= ?7 AND
+    ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?5)), true)) ORDER BY "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE "jobs" SET "locked_until" = ?1 WHERE "id" IN (SELECT value FROM json_each(?2));
@@ -227,8 +229,8 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
 -- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS
-    NULL OR "retry_after" <= ?2) AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
+    NULL OR "retry_after" <= ?2) AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS
+    NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)));
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -271,9 +273,9 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after" FROM "jobs"
     WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?1 AND "processed_at" IS NULL ORDER BY
     "priority", "retry_after", "id" LIMIT 1) AND "queue" = ?1 AND "retry_after" <= ?2 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND COALESCE("id"
-    NOT IN (SELECT value FROM json_each(?4)), true) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE
-    "queue" = ?1 AND "processed_at" IS NULL AND "locked_until" IS NOT NULL);
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND NOT EXISTS (SELECT 1 FROM
+    "jobs" WHERE "queue" = ?1 AND "processed_at" IS NULL AND "locked_until" IS NOT NULL);
 
 -- claim: ?1 queue, ?2 lease cutoff
 UPDATE "jobs" SET "locked_until" = NULL WHERE "queue" = ?1 AND "processed_at" IS NULL AND
@@ -316,8 +318,8 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
 -- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
+    ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS
+    NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)));
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "processed_at" IS NULL LIMIT 1;
@@ -366,9 +368,9 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 SELECT "id", COALESCE("attempt", 1), "headers", "queue", "payload", "priority", "retry_after" FROM
     "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?1 AND "processed_at" IS NULL ORDER
     BY "priority", "retry_after", "id" LIMIT 1) AND "queue" = ?1 AND "retry_after" <= ?2 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND COALESCE("id"
-    NOT IN (SELECT value FROM json_each(?4)), true) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE
-    "queue" = ?1 AND "processed_at" IS NULL AND "locked_until" IS NOT NULL);
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND NOT EXISTS (SELECT 1 FROM
+    "jobs" WHERE "queue" = ?1 AND "processed_at" IS NULL AND "locked_until" IS NOT NULL);
 
 -- claim: ?1 queue, ?2 lease cutoff
 UPDATE "jobs" SET "locked_until" = NULL WHERE "queue" = ?1 AND "processed_at" IS NULL AND
@@ -387,9 +389,9 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     ?1 AND EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" =
     rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1)
     AND "retry_after" <= ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until"
-    <= ?3) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND NOT EXISTS (SELECT
-    1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND "locked_until" > ?3)
-    LIMIT ?5;
+    <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true))) AND
+    NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND
+    "locked_until" > ?3) LIMIT ?5;
 
 -- claim: ?1 queue, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at"
@@ -399,9 +401,9 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group
     AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) AND
     "retry_after" <= ?3 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
-    ?4) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) AND NOT EXISTS (SELECT 1
-    FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND "locked_until" > ?4) LIMIT
-    ?6;
+    ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true))) AND NOT
+    EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND
+    "locked_until" > ?4) LIMIT ?6;
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE "jobs" SET "processed_at" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
@@ -435,8 +437,8 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
 -- polling for due jobs: ?1 ids, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" <> ?2 AND "retry_after" <= ?3 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND COALESCE("id"
-    NOT IN (SELECT value FROM json_each(?5)), true));
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)));
 
 -- finding unfinished jobs: ?1 destination -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" <> ?1 AND "processed_at" IS NULL LIMIT 1;
@@ -485,20 +487,21 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after", CASE WHEN
     "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND "queue" =
     ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT ?6;
+    "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)),
+    true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 limit, ?8 now -> id, attempt, headers, payload, priority, retry_after, crashed attempt
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after",
     CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND
     "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= ?5) AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?6)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?7) UNION ALL SELECT * FROM
-    (SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after", CASE WHEN
-    "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND
-    "retry_after" > ?2 AND "queue" = ?4 AND "retry_after" <= ?8 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= ?5) AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?6)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?7) LIMIT ?7;
+    ("locked_until" IS NULL OR "locked_until" <= ?5) AND (?6 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?6)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?7) UNION ALL
+    SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority",
+    "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE
+    "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND "retry_after" <= ?8 AND
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?5) AND (?6 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true)) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?7) LIMIT ?7;
 
 -- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
@@ -541,8 +544,8 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
 -- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
+    ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS
+    NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)));
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "processed_at" IS NULL LIMIT 1;
@@ -624,8 +627,8 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload", "priority", "retry_after",
     CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND
     "queue" = ?2 AND COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?3)),
-    true) AND "retry_after" <= ?4 AND ("locked_until" IS NULL OR "locked_until" <= ?5) AND
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true) ORDER BY "priority",
+    true) AND "retry_after" <= ?4 AND ("locked_until" IS NULL OR "locked_until" <= ?5) AND (?6 IS
+    NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true)) ORDER BY "priority",
     "retry_after", "id" LIMIT ?7;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 partition keys, ?6 lease cutoff, ?7 excluded ids, ?8 limit, ?9 now -> id, attempt, partition key, payload, priority, retry_after, crashed attempt
@@ -633,14 +636,14 @@ SELECT * FROM (SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "pa
     "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE
     "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND
     COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?5)), true) AND
-    ("locked_until" IS NULL OR "locked_until" <= ?6) AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?7)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?8) UNION ALL SELECT * FROM
-    (SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload", "priority",
-    "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE
-    "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND COALESCE(CAST("account" AS text)
-    NOT IN (SELECT value FROM json_each(?5)), true) AND "retry_after" <= ?9 AND ("locked_until" IS
-    NULL OR "locked_until" <= ?6) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?7)), true)
-    ORDER BY "priority", "retry_after", "id" LIMIT ?8) LIMIT ?8;
+    ("locked_until" IS NULL OR "locked_until" <= ?6) AND (?7 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?7)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?8) UNION ALL
+    SELECT * FROM (SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload",
+    "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs"
+    WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND COALESCE(CAST("account" AS
+    text) NOT IN (SELECT value FROM json_each(?5)), true) AND "retry_after" <= ?9 AND
+    ("locked_until" IS NULL OR "locked_until" <= ?6) AND (?7 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?7)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?8) LIMIT ?8;
 
 -- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
@@ -683,8 +686,8 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
 -- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND COALESCE("id" NOT IN (SELECT value
-    FROM json_each(?4)), true));
+    ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?4)), true)));
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -729,9 +732,9 @@ SELECT "id", COALESCE("attempt", 1), "account", "payload", "priority", "retry_af
     WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?1 AND "account" = ?2 AND "processed_at"
     IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) AND "queue" = ?1 AND "account" = ?2
     AND "retry_after" <= ?3 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until"
-    <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) AND NOT EXISTS (SELECT
-    1 FROM "jobs" WHERE "queue" = ?1 AND "account" = ?2 AND "processed_at" IS NULL AND
-    "locked_until" IS NOT NULL);
+    <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) AND NOT
+    EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND "account" = ?2 AND "processed_at" IS NULL
+    AND "locked_until" IS NOT NULL);
 
 -- claim: ?1 subscription queue, ?2 queue, ?3 lease cutoff
 UPDATE "jobs" SET "locked_until" = NULL WHERE "queue" = ?1 AND "account" = ?2 AND "processed_at" IS
@@ -750,9 +753,10 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     rowq_group FROM rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM
     "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER BY
     "account", "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= ?2 AND "processed_at"
-    IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND COALESCE("id" NOT IN (SELECT
-    value FROM json_each(?4)), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND
-    "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" > ?3) LIMIT ?5;
+    IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR COALESCE("id"
+    NOT IN (SELECT value FROM json_each(?4)), true))) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE
+    "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" > ?3)
+    LIMIT ?5;
 
 -- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" WHERE "processed_at"
@@ -762,9 +766,9 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     FROM rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE
     "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER BY "account",
     "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= ?3 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?5)), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND "account" =
-    rowq_group AND "processed_at" IS NULL AND "locked_until" > ?4) LIMIT ?6;
+    ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?5)), true))) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND
+    "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" > ?4) LIMIT ?6;
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE "jobs" SET "processed_at" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
@@ -798,8 +802,8 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
 -- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
+    ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS
+    NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)));
 
 -- finding unfinished jobs: ?1 subscription queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "account" IS NOT NULL AND "processed_at" IS
@@ -814,19 +818,21 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 -- claim: ?1 cursor priority, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, headers, payload, priority, retry_after, crashed attempt
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after", CASE WHEN
     "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND
-    "retry_after" <= ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND COALESCE("id" NOT
-    IN (SELECT value FROM json_each(?4)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?5;
+    "retry_after" <= ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?5;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, headers, payload, priority, retry_after, crashed attempt
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after",
     CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND
-    "retry_after" IS ?2 AND "id" > ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY "priority",
+    "retry_after" IS ?2 AND "id" > ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5
+    IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY "priority",
     "retry_after", "id" LIMIT ?6) UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1),
     "headers", "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN
     "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "retry_after" <= ?7
-    AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?5)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
+    AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6)
+    LIMIT ?6;
 
 -- claim: ?1 cursor priority -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
@@ -877,7 +883,8 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
 -- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "retry_after" <= ?2 AND ("locked_until" IS
-    NULL OR "locked_until" <= ?3) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
+    NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?4)), true)));
 
 -- finding unfinished jobs -> seen
 SELECT 1 FROM "jobs" WHERE true LIMIT 1;
@@ -942,13 +949,14 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 -- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, attempt, data, data, data, crashed attempt
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents", CASE WHEN "locked_until" IS NOT NULL
-    THEN "attempt" END FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true) ORDER BY "id" LIMIT ?3;
+    THEN "attempt" END FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND (?2 IS
+    NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true)) ORDER BY "id" LIMIT ?3;
 
 -- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, attempt, data, data, data, crashed attempt
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents", CASE WHEN "locked_until" IS NOT NULL
     THEN "attempt" END FROM "jobs" WHERE "id" > ?1 AND ("locked_until" IS NULL OR "locked_until" <=
-    ?2) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true) ORDER BY "id" LIMIT ?4;
+    ?2) AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER BY
+    "id" LIMIT ?4;
 
 -- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= ?1 THEN
@@ -996,11 +1004,11 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
 -- polling for due jobs: ?1 ids, ?2 lease cutoff, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until"
-    <= ?2) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
+    <= ?2) AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)));
 
 -- finding unfinished jobs: ?1 skipped ids -> seen
-SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true)
-    LIMIT 1;
+SELECT 1 FROM "jobs" WHERE true AND (?1 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?1)), true)) LIMIT 1;
 
 -- insert: ?1 id, ?2 data -> id
 INSERT INTO "jobs" ("id", "account") VALUES (?1, ?2) RETURNING "id";
@@ -1030,13 +1038,14 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 -- claim: ?1 queue, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, payload
 SELECT "The ""Id""", "payload" FROM "main"."Two ""Words""" WHERE "select" = ?1 AND ("lease end" IS
-    NULL OR "lease end" <= ?2) AND rowq_is_id("The ""Id""") AND COALESCE("The ""Id""" NOT IN (SELECT
-    value FROM json_each(?3)), true) ORDER BY "The ""Id""" LIMIT ?4;
+    NULL OR "lease end" <= ?2) AND rowq_is_id("The ""Id""") AND (?3 IS NULL OR COALESCE("The ""Id"""
+    NOT IN (SELECT value FROM json_each(?3)), true)) ORDER BY "The ""Id""" LIMIT ?4;
 
 -- claim: ?1 cursor id, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, payload
 SELECT "The ""Id""", "payload" FROM "main"."Two ""Words""" WHERE "The ""Id""" > ?1 AND "select" = ?2
-    AND ("lease end" IS NULL OR "lease end" <= ?3) AND rowq_is_id("The ""Id""") AND COALESCE("The
-    ""Id""" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY "The ""Id""" LIMIT ?5;
+    AND ("lease end" IS NULL OR "lease end" <= ?3) AND rowq_is_id("The ""Id""") AND (?4 IS NULL OR
+    COALESCE("The ""Id""" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "The ""Id"""
+    LIMIT ?5;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE "main"."Two ""Words""" SET "lease end" = ?1 WHERE "The ""Id""" IN (SELECT value FROM
@@ -1073,17 +1082,17 @@ WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(?1)), rowq_token
 -- polling for due jobs: ?1 ids, ?2 lease cutoff, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "main"."Two ""Words""" WHERE "select" = rowq_group AND
-    ("lease end" IS NULL OR "lease end" <= ?2) AND rowq_is_id("The ""Id""") AND COALESCE("The
-    ""Id""" NOT IN (SELECT value FROM json_each(?3)), true));
+    ("lease end" IS NULL OR "lease end" <= ?2) AND rowq_is_id("The ""Id""") AND (?3 IS NULL OR
+    COALESCE("The ""Id""" NOT IN (SELECT value FROM json_each(?3)), true)));
 
 -- finding unfinished jobs: ?1 queue, ?2 skipped ids -> seen
-SELECT 1 FROM "main"."Two ""Words""" WHERE true AND "select" = ?1 AND COALESCE("The ""Id""" NOT IN
-    (SELECT value FROM json_each(?2)), true) AND rowq_is_id("The ""Id""") LIMIT 1;
+SELECT 1 FROM "main"."Two ""Words""" WHERE true AND "select" = ?1 AND (?2 IS NULL OR COALESCE("The
+    ""Id""" NOT IN (SELECT value FROM json_each(?2)), true)) AND rowq_is_id("The ""Id""") LIMIT 1;
 
 -- finding invalid ids: ?1 queue, ?2 lease cutoff, ?3 excluded ids
 SELECT count(*) OVER (), rowid FROM "main"."Two ""Words""" WHERE "select" = ?1 AND ("lease end" IS
-    NULL OR "lease end" <= ?2) AND NOT rowq_is_id("The ""Id""") AND COALESCE("The ""Id""" NOT IN
-    (SELECT value FROM json_each(?3)), true) LIMIT 5;
+    NULL OR "lease end" <= ?2) AND NOT rowq_is_id("The ""Id""") AND (?3 IS NULL OR COALESCE("The
+    ""Id""" NOT IN (SELECT value FROM json_each(?3)), true)) LIMIT 5;
 
 -- insert: ?1 queue, ?2 payload -> id
 INSERT INTO "main"."Two ""Words""" ("select", "payload") VALUES (?1, ?2) RETURNING "The ""Id""";

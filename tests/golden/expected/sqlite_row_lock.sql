@@ -1,16 +1,16 @@
 ---- row_lock_bare
 
 -- claim: ?1 excluded ids, ?2 limit -> id
-SELECT "id" FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true) ORDER BY
-    "id" LIMIT ?2;
+SELECT "id" FROM "jobs" WHERE (?1 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?1)),
+    true)) ORDER BY "id" LIMIT ?2;
 
 -- claim: ?1 cursor id, ?2 excluded ids, ?3 limit -> id
-SELECT "id" FROM "jobs" WHERE "id" > ?1 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)),
-    true) ORDER BY "id" LIMIT ?3;
+SELECT "id" FROM "jobs" WHERE "id" > ?1 AND (?2 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?2)), true)) ORDER BY "id" LIMIT ?3;
 
 -- claim: ?1 ids, ?2 excluded ids -> id, payload
 SELECT "id", "payload" FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE
-    "id" = rowq_id AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true);
+    "id" = rowq_id AND (?2 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true));
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -32,12 +32,12 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
 -- polling for due jobs: ?1 ids, ?2 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
-    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?2)), true));
+    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE (?2 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?2)), true)));
 
 -- finding unfinished jobs: ?1 skipped ids -> seen
-SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true)
-    LIMIT 1;
+SELECT 1 FROM "jobs" WHERE true AND (?1 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?1)), true)) LIMIT 1;
 
 -- insert: ?1 payload -> id
 INSERT INTO "jobs" ("payload") VALUES (?1) RETURNING "id";
@@ -63,20 +63,22 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 ---- row_lock_usual
 
 -- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, retry_after
-SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND "retry_after" <= ?2 AND COALESCE("id"
-    NOT IN (SELECT value FROM json_each(?3)), true) ORDER BY "retry_after", "id" LIMIT ?4;
+SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND "retry_after" <= ?2 AND (?3 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER BY "retry_after", "id"
+    LIMIT ?4;
 
 -- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, retry_after
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND
-    "queue" = ?3 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY
-    "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs"
-    WHERE "retry_after" > ?1 AND "queue" = ?3 AND "retry_after" <= ?6 AND COALESCE("id" NOT IN
-    (SELECT value FROM json_each(?4)), true) ORDER BY "retry_after", "id" LIMIT ?5) LIMIT ?5;
+    "queue" = ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true))
+    ORDER BY "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM
+    "jobs" WHERE "retry_after" > ?1 AND "queue" = ?3 AND "retry_after" <= ?6 AND (?4 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "retry_after", "id"
+    LIMIT ?5) LIMIT ?5;
 
 -- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, payload
 SELECT "id", COALESCE("attempt", 1), "payload" FROM (SELECT value AS rowq_id FROM json_each(?1))
-    CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3 AND
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true);
+    CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3 AND (?4 IS NULL
+    OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -99,7 +101,7 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 -- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
+    ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)));
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -135,23 +137,23 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 -- claim: ?1 queue, ?2 excluded ids, ?3 limit, ?4 now -> id, retry_after
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND "retry_after" IS NULL
-    AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true) ORDER BY "retry_after", "id"
-    LIMIT ?3) UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND
-    "retry_after" <= ?4 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true) ORDER BY
-    "retry_after", "id" LIMIT ?3) LIMIT ?3;
+    AND (?2 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true)) ORDER BY
+    "retry_after", "id" LIMIT ?3) UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs"
+    WHERE "queue" = ?1 AND "retry_after" <= ?4 AND (?2 IS NULL OR COALESCE("id" NOT IN (SELECT value
+    FROM json_each(?2)), true)) ORDER BY "retry_after", "id" LIMIT ?3) LIMIT ?3;
 
 -- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 excluded ids, ?5 limit, ?6 now -> id, retry_after
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "retry_after" IS ?1 AND "id" > ?2 AND
-    "queue" = ?3 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY
-    "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs"
-    WHERE "retry_after" > COALESCE(?1, -9e999) AND "queue" = ?3 AND "retry_after" <= ?6 AND
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY "retry_after", "id" LIMIT
-    ?5) LIMIT ?5;
+    "queue" = ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true))
+    ORDER BY "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM
+    "jobs" WHERE "retry_after" > COALESCE(?1, -9e999) AND "queue" = ?3 AND "retry_after" <= ?6 AND
+    (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY
+    "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
 -- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, payload
 SELECT "id", "payload" FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE
-    "id" = rowq_id AND "queue" = ?2 AND ("retry_after" IS NULL OR "retry_after" <= ?3) AND
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true);
+    "id" = rowq_id AND "queue" = ?2 AND ("retry_after" IS NULL OR "retry_after" <= ?3) AND (?4 IS
+    NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -168,7 +170,8 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 -- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND ("retry_after" IS
-    NULL OR "retry_after" <= ?2) AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
+    NULL OR "retry_after" <= ?2) AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?3)), true)));
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -205,15 +208,15 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 -- claim: ?1 queue, ?2 now, ?3 excluded ids -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE
     "queue" = ?1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) AND
-    "queue" = ?1 AND "retry_after" <= ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT
-    value FROM json_each(?3)), true);
+    "queue" = ?1 AND "retry_after" <= ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR COALESCE("id"
+    NOT IN (SELECT value FROM json_each(?3)), true));
 
 -- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, headers, payload
 SELECT "id", COALESCE("attempt", 1), "headers", "payload" FROM (SELECT value AS rowq_id FROM
     json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3
-    AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) AND
-    "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "processed_at" IS NULL ORDER BY
-    "priority", "retry_after", "id" LIMIT 1);
+    AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?4)), true)) AND "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "processed_at"
+    IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1);
 
 -- ack: ?1 now, ?2 id
 UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
@@ -236,7 +239,8 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 -- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
+    ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?3)), true)));
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "processed_at" IS NULL LIMIT 1;
@@ -279,8 +283,8 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 -- claim: ?1 queue, ?2 now, ?3 excluded ids -> id, queue, priority, retry_after
 SELECT "id", "queue", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs"
     WHERE "queue" = ?1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1)
-    AND "queue" = ?1 AND "retry_after" <= ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN
-    (SELECT value FROM json_each(?3)), true);
+    AND "queue" = ?1 AND "retry_after" <= ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
 -- claim: ?1 destination, ?2 now, ?3 excluded ids, ?4 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at"
@@ -289,8 +293,8 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     rowq_groups WHERE rowq_group IS NOT NULL) SELECT rowq_group FROM rowq_groups WHERE rowq_group <>
     ?1 AND EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" =
     rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1)
-    AND "retry_after" <= ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?3)), true)) LIMIT ?4;
+    AND "retry_after" <= ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?3)), true))) LIMIT ?4;
 
 -- claim: ?1 queue, ?2 destination, ?3 now, ?4 excluded ids, ?5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at"
@@ -299,16 +303,16 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     WHERE rowq_group IS NOT NULL) SELECT rowq_group FROM rowq_groups WHERE rowq_group <> ?2 AND
     EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group
     AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) AND
-    "retry_after" <= ?3 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?4)), true)) LIMIT ?5;
+    "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?4)), true))) LIMIT ?5;
 
 -- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, headers, queue, payload
 SELECT "id", COALESCE("attempt", 1), "headers", "queue", "payload" FROM (SELECT value AS rowq_id
     FROM json_each(?1)) CROSS JOIN "jobs" AS rowq_row WHERE "id" = rowq_id AND "queue" =
-    rowq_row."queue" AND "retry_after" <= ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN
-    (SELECT value FROM json_each(?3)), true) AND "id" = (SELECT "id" FROM "jobs" WHERE "queue" =
-    rowq_row."queue" AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id"
-    LIMIT 1);
+    rowq_row."queue" AND "retry_after" <= ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) AND "id" = (SELECT "id" FROM
+    "jobs" WHERE "queue" = rowq_row."queue" AND "processed_at" IS NULL ORDER BY "queue", "priority",
+    "retry_after", "id" LIMIT 1);
 
 -- ack: ?1 now, ?2 id
 UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
@@ -331,7 +335,8 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 -- polling for due jobs: ?1 ids, ?2 destination, ?3 now, ?4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" <> ?2 AND "retry_after" <= ?3 AND
-    "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
+    "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?4)), true)));
 
 -- finding unfinished jobs: ?1 destination -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" <> ?1 AND "processed_at" IS NULL LIMIT 1;
@@ -373,16 +378,17 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 -- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND
-    "retry_after" <= ?3 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT ?5;
+    "retry_after" <= ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
+    true)) ORDER BY "priority", "retry_after", "id" LIMIT ?5;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, priority, retry_after
 SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
-    "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?5)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?6) UNION ALL SELECT * FROM
-    (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" >
-    ?2 AND "queue" = ?4 AND "retry_after" <= ?7 AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?5)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
+    "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND (?5 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6)
+    UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS
+    ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND "retry_after" <= ?7 AND (?5 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
 -- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
@@ -391,7 +397,7 @@ SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue
 -- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, headers, payload
 SELECT "id", COALESCE("attempt", 1), "headers", "payload" FROM (SELECT value AS rowq_id FROM
     json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3
-    AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true);
+    AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -414,7 +420,7 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 -- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
+    ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)));
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -451,17 +457,17 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 -- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND
-    "retry_after" <= ?3 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?4)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?5;
+    "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?4)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?5;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 excluded ids, ?6 limit, ?7 now -> id, priority, retry_after
 SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
-    "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND "processed_at" IS NULL AND COALESCE("id"
-    NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY "priority", "retry_after", "id" LIMIT
-    ?6) UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority"
-    IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND "retry_after" <= ?7 AND "processed_at" IS NULL
-    AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?6) LIMIT ?6;
+    "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND "processed_at" IS NULL AND (?5 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?6) UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after"
+    FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND "retry_after" <=
+    ?7 AND "processed_at" IS NULL AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
 -- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
@@ -470,7 +476,8 @@ SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue
 -- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, headers, payload
 SELECT "id", COALESCE("attempt", 1), "headers", "payload" FROM (SELECT value AS rowq_id FROM
     json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3
-    AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true);
+    AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?4)), true));
 
 -- ack: ?1 now, ?2 id
 UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
@@ -493,7 +500,8 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 -- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
+    ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?3)), true)));
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "processed_at" IS NULL LIMIT 1;
@@ -569,18 +577,19 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 -- claim: ?1 cursor priority, ?2 queue, ?3 partition keys, ?4 now, ?5 excluded ids, ?6 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "queue" = ?2 AND
     COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?3)), true) AND
-    "retry_after" <= ?4 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT ?6;
+    "retry_after" <= ?4 AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)),
+    true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 partition keys, ?6 excluded ids, ?7 limit, ?8 now -> id, priority, retry_after
 SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
     "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND COALESCE(CAST("account" AS text) NOT IN
-    (SELECT value FROM json_each(?5)), true) AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?6)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?7) UNION ALL SELECT * FROM
-    (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" >
-    ?2 AND "queue" = ?4 AND COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM
-    json_each(?5)), true) AND "retry_after" <= ?8 AND COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?6)), true) ORDER BY "priority", "retry_after", "id" LIMIT ?7) LIMIT ?7;
+    (SELECT value FROM json_each(?5)), true) AND (?6 IS NULL OR COALESCE("id" NOT IN (SELECT value
+    FROM json_each(?6)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?7) UNION ALL SELECT
+    * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
+    "retry_after" > ?2 AND "queue" = ?4 AND COALESCE(CAST("account" AS text) NOT IN (SELECT value
+    FROM json_each(?5)), true) AND "retry_after" <= ?8 AND (?6 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?6)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?7)
+    LIMIT ?7;
 
 -- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
@@ -590,7 +599,8 @@ SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue
 SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload" FROM (SELECT value AS
     rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND
     COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?3)), true) AND
-    "retry_after" <= ?4 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true);
+    "retry_after" <= ?4 AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)),
+    true));
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -613,7 +623,7 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 -- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
+    ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)));
 
 -- finding unfinished jobs: ?1 queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 LIMIT 1;
@@ -652,7 +662,8 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 SELECT "id", "account", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs"
     WHERE "queue" = ?1 AND "account" = ?2 AND "processed_at" IS NULL ORDER BY "priority",
     "retry_after", "id" LIMIT 1) AND "queue" = ?1 AND "account" = ?2 AND "retry_after" <= ?3 AND
-    "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true);
+    "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?4)), true));
 
 -- claim: ?1 subscription queue, ?2 now, ?3 excluded ids, ?4 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" WHERE "processed_at"
@@ -662,7 +673,8 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     rowq_group FROM rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM
     "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER BY
     "account", "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= ?2 AND "processed_at"
-    IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) LIMIT ?4;
+    IS NULL AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true))) LIMIT
+    ?4;
 
 -- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" WHERE "processed_at"
@@ -672,15 +684,15 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     FROM rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE
     "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER BY "account",
     "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= ?3 AND "processed_at" IS NULL AND
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) LIMIT ?5;
+    (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true))) LIMIT ?5;
 
 -- claim: ?1 ids, ?2 subscription queue, ?3 now, ?4 excluded ids -> id, attempt, partition key, payload
 SELECT "id", COALESCE("attempt", 1), "account", "payload" FROM (SELECT value AS rowq_id FROM
     json_each(?1)) CROSS JOIN "jobs" AS rowq_row WHERE "id" = rowq_id AND "queue" = ?2 AND "account"
-    = rowq_row."account" AND "retry_after" <= ?3 AND "processed_at" IS NULL AND COALESCE("id" NOT IN
-    (SELECT value FROM json_each(?4)), true) AND "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?2
-    AND "account" = rowq_row."account" AND "processed_at" IS NULL ORDER BY "account", "priority",
-    "retry_after", "id" LIMIT 1);
+    = rowq_row."account" AND "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND "id" = (SELECT "id" FROM
+    "jobs" WHERE "queue" = ?2 AND "account" = rowq_row."account" AND "processed_at" IS NULL ORDER BY
+    "account", "priority", "retry_after", "id" LIMIT 1);
 
 -- ack: ?1 now, ?2 id
 UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
@@ -703,7 +715,8 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 -- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
     rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "retry_after" <=
-    ?2 AND "processed_at" IS NULL AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
+    ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?3)), true)));
 
 -- finding unfinished jobs: ?1 subscription queue -> seen
 SELECT 1 FROM "jobs" WHERE true AND "queue" = ?1 AND "account" IS NOT NULL AND "processed_at" IS
@@ -717,24 +730,24 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 
 -- claim: ?1 cursor priority, ?2 now, ?3 excluded ids, ?4 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" <= ?2
-    AND COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?4;
+    AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER BY
+    "priority", "retry_after", "id" LIMIT ?4;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 excluded ids, ?5 limit, ?6 now -> id, priority, retry_after
 SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
-    "retry_after" IS ?2 AND "id" > ?3 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
-    true) ORDER BY "priority", "retry_after", "id" LIMIT ?5) UNION ALL SELECT * FROM (SELECT "id",
-    "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND
-    "retry_after" <= ?6 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT ?5) LIMIT ?5;
+    "retry_after" IS ?2 AND "id" > ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?4)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?5) UNION ALL SELECT *
+    FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" IS ?1 AND
+    "retry_after" > ?2 AND "retry_after" <= ?6 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value
+    FROM json_each(?4)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
 -- claim: ?1 cursor priority -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
 
 -- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, headers, payload
 SELECT "id", COALESCE("attempt", 1), "headers", "payload" FROM (SELECT value AS rowq_id FROM
-    json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "retry_after" <= ?2 AND COALESCE("id"
-    NOT IN (SELECT value FROM json_each(?3)), true);
+    json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "retry_after" <= ?2 AND (?3 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -765,8 +778,8 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
 -- polling for due jobs: ?1 ids, ?2 now, ?3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
-    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "retry_after" <= ?2 AND COALESCE("id" NOT
-    IN (SELECT value FROM json_each(?3)), true));
+    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "retry_after" <= ?2 AND (?3 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)));
 
 -- finding unfinished jobs -> seen
 SELECT 1 FROM "jobs" WHERE true LIMIT 1;
@@ -823,17 +836,17 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 ---- row_lock_rows
 
 -- claim: ?1 excluded ids, ?2 limit -> id
-SELECT "id" FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true) ORDER BY
-    "id" LIMIT ?2;
+SELECT "id" FROM "jobs" WHERE (?1 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?1)),
+    true)) ORDER BY "id" LIMIT ?2;
 
 -- claim: ?1 cursor id, ?2 excluded ids, ?3 limit -> id
-SELECT "id" FROM "jobs" WHERE "id" > ?1 AND COALESCE("id" NOT IN (SELECT value FROM json_each(?2)),
-    true) ORDER BY "id" LIMIT ?3;
+SELECT "id" FROM "jobs" WHERE "id" > ?1 AND (?2 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?2)), true)) ORDER BY "id" LIMIT ?3;
 
 -- claim: ?1 ids, ?2 excluded ids -> id, attempt, data, data, data
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents" FROM (SELECT value AS rowq_id FROM
-    json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND COALESCE("id" NOT IN (SELECT value
-    FROM json_each(?2)), true);
+    json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND (?2 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?2)), true));
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -864,12 +877,12 @@ SELECT "id" FROM "jobs" WHERE "id" = ?1;
 
 -- polling for due jobs: ?1 ids, ?2 excluded ids -> seen
 SELECT rowq_number FROM (SELECT key AS rowq_number, value AS rowq_group FROM json_each(?1)) AS
-    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?2)), true));
+    rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE (?2 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?2)), true)));
 
 -- finding unfinished jobs: ?1 skipped ids -> seen
-SELECT 1 FROM "jobs" WHERE true AND COALESCE("id" NOT IN (SELECT value FROM json_each(?1)), true)
-    LIMIT 1;
+SELECT 1 FROM "jobs" WHERE true AND (?1 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?1)), true)) LIMIT 1;
 
 -- insert: ?1 id, ?2 data -> id
 INSERT INTO "jobs" ("id", "account") VALUES (?1, ?2) RETURNING "id";

@@ -47,11 +47,11 @@ struct ColumnCodec<std::chrono::sys_time<Unit>> {
         if constexpr (finer) {
             if (stored > std::chrono::floor<Timestamp::duration>(Instant::max()) ||
                 stored < std::chrono::ceil<Timestamp::duration>(Instant::min()))
-                throw std::out_of_range("the timestamp is out of range for the row's member");
+                throw std::out_of_range("the timestamp is out of range for the C++ type");
         }
         const auto instant = std::chrono::floor<Unit>(stored);
         if (std::chrono::floor<Timestamp::duration>(instant) != stored)
-            throw std::out_of_range("the timestamp is more precise than the row's member");
+            throw std::out_of_range("the timestamp is more precise than the C++ type");
         return instant;
     }
 

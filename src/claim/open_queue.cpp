@@ -60,6 +60,7 @@ Opened open_queue(
     const auto& catalog = checks.catalog();
     Table table = request.table;
     if (request.options.ordered_by_key) table.order_by_key();
+    table.set_max_attempts(request.options.max_attempts.value_or(0));
     apply_default_isolation(database, dialect, request, table);
     auto plan = dialect.plan(table, catalog, dead_letter_destination(request));
     plan.custom = custom_statements(request.options.custom, table, catalog, dialect);

@@ -76,7 +76,9 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
     };
     const int attempt = std::max(job.attempt(), history.min_attempt);
     if (options_.max_attempts && attempt > *options_.max_attempts)
-        return not_run({dead_letter()}, "max_attempts is used up, so the job was not run again");
+        return not_run(
+            {dead_letter()},
+            "the job was not run, because max_attempts is used up; crashes also use attempts");
     if (history.settlement_was_rejected) {
         // The job backs off as if its last run had failed.
         const auto outcome = after_failure(queue_.table, options_, job.attempt(), random_jitter());

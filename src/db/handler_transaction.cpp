@@ -50,6 +50,8 @@ StatementResult HandlerTransaction::run(std::string sql, std::vector<Value> para
     const Query query(std::move(sql));
     Call call{.query = &query, .parameters = std::move(parameters), .from_user = true};
     auto result = with_connection([&](Connection& session) {
+        if (query.text().find('\0') != std::string::npos) // some drivers would cut the SQL there
+            throw Error(ErrorCode::database, "the SQL contains a NUL byte; pass data as values");
         auto calls = planner_reset(session);
         calls.push_back(std::move(call));
         return session.run_user(calls);

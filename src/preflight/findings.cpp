@@ -8,10 +8,11 @@ void throw_errors(Findings findings) {
     if (findings.empty()) return;
     const Finding& first = findings.front();
     if (findings.size() == 1) throw Error(first.code, first.text(), first.details);
-    std::string text;
+    std::string text = std::to_string(findings.size()) + " problems:";
+    int number = 0;
     for (const auto& finding : findings) {
         const Error error(finding.code, finding.text(), finding.details);
-        text.append(text.empty() ? "" : "; ").append(error.what());
+        text.append(" (").append(std::to_string(++number)).append(") ").append(error.what());
     }
     auto details = first.details;
     details.server_text = details.sqlstate = ""; // already part of `text`

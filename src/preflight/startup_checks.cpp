@@ -2,6 +2,7 @@
 #include "preflight/startup_checks.hpp"
 
 #include "base/value_conversions.hpp"
+#include "sql/text.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -26,8 +27,8 @@ Findings StartupChecks::check_table() {
         findings_ = check_columns(request_, dialect_, catalog_);
         const auto unsafe_settings =
             read(dialect_.unsafe_settings(table, dead_letter_destination(request_)));
-        for (const auto& obstacle : unsafe_settings.values)
-            findings_.push_back({ErrorCode::schema, as_text(obstacle).value_or("")});
+        for (const auto& message : unsafe_settings.values)
+            findings_.push_back({ErrorCode::schema, as_text(message).value_or("")});
     } catch (const Error& error) {
         findings_.push_back({error.code(), error.text(), {}, Severity::error, error.details()});
     }
@@ -38,7 +39,8 @@ Findings StartupChecks::check_operation(
     const Table& table, std::span<const sql::NamedStatement> statements, const Clock& clock) {
     findings_.clear();
     try {
-        check_statements(statements);
+        check_dead_letter_columns();
+        if (findings_.empty()) check_statements(statements);
         if (findings_.empty()) check_privileges();
         check_clock(clock);
         check_session_timeouts();
@@ -98,6 +100,26 @@ void StartupChecks::check_statements(std::span<const sql::NamedStatement> statem
         }
     }
     add_missing_privileges(denied);
+}
+
+// MariaDB does not check these columns when it prepares the move. check_statements() reports a
+// table that is missing or inaccessible.
+void StartupChecks::check_dead_letter_columns() try {
+    const std::string name = dead_letter_destination(request_);
+    if (name.empty() || request_.table.moves_dead_letters_to_queue()) return;
+    const auto rows = read(dialect_.catalog_columns(request_.table.named(name)));
+    if (rows.rows() == 0) return;
+    const auto present = sql::read_catalog(rows.values, rows.columns, {}, 0).columns;
+    const auto folded = [](const sql::CatalogColumn& column) { return sql::lower(column.name); };
+    for (const auto& column : catalog_.columns) {
+        if (column.computed || std::ranges::count(present, folded(column), folded) > 0) continue;
+        findings_.push_back(
+            {ErrorCode::schema,
+             fmt::format("the dead-letter table {} lacks the column \"{}\"", name, column.name),
+             "add it with the type " + column.type});
+    }
+} catch (const Error& error) {
+    if (error.cause() != ErrorCause::permission_denied) throw;
 }
 
 // Without this check, a missing privilege would surface only after the first handler has run.

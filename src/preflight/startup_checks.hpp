@@ -32,6 +32,7 @@ private:
     [[nodiscard]] db::Result read(const std::optional<sql::Statement>& statement) const;
     void read_catalog();
     void check_statements(std::span<const sql::NamedStatement> statements);
+    void check_dead_letter_columns();
     void check_privileges();
     void add_missing_privileges(const std::vector<std::string>& missing);
     void check_clock(const Clock& clock);

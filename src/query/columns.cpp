@@ -15,8 +15,8 @@ T required(std::optional<T> read, const Value& value, const char* what) {
     if (read) return std::move(*read);
     if (std::holds_alternative<Null>(value))
         throw Undecodable(
-            std::string("the column is NULL, but the row's member needs ") + what +
-            ": make the member a std::optional");
+            std::string("the column is NULL, but the C++ type needs ") + what +
+            ": read it as a std::optional");
     throw Undecodable(std::string("the column's content cannot be read as ") + what);
 }
 

@@ -115,7 +115,7 @@ struct AdvisoryPlan {
 
     // Claims the first of `limit` due rows whose key and row are both free. Always returns one row.
     // A NULL lock means that nothing was free. A lock with a NULL id means that a trigger
-    // suppressed the update, and the caller must release the lock.
+    // suppressed the update or that is_not_last_attempt() failed; the caller must release the lock.
     ClaimQuery claim;
     std::variant<TryEachKey, FilterFreeKeys> method;
     Statement unlock;

@@ -102,4 +102,10 @@ Sql is_claimable(const TableSql& t, DueTime time, const Sql& extra) {
          is_due(t, time, extra)});
 }
 
+Sql is_not_last_attempt(const TableSql& t) {
+    const int limit = t.table.max_attempts();
+    if (limit < 2) return {};
+    return "COALESCE(" + t.column(Role::attempt) + ", 1) <> " + std::to_string(limit);
+}
+
 } // namespace rowq::detail::sql

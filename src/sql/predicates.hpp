@@ -40,4 +40,9 @@ struct OrderedScan {
 [[nodiscard]] Sql is_claimable(
     const TableSql& t, DueTime time = DueTime::past_or_null, const Sql& extra = {});
 
+// Keeps a one-step advisory claim from counting a job's last attempt. The server still executes the
+// claims that a crashed process had sent, and these could use up all attempts of a job that never
+// ran. Not applied with max_attempts 1, where every job would need the slower two-step claim.
+[[nodiscard]] Sql is_not_last_attempt(const TableSql& t);
+
 } // namespace rowq::detail::sql

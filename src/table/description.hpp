@@ -55,6 +55,10 @@ public:
     }
     void set_isolation(Isolation level) noexcept { isolation_ = level; }
 
+    // The subscription's attempt limit, or 0 if it has none.
+    [[nodiscard]] int max_attempts() const noexcept { return max_attempts_; }
+    void set_max_attempts(int limit) noexcept { max_attempts_ = limit; }
+
     // Whether a claim can see that a job's previous lease expired, which suggests a crash. FIFO
     // claims cannot, because they clear expired leases first.
     [[nodiscard]] bool has_crash_marker() const noexcept {
@@ -129,6 +133,7 @@ private:
     std::vector<KeyPart> lock_key_;
     bool fifo_ = false;
     std::optional<Isolation> isolation_;
+    int max_attempts_ = 0;
     bool all_groups_ = false;
     bool ordered_by_key_ = false;
 };

@@ -14,7 +14,7 @@ protected:
         if (IsSkipped() || HasFatalFailure()) return;
         create_table(database(), "graveyard");
     }
-    Subscription bury(Broker& broker) {
+    Subscription subscribe(Broker& broker) {
         auto subscription = broker.subscribe(
             jobs({.queue = false}), [](const std::string&) { return dead_letter(); });
         if (lease()) subscription.lease(short_lease);
@@ -23,27 +23,39 @@ protected:
             .max_attempts(1'000)
             .dead_letter("graveyard");
     }
-    [[nodiscard]] long long buried() { return session().number("SELECT count(*) FROM graveyard"); }
+    [[nodiscard]] long long dead_jobs() {
+        return session().number("SELECT count(*) FROM graveyard");
+    }
 };
 
 ROWQ_EVERY_CASE(DeadLetterTables);
 
+TEST_P(DeadLetterTables, startup_rejects_a_table_that_lacks_a_column) {
+    session().run("ALTER TABLE jobs ADD COLUMN tenant varchar(10)");
+    Broker broker = this->broker();
+    subscribe(broker);
+    const auto error = error_of([&] { broker.start(); });
+    ASSERT_TRUE(error);
+    EXPECT_NE(error->text().find("graveyard lacks the column \"tenant\""), std::string::npos)
+        << error->what();
+}
+
 // The job stays in its table until the dead-letter table has the column, too.
 TEST_P(DeadLetterTables, dead_letter_move_preserves_a_column_added_after_startup) {
     Broker broker = this->broker();
-    bury(broker);
+    subscribe(broker);
     broker.start();
     add({.id = 1});
-    ASSERT_TRUE(eventually([&] { return buried() == 1; })) << recorder->troubles();
+    ASSERT_TRUE(eventually([&] { return dead_jobs() == 1; })) << recorder->troubles();
     session().run("ALTER TABLE jobs ADD COLUMN tenant varchar(10) DEFAULT 'acme'");
     add({.id = 2});
     ASSERT_TRUE(eventually([&] { return recorder->has_said(Event::Kind::error, "tenant"); }))
         << recorder->troubles();
     EXPECT_EQ(session().column("SELECT id FROM jobs"), std::vector<std::string>{"2"});
-    EXPECT_EQ(buried(), 1);
+    EXPECT_EQ(dead_jobs(), 1);
 
     session().run("ALTER TABLE graveyard ADD COLUMN tenant varchar(10)");
-    EXPECT_TRUE(eventually([&] { return buried() == 2; })) << recorder->troubles();
+    EXPECT_TRUE(eventually([&] { return dead_jobs() == 2; })) << recorder->troubles();
     EXPECT_EQ(session().one("SELECT tenant FROM graveyard WHERE id = 2"), "acme");
 }
 
@@ -57,7 +69,7 @@ TEST_P(DeadLetterTablesOfPostgres, job_stays_if_a_trigger_discards_the_dead_lett
         "CREATE TRIGGER refuse BEFORE INSERT ON graveyard FOR EACH ROW EXECUTE FUNCTION refuse()");
     add({.id = 1});
     Broker broker = this->broker();
-    bury(broker);
+    subscribe(broker);
     broker.start();
     ASSERT_TRUE(eventually([&] {
         return recorder->has_said(Event::Kind::error, "check its triggers");

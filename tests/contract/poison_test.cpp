@@ -1,4 +1,6 @@
 // An expired lease is evidence of a crash; an ordinary retry is not.
+#include "claim/open_queue.hpp"
+#include "db/pool.hpp"
 #include "support/matrix.hpp"
 
 namespace rowq::test { namespace {
@@ -41,6 +43,38 @@ TEST_P(CrashEvidence, isolates_a_job_and_leaves_the_other_suspects_unchanged) {
     if (postgres()) session().run("ALTER TABLE jobs DROP CONSTRAINT spared");
     gate.open();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 4)) << recorder->troubles();
+}
+
+class OrphanedClaims : public QueueTest {};
+ROWQ_CASES(OrphanedClaims, cases_where([](const Case& c) {
+               return c.server != Server::sqlite && c.strategy == ClaimStrategy::advisory;
+           }));
+
+// The server still executes the claims that a process sent before it crashed, one per worker.
+TEST_P(OrphanedClaims, leave_a_job_its_last_attempt) {
+    add({.id = 1});
+    const auto server = detail::db::open_database(database().url(), {});
+    const Clock clock;
+    detail::SubscriptionOptions options;
+    options.max_attempts = 3;
+    options.dead_letter = "failed";
+    const auto opened = detail::claim::open_queue(
+        *server, clock, detail::sql::dialect_for(server->kind()),
+        {.table = detail::Table(detail::Access::description(jobs())),
+         .queue = "q",
+         .options = options,
+         .lease = std::chrono::minutes(1)});
+    const auto& plan = std::get<detail::sql::AdvisoryPlan>(opened.queue.plan.claim);
+    auto inputs = opened.queue.inputs();
+    inputs.ids = inputs.locks = opened.queue.dialect.list_of({});
+    auto connection = server->pool()->acquire();
+    for (int worker = 0; worker < 5; ++worker) {
+        detail::claim::ClaimCalls calls;
+        detail::claim::append_claim(calls, plan.claim, inputs);
+        inputs.lock = connection->run(calls).back().at(0, 0);
+        static_cast<void>(connection->run(std::array{detail::query::bind(plan.unlock, inputs)}));
+    }
+    EXPECT_EQ(count("attempt = 3"), 1);
 }
 
 }} // namespace rowq::test

@@ -149,6 +149,21 @@ TEST_P(PublicApi, rejects_values_that_do_not_match_the_placeholders) {
     rejects(ErrorCode::database, "unexpected placeholder $1a", "SELECT $1a", 1);
 }
 
+TEST_P(PublicApi, rejects_sql_with_a_nul_byte) {
+    in_handler([&](Tx& tx) {
+        expect_error(ErrorCode::database, "NUL", [&] {
+            tx.run(std::string("SELECT 1") + '\0' + " WHERE false");
+        });
+    });
+}
+
+TEST_P(PublicApi, binds_a_null_character_pointer_as_null) {
+    const char* const none = nullptr;
+    in_handler([&](Tx& tx) {
+        EXPECT_EQ(tx.run("SELECT COALESCE($1, 'null')", none)[0].get<std::string>(0), "null");
+    });
+}
+
 TEST_P(PublicApi, rows_are_a_range_with_named_columns) {
     rowq::Rows rows;
     in_handler([&](Tx& tx) {

@@ -14,16 +14,16 @@ namespace {
 
 class SettledCallback final : public detail::claim::SettlementListener {
 public:
-    void settled(const std::exception_ptr& refused) noexcept override {
-        if (refused)
-            told_.set_exception(refused);
+    void settled(const std::exception_ptr& failure) noexcept override {
+        if (failure)
+            result_.set_exception(failure);
         else
-            told_.set_value();
+            result_.set_value();
     }
-    void get() { told_.get_future().get(); }
+    void get() { result_.get_future().get(); }
 
 private:
-    std::promise<void> told_;
+    std::promise<void> result_;
 };
 
 } // namespace

@@ -84,7 +84,7 @@ TEST(Findings, errors_are_thrown_together_and_warnings_are_not) {
     } catch (const Error& error) {
         EXPECT_EQ(error.code(), ErrorCode::schema);
         EXPECT_EQ(error.cause(), ErrorCause::permission_denied);
-        EXPECT_EQ(error.text(), "first: fix it; second (the server says: no)");
+        EXPECT_EQ(error.text(), "2 problems: (1) first: fix it (2) second (the server says: no)");
     }
 }
 

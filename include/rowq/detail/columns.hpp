@@ -134,6 +134,8 @@ template <class T>
         return Null{};
     else if constexpr (IsOptional<T>::value)
         return value ? parameter(*value) : Value{};
+    else if constexpr (std::is_same_v<T, const char*> || std::is_same_v<T, char*>)
+        return value != nullptr ? Value{std::string(value)} : Value{};
     else if constexpr (std::is_convertible_v<const T&, std::string_view>)
         return std::string(std::string_view(value));
     else if constexpr (std::is_same_v<T, Id>)

@@ -182,7 +182,8 @@ bool AdvisoryClaims::suspect_row(const Error& error) {
     return true;
 }
 
-// A claim in two round trips, which identifies and skips rows that cannot be updated.
+// A claim in two round trips, which identifies and skips rows that cannot be updated. It
+// counts the attempt only if this process is still alive after the first round trip.
 ClaimedRow AdvisoryClaims::lock_then_count(
     db::Connection& connection, std::int64_t limit, const std::stop_token& stop) {
     while (!stop.stop_requested()) {
@@ -237,7 +238,7 @@ std::optional<ClaimedRow> AdvisoryClaims::lock_first_free(
         if (!row.lock) count_candidates(row, connection, limit);
         if (row.lock) release_key(connection, *row.lock);
         if (row.lock && !two_steps && plan_.two_steps) {
-            two_steps = true; // a trigger ignored the update
+            two_steps = true; // it is the job's last attempt, or a trigger ignored the update
             continue;
         }
         if (row.lock || row.seen < limit || limit >= max_scan_limit) {

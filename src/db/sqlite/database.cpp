@@ -126,6 +126,7 @@ void SqliteDatabase::check_open() const {
 }
 
 void SqliteDatabase::check_may_wait() const {
+    const std::lock_guard lock(mutex_);
     if (file_ != nullptr) file_->writer().check_may_wait();
 }
 

@@ -70,7 +70,7 @@ private:
     // The deadline for lock waits, set by set_shutdown_deadline().
     std::atomic<std::chrono::steady_clock::time_point> shutdown_deadline_{
         std::chrono::steady_clock::time_point::max()};
-    std::mutex mutex_;
+    mutable std::mutex mutex_;
     std::shared_ptr<SqliteFile> file_; // set once, under mutex_
     Pool readers_;                     // of SqliteConnection; without reconnect backoff
 };

@@ -50,10 +50,14 @@ Statement lock_first_free_key(const TableSql& t) {
 // Claims the first due job whose advisory lock is free. Always returns one row: even if the update
 // made the job disappear from a view, the caller needs the lock name to release it.
 ClaimQuery claim_free_key(const TableSql& t, bool counts) {
-    const std::string found = t.id + " = @rowq_id";
+    std::string found = t.id + " = @rowq_id";
     std::vector setup{Statement("SET @rowq_id = NULL"), lock_first_free_key(t)};
-    if (counts)
-        setup.emplace_back("UPDATE " + t.name + " SET " + t.set_next_attempt() + " WHERE " + found);
+    if (counts) {
+        const Sql guard = is_not_last_attempt(t);
+        setup.push_back(t.statement(
+            "UPDATE " + t.name + " SET " + t.set_next_attempt() + where({found, guard})));
+        if (!guard.empty()) found += " AND ROW_COUNT() = 1";
+    }
     auto columns = t.job_columns(counts);
     columns.insert(
         columns.begin(), {"CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END", Output::lock});

@@ -134,8 +134,9 @@ Statement claim_key(const TableSql& t, SelectDue select, bool counts) {
     const auto job = aliased(columns, &ResultColumn::expression, 'c');
     // UPDATE and FOR UPDATE see the row's latest version. A plain SELECT would see the snapshot.
     const Sql read = counts ? "UPDATE " + t.name + " SET " + t.set_next_attempt() +
-                                  " FROM rowq_tried WHERE " + t.id + " = rowq_id RETURNING " +
-                                  job.definitions
+                                  " FROM rowq_tried" +
+                                  where({t.id + " = rowq_id", is_not_last_attempt(t)}) +
+                                  " RETURNING " + job.definitions
                             : "SELECT " + job.definitions + " FROM " + t.name +
                                   " AS rowq_row JOIN rowq_tried ON rowq_row." + t.id +
                                   " = rowq_id FOR UPDATE OF rowq_row";

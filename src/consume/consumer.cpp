@@ -275,7 +275,7 @@ Consumer::Advice Consumer::on_settling(Job& job, Completer::Caller caller) {
         job, keeps_place(job.decision(), queue_.table) || job.has_transaction(), now);
     Advice advice;
     advice.flush_now = caller != Completer::Caller::continues &&
-                       (config_.options->sync_settle || !scheduler_.pacer().has_backlog());
+                       (config_.options->sync_settle || !scheduler_.expects_settlements());
     if (caller != Completer::Caller::worker || scheduler_.isolating(now))
         dispatch(now);
     else if (job.decision().outcome)

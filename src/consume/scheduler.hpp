@@ -146,6 +146,11 @@ public:
         return jobs_.empty() && busy_workers_ <= chained_claims_;
     }
     [[nodiscard]] bool idle() const noexcept { return has_no_work() && pending_claims() == 0; }
+    // Whether enough jobs are about to finish that a settlement should share their commit.
+    [[nodiscard]] bool expects_settlements() const noexcept {
+        constexpr std::size_t many_jobs = 16;
+        return pacer_.has_backlog() || jobs_.ready_tasks() >= many_jobs;
+    }
     [[nodiscard]] bool rescan_pending() const noexcept { return rescan_pending_; }
 
 private:

@@ -65,6 +65,14 @@ private:
     std::deque<Content> rows_;
 };
 
+TEST_F(SchedulerTest, settlements_share_commits_during_a_burst) {
+    start(5);
+    EXPECT_FALSE(scheduler->expects_settlements());
+    claim(std::vector<Claimed>(20));
+    EXPECT_FALSE(scheduler->pacer().has_backlog());
+    EXPECT_TRUE(scheduler->expects_settlements());
+}
+
 TEST_F(SchedulerTest, claims_again_when_a_postponed_rescan_is_due) {
     start(5);
     const auto request = std::get<Scheduler::Claim>(scheduler->next(now));

@@ -21,13 +21,13 @@ Feedback feedback_for(Decision::Reason reason) noexcept {
 
 Completer::Completer(
     const claim::Queue& queue, const SubscriptionOptions& options, claim::Claims& claims,
-    OutcomePolicy& policy, RedeliveryGuard& redeliveries, const Reporter& reporter,
+    OutcomePolicy& policy, DeliveryHistory& delivery_history, const Reporter& reporter,
     Listener& listener) noexcept
     : queue_(queue),
       options_(options),
       claims_(claims),
       policy_(policy),
-      redeliveries_(redeliveries),
+      delivery_history_(delivery_history),
       reporter_(reporter),
       listener_(listener) {}
 
@@ -188,7 +188,7 @@ void Completer::on_settled(Job& job, const std::exception_ptr& failure) noexcept
         error = reporter_.to_error(
             failure, job.decision().outcome ? "settlement" : "release", job.id());
     const auto feedback = error ? report_failure(job, *error) : report_success(job);
-    redeliveries_.record(job, error ? &*error : nullptr);
+    delivery_history_.record(job, error ? &*error : nullptr);
     if (!error && job.decision().reason == Decision::Reason::no_dead_letter)
         error = policy_.check(job, dead_letter());
     job.publish_result(std::move(error));

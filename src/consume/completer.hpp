@@ -47,7 +47,7 @@ public:
 
     Completer(
         const claim::Queue& queue, const SubscriptionOptions& options, claim::Claims& claims,
-        OutcomePolicy& policy, RedeliveryGuard& redeliveries, const Reporter& reporter,
+        OutcomePolicy& policy, DeliveryHistory& delivery_history, const Reporter& reporter,
         Listener& listener) noexcept;
 
     // Settles each job whose `decision` is set. If a Chained is returned, the caller must send it.
@@ -83,7 +83,7 @@ private:
     const SubscriptionOptions& options_;
     claim::Claims& claims_;
     OutcomePolicy& policy_;
-    RedeliveryGuard& redeliveries_;
+    DeliveryHistory& delivery_history_;
     const Reporter& reporter_;
     Listener& listener_;
 };

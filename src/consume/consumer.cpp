@@ -55,9 +55,9 @@ Consumer::Consumer(const SubscriptionConfig& config, claim::Queue queue, BrokerC
       queue_(std::move(queue)),
       claims_(claim::make_claims(
           queue_, context_.monitor, context_.settler, context_.renewer, claim_callbacks())),
-      redeliveries_(queue_, config.options->max_attempts.has_value(), reporter_),
-      policy_(queue_, *config.options, redeliveries_, reporter_, shutdown_.get_token()),
-      completer_(queue_, *config.options, *claims_, policy_, redeliveries_, reporter_, *this),
+      delivery_history_(queue_, config.options->max_attempts.has_value(), reporter_),
+      policy_(queue_, *config.options, delivery_history_, reporter_, shutdown_.get_token()),
+      completer_(queue_, *config.options, *claims_, policy_, delivery_history_, reporter_, *this),
       scheduler_(scheduler_config(config, queue_, *claims_), Time::clock::now()),
       workers_(
           {.max_workers = config.options->workers,
@@ -171,7 +171,7 @@ void Consumer::prepare_claim(const Scheduler::Claim& claim, Time now) {
     if (claim.is_poll) claims_->poll_all_groups();
     const bool keyed = queue_.table.keyed();
     auto keys = keyed ? scheduler_.jobs().partitions().keys() : std::vector<Id>();
-    if (redeliveries_.update_exclusions(now, keys)) claims_->wake("");
+    if (delivery_history_.update_exclusions(now, keys)) claims_->wake("");
     if (!keyed) return;
     std::erase_if(keys, [](const Id& key) { return !is_text_id(std::get<std::string>(key)); });
     queue_.excluded_keys->set(queue_.dialect.list_of(keys));
@@ -218,7 +218,7 @@ void Consumer::finish_claim(Lock& lock, const Scheduler::Claim& claim, ClaimRepl
         return scheduler_.claim_failed(claim, std::get<Scheduler::ClaimFailure>(reply), now);
     const bool found_jobs = !result->jobs.empty();
     scheduler_.claim_succeeded(claim, std::move(*result), now);
-    scheduler_.pacer().poll_by(redeliveries_.next_expiry());
+    scheduler_.pacer().poll_by(delivery_history_.next_expiry());
     if (found_jobs || scheduler_.rescan_pending() || scheduler_.stopping()) return;
 
     const bool idle = scheduler_.idle();
@@ -339,7 +339,7 @@ bool Consumer::drained() const {
 std::optional<Consumer::WakeEpoch> Consumer::quiet_epoch() const {
     const std::lock_guard lock(mutex_);
     if (!scheduler_.idle() || !scheduler_.pacer().is_idle() || scheduler_.rescan_pending() ||
-        redeliveries_.has_delayed())
+        delivery_history_.has_delayed())
         return std::nullopt;
     return scheduler_.pacer().epoch();
 }
@@ -356,7 +356,7 @@ std::optional<Consumer::PollRequest> Consumer::poll_request() const {
 void Consumer::poll_finished(bool jobs_are_due, WakeEpoch epoch) {
     const std::lock_guard lock(mutex_);
     const Time now = Time::clock::now();
-    const Time expiry = redeliveries_.next_expiry();
+    const Time expiry = delivery_history_.next_expiry();
     if (jobs_are_due || expiry <= now) {
         wake_locked("", false);
     } else if (workers_.lacks_free_worker(scheduler_.busy_workers())) {

@@ -117,7 +117,7 @@ private:
     std::unique_ptr<claim::Claims> claims_;
     QueueInspector inspector_{queue_, reporter_};
     Executor executor_{config_.handler, reporter_};
-    RedeliveryGuard redeliveries_;
+    DeliveryHistory delivery_history_;
     OutcomePolicy policy_;
     Completer completer_;
     // Jobs hold weak_ptrs to this non-owning pointer; join() waits until no job is using it.

@@ -68,7 +68,7 @@ public:
         return claimed_at_;
     }
 
-    // Replaces the attempt number read from the row with one that RedeliveryGuard kept in memory.
+    // Replaces the attempt number read from the row with one that DeliveryHistory kept in memory.
     void override_attempt(int attempt);
     [[nodiscard]] bool attempt_was_raised() const noexcept { return attempt_was_raised_; }
 

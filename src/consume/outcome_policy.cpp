@@ -50,11 +50,11 @@ private:
 } // namespace
 
 OutcomePolicy::OutcomePolicy(
-    const claim::Queue& queue, const SubscriptionOptions& options, RedeliveryGuard& redeliveries,
-    const Reporter& reporter, std::stop_token shutdown)
+    const claim::Queue& queue, const SubscriptionOptions& options,
+    DeliveryHistory& delivery_history, const Reporter& reporter, std::stop_token shutdown)
     : queue_(queue),
       options_(options),
-      redeliveries_(redeliveries),
+      delivery_history_(delivery_history),
       reporter_(reporter),
       shutdown_(std::move(shutdown)) {}
 
@@ -62,11 +62,11 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
     const bool leased = queue_.table.strategy() == ClaimStrategy::lease;
     if (job.signal().stop_requested() || (leased && job.expired(queue_.clock.now())))
         return Decision{};
-    if (const auto pending = redeliveries_.take_pending_outcome(job)) {
+    if (const auto pending = delivery_history_.take_pending_outcome(job)) {
         job.override_attempt(pending->attempt);
         if (pending->outcome) return without_running(job, *pending->outcome);
     }
-    const auto history = redeliveries_.take_history(job);
+    const auto history = delivery_history_.take_history(job);
     if (history.excluded) return Decision{};
 
     const auto not_run = [&](Decision decision, std::string_view why) {
@@ -183,7 +183,7 @@ std::optional<Decision> OutcomePolicy::after_exception(
         return Decision{std::nullopt, reason};
     };
     if (cause == ErrorCause::conflict && job.has_transaction()) return release(Reason::conflict);
-    if (database_error != nullptr && redeliveries_.is_failover(job, *database_error))
+    if (database_error != nullptr && delivery_history_.is_failover(job, *database_error))
         return release(Reason::failover);
     if (dynamic_cast<const HandlerNotStarted*>(&error) != nullptr)
         return release(Reason::no_resources);
@@ -226,7 +226,7 @@ Decision OutcomePolicy::after_decode_error(const Job& job, const std::exception&
             decode_error_outcome(queue_.table, options_, job.attempt(), random_jitter()))
         decision = after_outcome(job, without_commit(job, *outcome), false);
     else
-        redeliveries_.skip(
+        delivery_history_.skip(
             job, std::clamp<std::chrono::milliseconds>(options_.max_backoff, 1s, 24h));
     reporter_.report(
         {.kind = Event::Kind::undecodable, .outcome = decision.outcome, .text = log_text(error)},

@@ -1,8 +1,8 @@
 // Decides whether a job runs, and whether it is then acked, retried, dead-lettered or released.
 #pragma once
 
+#include "consume/delivery_history.hpp"
 #include "consume/executor.hpp"
-#include "consume/redelivery_guard.hpp"
 
 #include <rowq/subscription.hpp>
 
@@ -18,7 +18,7 @@ class OutcomePolicy {
 public:
     OutcomePolicy(
         const claim::Queue& queue, const SubscriptionOptions& options,
-        RedeliveryGuard& redeliveries, const Reporter& reporter, std::stop_token shutdown);
+        DeliveryHistory& delivery_history, const Reporter& reporter, std::stop_token shutdown);
 
     // Returns what to do with the job instead of running it, or nothing if it should run.
     [[nodiscard]] std::optional<Decision> before_run(Job& job);
@@ -46,7 +46,7 @@ private:
 
     const claim::Queue& queue_;
     const SubscriptionOptions& options_;
-    RedeliveryGuard& redeliveries_;
+    DeliveryHistory& delivery_history_;
     const Reporter& reporter_;
     std::stop_token shutdown_;
     std::atomic<bool> warned_no_retry_after_ = false;

@@ -1,5 +1,5 @@
 // In-memory backoff and attempt counts.
-#include "consume/redelivery_tracker.hpp"
+#include "consume/redelivery_backoff.hpp"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@ using namespace std::chrono_literals;
 
 class RedeliveryTracking : public testing::Test {
 protected:
-    using Tracker = detail::consume::RedeliveryTracker;
+    using Tracker = detail::consume::RedeliveryBackoff;
 
     Tracker tracker;
     Tracker::Time now = Tracker::Time{} + 1h;

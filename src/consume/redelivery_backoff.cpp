@@ -1,4 +1,4 @@
-#include "consume/redelivery_tracker.hpp"
+#include "consume/redelivery_backoff.hpp"
 
 #include "base/backoff.hpp"
 
@@ -6,7 +6,7 @@
 
 namespace rowq::detail::consume {
 
-bool RedeliveryTracker::record_return(
+bool RedeliveryBackoff::record_return(
     const Id& id, const std::optional<std::string>& key, Time now) {
     const int delayed_returns = ++history(id, now).returns - undelayed_returns;
     if (delayed_returns < 1) return false;
@@ -14,18 +14,18 @@ bool RedeliveryTracker::record_return(
     return delayed_returns == 1;
 }
 
-bool RedeliveryTracker::record_conflict(const Id& id, Time now) {
+bool RedeliveryBackoff::record_conflict(const Id& id, Time now) {
     return ++history(id, now).conflicts > free_conflicts;
 }
 
-void RedeliveryTracker::set_min_attempt(
+void RedeliveryBackoff::set_min_attempt(
     const Id& id, int attempt, Time now, std::size_t fingerprint) {
     History& job = history(id, now);
     job.min_attempt = attempt;
     job.fingerprint = fingerprint;
 }
 
-int RedeliveryTracker::min_attempt(const Id& id, std::size_t fingerprint) const {
+int RedeliveryBackoff::min_attempt(const Id& id, std::size_t fingerprint) const {
     for (const auto* generation : {&recent_, &older_}) {
         const auto found = generation->find(id);
         if (found == generation->end()) continue;
@@ -35,7 +35,7 @@ int RedeliveryTracker::min_attempt(const Id& id, std::size_t fingerprint) const 
     return 0;
 }
 
-bool RedeliveryTracker::take_rejection(const Id& id) {
+bool RedeliveryBackoff::take_rejection(const Id& id) {
     for (auto* generation : {&recent_, &older_}) {
         const auto found = generation->find(id);
         if (found != generation->end()) return std::exchange(found->second.rejected, false);
@@ -43,19 +43,19 @@ bool RedeliveryTracker::take_rejection(const Id& id) {
     return false;
 }
 
-void RedeliveryTracker::quarantine(const Id& id, const std::optional<std::string>& key, Time now) {
+void RedeliveryBackoff::quarantine(const Id& id, const std::optional<std::string>& key, Time now) {
     using namespace std::chrono_literals;
     exclude(id, {false, key}, now + Backoff{250ms, 1min}.delay(history(id, now).returns));
 }
 
-void RedeliveryTracker::skip(const Id& id, Time until) { exclude(id, {true, std::nullopt}, until); }
+void RedeliveryBackoff::skip(const Id& id, Time until) { exclude(id, {true, std::nullopt}, until); }
 
-void RedeliveryTracker::forget(const Id& id) {
+void RedeliveryBackoff::forget(const Id& id) {
     recent_.erase(id);
     older_.erase(id);
 }
 
-bool RedeliveryTracker::advance(Time now) {
+bool RedeliveryBackoff::advance(Time now) {
     drop_old_histories(now);
     while (next_expiry() <= now) {
         excluded_.erase(expiries_.begin()->second);
@@ -65,7 +65,7 @@ bool RedeliveryTracker::advance(Time now) {
     return std::exchange(changed_, false);
 }
 
-RedeliveryTracker::Exclusions RedeliveryTracker::exclusions() const {
+RedeliveryBackoff::Exclusions RedeliveryBackoff::exclusions() const {
     Exclusions result;
     for (const auto& [id, exclusion] : excluded_) {
         result.all.push_back(id);
@@ -74,7 +74,7 @@ RedeliveryTracker::Exclusions RedeliveryTracker::exclusions() const {
     return result;
 }
 
-std::vector<Id> RedeliveryTracker::delayed_keys() const {
+std::vector<Id> RedeliveryBackoff::delayed_keys() const {
     std::vector<Id> keys;
     for (const auto& [id, exclusion] : excluded_) {
         if (exclusion.key) keys.emplace_back(*exclusion.key);
@@ -82,21 +82,21 @@ std::vector<Id> RedeliveryTracker::delayed_keys() const {
     return keys;
 }
 
-bool RedeliveryTracker::has_delayed() const {
+bool RedeliveryBackoff::has_delayed() const {
     return std::ranges::any_of(excluded_, [](const auto& entry) { return !entry.second.skipped; });
 }
 
-RedeliveryTracker::Time RedeliveryTracker::next_expiry() const noexcept {
+RedeliveryBackoff::Time RedeliveryBackoff::next_expiry() const noexcept {
     return expiries_.empty() ? Time::max() : expiries_.begin()->first;
 }
 
-RedeliveryTracker::History& RedeliveryTracker::history(const Id& id, Time now) {
+RedeliveryBackoff::History& RedeliveryBackoff::history(const Id& id, Time now) {
     drop_old_histories(now);
     recent_.insert(older_.extract(id));
     return recent_[id];
 }
 
-void RedeliveryTracker::drop_old_histories(Time now) {
+void RedeliveryBackoff::drop_old_histories(Time now) {
     const auto age = now - recent_since_;
     if (age < retention && recent_.size() < max_jobs) return;
     older_ = std::exchange(recent_, {});
@@ -104,7 +104,7 @@ void RedeliveryTracker::drop_old_histories(Time now) {
     recent_since_ = now;
 }
 
-void RedeliveryTracker::exclude(const Id& id, Exclusion exclusion, Time until) {
+void RedeliveryBackoff::exclude(const Id& id, Exclusion exclusion, Time until) {
     if (!excluded_.emplace(id, std::move(exclusion)).second) return;
     expiries_.emplace(until, id);
     changed_ = true;

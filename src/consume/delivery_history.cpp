@@ -1,4 +1,4 @@
-#include "consume/redelivery_guard.hpp"
+#include "consume/delivery_history.hpp"
 
 #include "db/pool.hpp"
 
@@ -32,7 +32,7 @@ bool is_stuck(const Job& job, const Error& failure) {
     return !job.ran() && is_caused_by_job(failure, job.decision());
 }
 
-void RedeliveryGuard::record(const Job& job, const Error* failure) {
+void DeliveryHistory::record(const Job& job, const Error* failure) {
     const auto& outcome = job.decision().outcome;
     const bool custom_sql =
         outcome && queue_.plan.custom.settlements[static_cast<std::size_t>(outcome->kind())];
@@ -41,8 +41,8 @@ void RedeliveryGuard::record(const Job& job, const Error* failure) {
     std::unique_lock lock(mutex_);
     const auto now = Time::clock::now();
     const bool first_delay = record_locked(job, failure, custom_sql, now) &&
-                             tracker_.record_return(job.id(), job.partition_key(), now);
-    if (!tracker_.empty()) active_ = true;
+                             backoff_.record_return(job.id(), job.partition_key(), now);
+    if (!backoff_.empty()) active_ = true;
     lock.unlock();
     if (!first_delay) return;
     reporter_.warn(
@@ -54,7 +54,7 @@ void RedeliveryGuard::record(const Job& job, const Error* failure) {
 }
 
 // Updates the job's history. Returns whether the job may be due again without any backoff.
-bool RedeliveryGuard::record_locked(
+bool DeliveryHistory::record_locked(
     const Job& job, const Error* failure, bool custom_sql, Time now) {
     using Kind = Outcome::Kind;
     const Decision& decision = job.decision();
@@ -82,8 +82,8 @@ bool RedeliveryGuard::record_locked(
         if (!counted_by_claim)
             count_attempt(
                 job, job.has_transaction() && failure->cause() == ErrorCause::conflict, now);
-        if (is_caused_by_job(*failure, decision)) tracker_.record_rejection(job.id(), now);
-        if (is_stuck(job, *failure)) tracker_.quarantine(job.id(), job.partition_key(), now);
+        if (is_caused_by_job(*failure, decision)) backoff_.record_rejection(job.id(), now);
+        if (is_stuck(job, *failure)) backoff_.quarantine(job.id(), job.partition_key(), now);
         return true;
     }
     const Kind kind = decision.outcome->kind();
@@ -91,42 +91,42 @@ bool RedeliveryGuard::record_locked(
         if (custom_sql || job.attempt_was_raised()) count_attempt(job, false, now);
         // Custom SQL may change the job's data, so the count must not depend on its fingerprint.
         if (custom_sql)
-            tracker_.set_min_attempt(
-                job.id(), tracker_.min_attempt(job.id(), job.fingerprint()), now);
+            backoff_.set_min_attempt(
+                job.id(), backoff_.min_attempt(job.id(), job.fingerprint()), now);
         return custom_sql || keeps_place(decision, queue_.table) ||
-               decision.outcome->delay() < RedeliveryTracker::first_delay;
+               decision.outcome->delay() < RedeliveryBackoff::first_delay;
     }
     // Custom SQL may leave the job due, and another subscription may move a dead letter back.
     const bool may_return = kind == Kind::dead_letter || custom_sql;
     if (may_return)
-        tracker_.set_min_attempt(job.id(), 0, now);
+        backoff_.set_min_attempt(job.id(), 0, now);
     else
-        tracker_.forget(job.id());
+        backoff_.forget(job.id());
     return may_return;
 }
 
 // Counts a run towards max_attempts although the job's row may not show it.
-void RedeliveryGuard::count_attempt(const Job& job, bool conflict, Time now) {
+void DeliveryHistory::count_attempt(const Job& job, bool conflict, Time now) {
     if (!job.ran() || !has_max_attempts_) return;
-    if (conflict && !tracker_.record_conflict(job.id(), now)) return;
-    tracker_.set_min_attempt(
+    if (conflict && !backoff_.record_conflict(job.id(), now)) return;
+    backoff_.set_min_attempt(
         job.id(), std::min(job.attempt(), std::numeric_limits<int>::max() - 1) + 1, now,
         job.fingerprint());
 }
 
-void RedeliveryGuard::skip(const Job& job, std::chrono::milliseconds duration) {
+void DeliveryHistory::skip(const Job& job, std::chrono::milliseconds duration) {
     const std::lock_guard lock(mutex_);
-    tracker_.skip(job.id(), Time::clock::now() + duration);
+    backoff_.skip(job.id(), Time::clock::now() + duration);
     active_ = true;
 }
 
-bool RedeliveryGuard::is_failover(const Job& job, const Error& error) const {
+bool DeliveryHistory::is_failover(const Job& job, const Error& error) const {
     const auto* pool = queue_.database.pool();
     return error.cause() == ErrorCause::read_only && pool != nullptr &&
            pool->last_read_only() >= job.claimed_at();
 }
 
-std::optional<PendingOutcomes::Entry> RedeliveryGuard::take_pending_outcome(const Job& job) {
+std::optional<PendingOutcomes::Entry> DeliveryHistory::take_pending_outcome(const Job& job) {
     if (pending_outcomes_.empty()) return std::nullopt;
     // Stored outcomes expire after this long: by then, other brokers have presumably taken the
     // jobs.
@@ -143,39 +143,39 @@ std::optional<PendingOutcomes::Entry> RedeliveryGuard::take_pending_outcome(cons
     return pending;
 }
 
-RedeliveryGuard::History RedeliveryGuard::take_history(const Job& job) {
+DeliveryHistory::History DeliveryHistory::take_history(const Job& job) {
     if (!active_) return {};
     const std::lock_guard lock(mutex_);
-    if (tracker_.excludes(job.id())) return {.excluded = true};
+    if (backoff_.excludes(job.id())) return {.excluded = true};
     return {
-        .settlement_was_rejected = tracker_.take_rejection(job.id()),
-        .min_attempt = tracker_.min_attempt(job.id(), job.fingerprint())};
+        .settlement_was_rejected = backoff_.take_rejection(job.id()),
+        .min_attempt = backoff_.min_attempt(job.id(), job.fingerprint())};
 }
 
-bool RedeliveryGuard::update_exclusions(Time now, std::vector<Id>& keys) {
+bool DeliveryHistory::update_exclusions(Time now, std::vector<Id>& keys) {
     if (!active_) return false;
     const std::lock_guard lock(mutex_);
-    const bool some_expire = tracker_.next_expiry() <= now;
-    if (tracker_.advance(now)) {
-        const auto [all, skipped] = tracker_.exclusions();
+    const bool some_expire = backoff_.next_expiry() <= now;
+    if (backoff_.advance(now)) {
+        const auto [all, skipped] = backoff_.exclusions();
         query::ExcludedIds lists{queue_.dialect.list_of(all), queue_.dialect.list_of(skipped), all};
         queue_.exclusions->set(
             all.empty() ? nullptr : std::make_shared<query::ExcludedIds>(std::move(lists)));
     }
-    if (queue_.table.keyed()) std::ranges::move(tracker_.delayed_keys(), std::back_inserter(keys));
-    active_ = !tracker_.empty();
+    if (queue_.table.keyed()) std::ranges::move(backoff_.delayed_keys(), std::back_inserter(keys));
+    active_ = !backoff_.empty();
     return some_expire;
 }
 
-RedeliveryGuard::Time RedeliveryGuard::next_expiry() const {
+DeliveryHistory::Time DeliveryHistory::next_expiry() const {
     if (!active_) return Time::max();
     const std::lock_guard lock(mutex_);
-    return tracker_.next_expiry();
+    return backoff_.next_expiry();
 }
 
-bool RedeliveryGuard::has_delayed() const {
+bool DeliveryHistory::has_delayed() const {
     const std::lock_guard lock(mutex_);
-    return tracker_.has_delayed();
+    return backoff_.has_delayed();
 }
 
 } // namespace rowq::detail::consume

@@ -3,7 +3,7 @@
 
 #include "consume/job.hpp"
 #include "consume/pending_outcomes.hpp"
-#include "consume/redelivery_tracker.hpp"
+#include "consume/redelivery_backoff.hpp"
 #include "consume/reporter.hpp"
 
 #include <atomic>
@@ -20,11 +20,11 @@ namespace rowq::detail::consume {
 [[nodiscard]] bool is_stuck(const Job& job, const Error& failure);
 
 // Thread safe. Takes no lock while no job is being tracked.
-class RedeliveryGuard {
+class DeliveryHistory {
 public:
-    using Time = RedeliveryTracker::Time;
+    using Time = RedeliveryBackoff::Time;
 
-    RedeliveryGuard(const claim::Queue& queue, bool has_max_attempts, const Reporter& reporter)
+    DeliveryHistory(const claim::Queue& queue, bool has_max_attempts, const Reporter& reporter)
         : queue_(queue), has_max_attempts_(has_max_attempts), reporter_(reporter) {}
 
     // Records how a delivery ended. failure: null if its settlement was committed.
@@ -62,8 +62,8 @@ private:
     PendingOutcomes pending_outcomes_;
     std::atomic<Time> last_pending_{Time{}}; // when a pending outcome was last added
     mutable std::mutex mutex_;
-    RedeliveryTracker tracker_;
-    std::atomic<bool> active_ = false; // false: the tracker is empty
+    RedeliveryBackoff backoff_;
+    std::atomic<bool> active_ = false; // false: backoff_ is empty
 };
 
 } // namespace rowq::detail::consume

@@ -19,7 +19,7 @@ namespace rowq::detail::consume {
 // keeps the missing backoff and attempt count in memory, and says which jobs claims must exclude.
 //
 // Does no I/O and takes the time as an argument. Not thread safe.
-class RedeliveryTracker {
+class RedeliveryBackoff {
 public:
     using Time = std::chrono::steady_clock::time_point;
 

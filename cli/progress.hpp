@@ -10,7 +10,8 @@
 namespace rowq::cli {
 
 // Runs `work`, then prints and returns its row count. `label` labels the count: "12 deleted" or
-// {"deleted":12}. Shows progress meanwhile if standard error is a terminal.
+// {"deleted":12}. Shows progress meanwhile if standard error is a terminal. --quiet suppresses
+// everything except JSON.
 std::int64_t run_with_progress(
     const GlobalOptions& globals, const std::string& label,
     const std::function<std::int64_t(const detail::admin::Progress&)>& work);

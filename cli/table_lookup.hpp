@@ -13,8 +13,8 @@
 
 namespace rowq::cli {
 
-// Adjusts a connection URL so that a missing SQLite file is an error instead of being created. Used
-// by every command except init.
+// Adjusts a connection URL so that a missing SQLite file is an error instead of being created,
+// unless the URL sets `mode`. Used by every command except init.
 [[nodiscard]] std::string without_file_creation(const std::string& url);
 
 [[nodiscard]] std::shared_ptr<detail::db::Database> open_database(const GlobalOptions& globals);

@@ -41,7 +41,7 @@ private:
 
     Verbosity verbosity_;
     bool json_;
-    bool progress_; // standard error is a terminal
+    bool progress_; // verbosity is normal and standard error is a terminal
     std::shared_ptr<Observer> log_ = log_observer();
     std::function<void()> output_failed_;
     mutable std::mutex mutex_;

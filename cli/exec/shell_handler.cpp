@@ -85,7 +85,7 @@ Command ShellHandler::command(std::string input, const Delivery& first) const {
         options_.stdout_to_stderr};
 }
 
-// Terminates the command if all its jobs have lost their claims or the grace period has ended.
+// Terminates the command on timeout, after the grace period, or if all its jobs lose their claims.
 Outcome ShellHandler::run(const Command& command, std::span<const Delivery> deliveries) const try {
     std::optional<std::chrono::steady_clock::time_point> grace_deadline;
     const auto is_lost = [](const Delivery& delivery) { return delivery.lost(); };

@@ -49,8 +49,9 @@ public:
     /// Row-lock and advisory claims never take the last connection.
     ///
     /// @param connections At least 2. Default: 0, which sizes the pool automatically: one for each
-    ///   job that may be in flight under a row or advisory lock, two for each lease subscription
-    ///   (at most eight in total), plus two.
+    ///   job that may be in flight under a row or advisory lock or with a Tx, two for each lease
+    ///   subscription (at most eight in total for those without a Tx), plus two. On SQLite, every
+    ///   subscription counts as a lease subscription without a Tx.
     BrokerOptions& pool_size(std::size_t connections) {
         config_.pool_size = connections;
         return *this;
@@ -124,8 +125,9 @@ void wake_process(std::string_view table, std::string_view queue);
 
 /// Owns the connections to one database and runs its subscriptions.
 ///
-/// A broker and its publishers belong to the process that created them. In a forked child they
-/// throw `closed` and can be destroyed safely; create new ones there. See docs/publishing.md.
+/// A broker and its publishers belong to the process that created them. In a forked child,
+/// starting, subscribing and pushing throw `closed`, stop() and wake() do nothing, and destruction
+/// is safe; create new ones there. See docs/publishing.md.
 ///
 /// @par Thread safety
 /// Methods may be called from any thread. Add and configure subscriptions before start().
@@ -225,7 +227,8 @@ public:
     ///   handlers, which would wait for itself. Use request_stop() there.
     void stop();
 
-    /// Asks run() to stop the broker and return. Does not block; safe to call from a handler.
+    /// Asks run() to stop the broker and return. Does not block; safe to call from a handler. A
+    /// broker that was started with start() keeps running until stop().
     void request_stop() noexcept;
 
     /// Makes this broker's matching subscriptions poll immediately.

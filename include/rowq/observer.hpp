@@ -48,7 +48,8 @@ struct Event {
     const Id* row = nullptr;            ///< the job's id; null unless the event is about one job
     int attempt = 0;                    ///< the job's attempt number, or 0 if unknown
     std::size_t count = 0;              ///< the number of jobs or leases; see Kind
-    /// Empty in a `failed` event if the handler settled or moved its delivery before throwing.
+    /// Empty in a `failed` event if the handler settled or moved its delivery before throwing, and
+    /// in an `undecodable` event if the job is skipped.
     std::optional<Outcome> outcome = {};
     std::string_view text = {};         ///< a description or reason; see Kind
     const Error* error = nullptr;       ///< the error behind the event, if any

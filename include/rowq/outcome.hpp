@@ -33,7 +33,8 @@ private:
 /// Completes the job. Its row is deleted, or marked if the table has a `processed_at` column.
 [[nodiscard]] constexpr Outcome ack() noexcept { return Outcome{Outcome::Kind::ack}; }
 
-/// Discards the job. Changes the row exactly like ack(), but is reported as a drop.
+/// Discards the job. Changes the row like ack(), unless CustomSql::drop is set, but rolls back the
+/// writes of the handler's Tx and is reported as a drop.
 [[nodiscard]] constexpr Outcome drop() noexcept { return Outcome{Outcome::Kind::drop}; }
 
 /// Retries the job immediately, keeping its position. Counts towards max_attempts.

@@ -44,7 +44,7 @@ struct SubscriptionOptions {
 class Subscription {
 public:
     /// Sets how many handlers run concurrently. Each worker has its own thread, which starts on
-    /// demand and exits after one idle second.
+    /// demand and exits after at most one idle second. One worker may stay to poll.
     /// @param count At least 1. Default: 1.
     Subscription& workers(std::size_t count) {
         options_->workers = count;
@@ -54,7 +54,7 @@ public:
     /// Limits how many jobs are claimed but not yet settled or released.
     ///
     /// Deliveries that handlers own and keep count too. With row or advisory locks on a database
-    /// server, each job holds a connection.
+    /// server, each job holds a connection. Not for batch handlers: Broker::start() rejects it.
     ///
     /// @param count At least workers(). Default: workers(), plus prefetched jobs if handlers are
     ///   fast (up to 1,000 with leases, up to 100 with the other strategies on SQLite).
@@ -88,7 +88,7 @@ public:
     /// Sets how long a claim stays valid without renewal (the visibility timeout).
     ///
     /// rowq renews the lease every `length / 2` while the handler runs. After a crash the job is
-    /// redelivered when the lease expires. Applies to the lease strategy only.
+    /// redelivered when the lease expires. Other claim strategies reject this option at startup.
     ///
     /// @param length At least 1 s. Default: BrokerOptions::lease (30 s).
     Subscription& lease(std::chrono::milliseconds length) {

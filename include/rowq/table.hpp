@@ -13,7 +13,8 @@
 
 namespace rowq {
 
-/// Marks a column that the database fills. Inserts omit it unless PushOptions sets a value.
+/// Marks a column that the database fills. Inserts omit it unless PushOptions sets a value. The
+/// queue column is the exception: publishers always write it.
 struct Generated {
     explicit Generated() = default;
 };
@@ -198,7 +199,7 @@ public:
     [[nodiscard]] constexpr Table queue(std::string_view column) const {
         return with(detail::Role::queue, column, false);
     }
-    /// @copydoc queue
+    /// Equivalent to queue(column), because publishers always write the queue name.
     [[nodiscard]] constexpr Table queue(std::string_view column, Generated) const {
         return with(detail::Role::queue, column, true);
     }
@@ -230,7 +231,7 @@ public:
     [[nodiscard]] constexpr Table priority(std::string_view column) const {
         return with(detail::Role::priority, column, false);
     }
-    /// @copydoc priority
+    /// Like priority(column), but a push without a priority uses the column's default.
     [[nodiscard]] constexpr Table priority(std::string_view column, Generated) const {
         return with(detail::Role::priority, column, true);
     }
@@ -239,7 +240,7 @@ public:
     [[nodiscard]] constexpr Table retry_after(std::string_view column) const {
         return with(detail::Role::retry_after, column, false);
     }
-    /// @copydoc retry_after
+    /// Like retry_after(column), but a push without a due time uses the column's default.
     [[nodiscard]] constexpr Table retry_after(std::string_view column, Generated) const {
         return with(detail::Role::retry_after, column, true);
     }
@@ -249,7 +250,7 @@ public:
     [[nodiscard]] constexpr Table attempt(std::string_view column) const {
         return with(detail::Role::attempt, column, false);
     }
-    /// @copydoc attempt
+    /// Like attempt(column), but new jobs get the column's default, which should be 1.
     [[nodiscard]] constexpr Table attempt(std::string_view column, Generated) const {
         return with(detail::Role::attempt, column, true);
     }
@@ -275,20 +276,20 @@ public:
             "in row mode the partition key is part of the row: bind it to a member with partition_key(column, &Row::member)");
         return with(detail::Role::partition_key, column, false);
     }
-    /// @copydoc partition_key
+    /// Like partition_key(column), but a push without a key uses the column's default.
     [[nodiscard]] constexpr Table partition_key(std::string_view column, Generated) const {
         static_assert(
             !row_mode,
             "in row mode the partition key is part of the row: bind it to a member with partition_key(column, &Row::member)");
         return with(detail::Role::partition_key, column, true);
     }
-    /// @copydoc partition_key
+    /// Like partition_key(column), and binds the column to a member of Row.
     template <class M, class R>
     [[nodiscard]] constexpr auto partition_key(std::string_view column, M R::*member) const {
         detail::check_member<Row, R>();
         return bind(detail::Role::partition_key, column, member, false);
     }
-    /// @copydoc partition_key
+    /// Binds a partition key column that the database fills. Publishers ignore the member.
     template <class M, class R>
     [[nodiscard]] constexpr auto partition_key(
         std::string_view column, M R::*member, Generated) const {
@@ -300,7 +301,7 @@ public:
     [[nodiscard]] constexpr Table headers(std::string_view column) const {
         return with(detail::Role::headers, column, false);
     }
-    /// @copydoc headers
+    /// Like headers(column), but a push without headers uses the column's default.
     [[nodiscard]] constexpr Table headers(std::string_view column, Generated) const {
         return with(detail::Role::headers, column, true);
     }
@@ -321,7 +322,7 @@ public:
         detail::check_member<Row, R>();
         return bind(detail::Role::data, name, member, false);
     }
-    /// @copydoc column
+    /// Binds a data column that the database fills. Publishers ignore the member.
     template <class M, class R>
     [[nodiscard]] constexpr auto column(std::string_view name, M R::*member, Generated) const {
         detail::check_member<Row, R>();
@@ -377,7 +378,7 @@ public:
     [[nodiscard]] constexpr auto id(std::string_view column) const {
         return unbound_id(column, false);
     }
-    /// @copydoc id
+    /// Sets an id column whose values the database assigns. Required to publish in payload mode.
     [[nodiscard]] constexpr auto id(std::string_view column, Generated) const {
         return unbound_id(column, true);
     }
@@ -386,7 +387,7 @@ public:
     [[nodiscard]] constexpr auto id(std::string_view column, M R::*member) const {
         return bound_id(column, member, false);
     }
-    /// @copydoc id
+    /// Binds an id column whose values the database assigns. Publishers ignore the member.
     template <class M, class R>
     [[nodiscard]] constexpr auto id(std::string_view column, M R::*member, Generated) const {
         return bound_id(column, member, true);

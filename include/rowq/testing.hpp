@@ -67,7 +67,7 @@ struct HandlerCall {
     /// Row mode: the values of the bound columns, in description order.
     std::vector<Value> columns;
     std::optional<Outcome> outcome; ///< empty if the job is still unsettled or was released
-    std::string error;              ///< the message of the handler's exception, if any
+    std::string error;              ///< the handler's exception or the decode error, if any
 
     /// Decodes the payload with DefaultCodec<T>. A view is valid as long as this HandlerCall.
     /// @throws std::exception if decoding fails.

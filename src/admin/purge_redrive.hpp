@@ -36,7 +36,7 @@ struct Redrive {
     // The dead letter: a queue if the table has a queue column, otherwise a table.
     std::string from;
     std::string to;            // the target queue; empty if the table has no queue column
-    std::set<std::string> ids; // empty: all dead jobs
+    std::set<std::string> ids; // empty: all dead jobs; otherwise `limit` is ignored
     std::int64_t limit = no_limit;
 };
 

@@ -18,7 +18,7 @@ public:
     void set() noexcept;
 
     // Waits until set() is called, `descriptor` is readable or `until` is reached. Returns true if
-    // `descriptor` is readable. Pass -1 to wait without a descriptor.
+    // `descriptor` is readable. Pass -1 to wait without a descriptor. A signal also ends this wait.
     bool wait(int descriptor, Time until) const noexcept;
     // Waits, with no timeout, until set() is called or `descriptor` is readable. Returns true if
     // `descriptor` is readable. A signal does not end this wait.

@@ -23,8 +23,8 @@ class ClaimCursor {
 public:
     using Time = std::chrono::steady_clock::time_point;
 
-    // Time between rescans. Bounds how long a job that is inserted before the cursor without a
-    // notification can be overtaken by later jobs.
+    // Time between rescans, unless they are slow. Bounds how long a job that is inserted before the
+    // cursor without a notification can be overtaken by later jobs.
     static constexpr std::chrono::milliseconds interval{100};
 
     static constexpr int min_streak = 8;

@@ -111,7 +111,8 @@ public:
     [[nodiscard]] virtual std::optional<ClaimResult> settle_and_claim(
         FinishedJob finished, std::stop_token stop);
 
-    // Returns a job to the queue immediately. If `unstarted`, its attempt is refunded.
+    // Returns a job to the queue immediately; in a row-lock batch, when the batch's transaction
+    // ends. If `unstarted`, any attempt that the claim counted is refunded.
     virtual void release(ClaimedJob& held, bool unstarted) = 0;
 
     // Call when a job may have been added or returned to the queue. Pass its FIFO group if known.

@@ -23,7 +23,7 @@ public:
     // Updates the statements' index hints. Call after a statement fails with ErrorCode::schema.
     void refresh_indexes(const Queue& queue);
 
-    // Call before a claim. While an index is missing, checks every few seconds whether it exists.
+    // Call before a claim. If the dialect uses index hints, checks for missing indexes every 5 s.
     void poll_missing_indexes(const Queue& queue);
 
     // Rereads which columns the job table has. Call before moving a job to a dead-letter table.

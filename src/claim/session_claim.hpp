@@ -12,7 +12,7 @@
 namespace rowq::detail::claim {
 
 // A pooled connection that is monitored for disconnects while it holds a claim. It stays registered
-// with the monitor from one job to the next.
+// with the monitor from one job to the next if a settlement and a claim share a round trip.
 class WatchedSession {
 public:
     WatchedSession() = default;
@@ -67,8 +67,8 @@ private:
 
 [[nodiscard]] Error lock_lost(const Queue& queue, const Id& id);
 
-// Throws unless the settlement changed its row. The code is `lock_lost` if the connection failed
-// before anything could be committed.
+// Throws unless the settlement changed its row or needed no statement. The code is `lock_lost` if
+// the connection failed before anything could be committed.
 void check_settled(
     const Queue& queue, db::Connection& session, const db::RunResult& ran, Outcome::Kind kind,
     const Id& id);

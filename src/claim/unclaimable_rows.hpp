@@ -35,7 +35,7 @@ public:
 
     // Claims up to `n` rows after `cursor` with one call to `try_claim`. If a row makes that call
     // fail, or consecutive calls return nothing, sets `n` to 1 and tries rows one by one until one
-    // is claimed.
+    // is claimed. In a FIFO group, the row's error is thrown instead.
     [[nodiscard]] std::vector<ClaimedRow> claim(
         const Cursor& cursor, std::size_t& n, const TryClaim& try_claim);
 

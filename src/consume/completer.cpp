@@ -59,7 +59,7 @@ std::optional<Completer::Chained> Completer::complete(std::span<Execution> execu
     return std::nullopt;
 }
 
-// Waits for the job's settlement to commit if sync_settle is on. Also waits up to 1 s after a last
+// With sync_settle, waits up to one lease for the commit. Otherwise waits up to 1 s after a last
 // attempt: if the next job crashed the process first, this finished job would be dead-lettered.
 void Completer::wait_for_commit(const Job& job) const {
     if (options_.sync_settle)

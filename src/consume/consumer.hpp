@@ -26,7 +26,7 @@ struct BrokerContext {
     claim::LeaseRenewer& renewer;
     ThreadPool& threads;
     std::atomic<std::size_t>& idle_workers;
-    std::function<void()> on_drained; // called by a worker that finds its queue empty
+    std::function<void()> on_drained; // called when a draining subscription's queue is empty
     std::function<void(std::string_view table, std::string_view group)> wake;
 };
 

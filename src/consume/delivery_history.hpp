@@ -19,7 +19,7 @@ namespace rowq::detail::consume {
 // skip that job for a while, because pausing all claims would starve the jobs behind it.
 [[nodiscard]] bool is_stuck(const Job& job, const Error& failure);
 
-// Thread safe. Takes no lock while no job is being tracked.
+// Thread safe. While no job is being tracked, a successful built-in ack takes no lock.
 class DeliveryHistory {
 public:
     using Time = RedeliveryBackoff::Time;

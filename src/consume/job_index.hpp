@@ -15,7 +15,7 @@ namespace rowq::detail::consume {
 
 // Performs every state transition and enforces the two ordering rules: jobs of one partition key
 // start one at a time in claim order, and a job does not start before its previous delivery is
-// done. A task is the unit given to a worker: one job, or one batch.
+// done. A task is the unit given to a worker: one job, or one batch, whose jobs may share a key.
 //
 // Does no I/O. Not thread safe.
 class JobIndex {

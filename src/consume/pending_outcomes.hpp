@@ -17,7 +17,7 @@ namespace rowq::detail::consume {
 [[nodiscard]] std::size_t fingerprint_of(const Content& content);
 
 // Locks do not survive a failover, so a settlement cannot simply be sent again. The job is claimed
-// as usual, and the stored outcome replaces the call of its handler. Thread safe.
+// as usual, and the stored outcome, if any, replaces the call of its handler. Thread safe.
 class PendingOutcomes {
 public:
     struct Entry {

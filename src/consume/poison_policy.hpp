@@ -7,11 +7,11 @@
 namespace rowq::detail::consume {
 
 // With leases and advisory locks the claim counts an attempt, so a crash costs every claimed job
-// one attempt, and all of them come back together. Two rules protect the innocent ones:
+// one attempt, and all of them come back together. With max_attempts, two rules protect the rest:
 //
 // 1. A job on its last attempt is never prefetched, so it cannot die without having run.
 // 2. A suspect runs in isolation: it is claimed when nothing else is in flight, and nothing else
-//    is claimed until it is settled.
+//    is claimed until it is settled. Both waits are bounded; see `max_drain_time` and `window`.
 //
 // An ordinary retry clears its lease and a crash leaves an expired one. A suspect is a job with an
 // expired lease, from its third attempt on, or from its second if max_attempts is 2 or 3. Advisory

@@ -9,7 +9,7 @@
 namespace rowq::detail::consume {
 
 // The pacer is in one of three states:
-// - active: the last claim was full, so the next follows at once. Each full claim doubles the
+// - active: after a full claim or a wake-up, a claim follows at once. Each full claim doubles the
 //   number of concurrent claims, so that a single job does not send every worker to the database.
 // - idle: a claim came back short. One claim follows after the poll interval or a wake-up.
 // - failing: one claim follows after an exponential backoff, which a wake-up does not shorten.

@@ -90,7 +90,7 @@ std::size_t Scheduler::free_slots() const noexcept {
 }
 
 // How many more handler calls could start now: one per free worker, but no more than max_in_flight
-// still allows. That cap does not apply to batch handlers.
+// still allows. That cap does not apply to batch handlers, unless their batch size is 1.
 std::size_t Scheduler::startable_tasks() const noexcept {
     const std::size_t free = config_.workers - busy_workers_;
     return batches() ? free : std::min(free, free_slots());

@@ -18,7 +18,7 @@ namespace rowq::detail::consume {
 
 struct SchedulerConfig {
     std::size_t workers = 1;
-    // Empty: as many jobs as there are workers, plus the prefetch window.
+    // Ignored if batch_size > 1. Empty: one job per worker, plus the prefetch window.
     std::optional<std::size_t> max_in_flight = {};
     std::size_t batch_size = 1;
     // 0: each job holds a connection until it is settled, and nothing is prefetched.
@@ -52,7 +52,7 @@ public:
         std::size_t limit = 1;
         bool is_poll = false;  // search all FIFO groups, not only those that were notified
         bool chained = false;  // shares its round trip with a settlement
-        bool isolated = false; // nothing else is in flight, so a suspect may run
+        bool isolated = false; // no other job is running or ready, so a suspect may run
         std::optional<int> suspect_threshold = {}; // see PoisonPolicy
         // A snapshot from the start of the claim, to detect wake-ups and jobs finishing during it.
         WakeEpoch epoch = 0;

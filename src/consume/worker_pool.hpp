@@ -13,9 +13,10 @@
 
 namespace rowq::detail::consume {
 
-// Workers start when there is work and exit after a second without. Work wakes a single idle
-// worker, which wakes the next if more remains; waking all of them would make short jobs slower
-// with every added worker. At most one idle worker waits on a timer for the next poll.
+// Workers start when there is work and exit after a second without, unless needed for polling. Work
+// wakes a single idle worker, which wakes the next if more remains; waking all of them would make
+// short jobs slower with every added worker. At most one idle worker waits on a timer for the next
+// poll.
 //
 // Not thread safe: all calls need the mutex that is passed to wait().
 class WorkerPool {
@@ -38,7 +39,8 @@ public:
     void start_worker();
     void worker_exited() noexcept;
 
-    // Ensures that a worker is available at time `due`, given that `busy` workers are occupied.
+    // Wakes or starts a worker for time `due`, given that `busy` workers are occupied. Starts none
+    // for a future time unless `polls_itself`: the broker's poller covers that case.
     void dispatch(Time due, Time now, std::size_t busy) noexcept;
     void wake_all() noexcept;
 

@@ -16,8 +16,9 @@ public:
     // A file descriptor that becomes readable when poll() should be called, or -1 if there is none.
     [[nodiscard]] virtual int descriptor() const noexcept { return -1; }
 
-    // Returns true if an external commit has become visible since the last call. Also returns false
-    // while another writer's transaction is still open, so call it again later.
+    // Returns true if an external commit has become visible since the last call, or on the first.
+    // May block briefly. Returns false if another writer keeps its transaction open; call again
+    // later.
     [[nodiscard]] virtual bool poll() noexcept { return false; }
 };
 

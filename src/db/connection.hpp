@@ -82,16 +82,16 @@ public:
 };
 
 // A database session. Sends all calls of a run in one round trip if the protocol allows it (on
-// PostgreSQL, as one pipeline with one sync). Statements are prepared on first use. If a response
-// takes longer than Options::statement_timeout, the session is closed and the error has
-// connection_lost() set.
+// PostgreSQL, as one pipeline with one sync). Statements are prepared on first use, but MySQL gets
+// most as text. A response slower than Options::statement_timeout (but see Frame::lock_wait) closes
+// the session and sets connection_lost(); SQLite only interrupts the statement.
 //
 // Not thread safe.
 class Connection : public Runner {
 public:
     // Runs the calls in order and stops at the first failure. Outside a transaction and without a
-    // frame, the calls commit atomically. Inside a transaction, a failure leaves it aborted until
-    // rollback(); with `frame.commit`, it is rolled back before this throws.
+    // frame, the calls commit atomically. Inside a transaction, call rollback() after a failure
+    // (only PostgreSQL always aborts it); with `frame.commit`, that is done before this throws.
     //
     // Throws `database` with the SQLSTATE and server message, or `schema` if preparing finds an
     // unknown table or column or a type mismatch. Transient errors such as 40001 and 40P01 are
@@ -105,7 +105,8 @@ public:
     }
 
     // Executes two runs, pipelined into one round trip if the protocol allows it. Each behaves as
-    // in run(). If the first leaves its transaction aborted, the second fails too.
+    // in run(). If the first leaves its transaction aborted, the second fails too. When pipelined,
+    // a failed second run rolls back, and on MySQL any failure of the first fails the second.
     [[nodiscard]] virtual std::pair<RunResult, RunResult> run_both(
         const Run& first, const Run& second) {
         auto before = try_run(first);
@@ -124,8 +125,8 @@ public:
 
     [[nodiscard]] virtual bool in_transaction() const noexcept = 0;
 
-    // True if the next statement would commit or roll back together with the earlier ones. Differs
-    // from in_transaction() on MySQL, which also counts named locks that are still held.
+    // True if the next statement would commit or roll back together with the earlier ones. Unlike
+    // in_transaction(), false if a handler began a new transaction or only named locks remain.
     [[nodiscard]] virtual bool transaction_intact() const noexcept { return in_transaction(); }
 
     // False once the session has broken or was closed; such a session is never usable again.
@@ -145,7 +146,7 @@ public:
     // Runs a handler's statement, the last of `calls`, with server-side parameters. Earlier calls
     // come from planner_reset(). Session settings that the handler changes, here or through
     // native(), affect only its own statements: run() switches to rowq's settings, and
-    // reset_session() discards the handler's.
+    // reset_session() discards the handler's. With a PostgresDialect, settings are not isolated.
     virtual Result run_user(std::span<const Call> calls) { return std::move(run(calls).back()); }
 
     // Discards what is left of a handler's session state. Closes the connection if that fails.
@@ -163,7 +164,7 @@ public:
 
 protected:
     // Returns `error` unchanged, and notifies the pool if it shows that the server is read-only, as
-    // after a failover. Drivers pass every statement error through this.
+    // after a failover. The PostgreSQL and MySQL drivers pass statement errors through this.
     [[nodiscard]] Error observed(Error error) const {
         if (error.cause() == ErrorCause::read_only && on_read_only_) on_read_only_();
         return error;

@@ -56,8 +56,8 @@ public:
     // Connects if no connection was made yet. Throws `connect`.
     [[nodiscard]] virtual Server server() = 0;
 
-    // Runs read-only calls on any connection. They see all earlier commits and are not queued
-    // behind writers. Retries once if the connection turns out to be dead before anything was sent.
+    // Runs read-only calls on any connection. They see all earlier commits. On a server this is
+    // write(), with its retry. On SQLite, only reads of an in-memory database queue behind writers.
     virtual Results read(std::span<const Call> calls, Limits limits = {}) = 0;
 
     // Runs `work` in a write transaction that is committed when this returns. `work` is called
@@ -119,8 +119,8 @@ public:
     // Grows the pool to this many connections; called before the broker starts. Never shrinks.
     virtual void reserve(std::size_t connections) = 0;
 
-    // Sets a deadline for all waits, to bound shutdown. A statement that has no response by then
-    // fails and loses its connection.
+    // Sets a deadline to bound shutdown. A statement that has no response by then fails and loses
+    // its connection. On SQLite it limits only write lock waits. Pool::acquire() ignores it.
     virtual void set_shutdown_deadline(std::chrono::steady_clock::time_point at) noexcept = 0;
 
     // Makes waiting and future calls of Pool::acquire(), read() and write() throw `closed`.

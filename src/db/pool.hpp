@@ -25,9 +25,9 @@ struct ReturnToPool {
     void operator()(Connection* released) const noexcept;
 };
 
-// A connection checked out from the pool. The destructor rolls back any open transaction and
-// returns the connection, or closes it if it is broken. Call discard() to close it regardless, for
-// example if it may still hold locks.
+// A connection checked out from the pool. The destructor rolls back any open transaction and resets
+// and returns the connection, or closes it if it is broken or predates a failover. Call discard()
+// to close it regardless, for example if it may still hold locks.
 class PooledConnection {
 public:
     PooledConnection() = default;
@@ -45,9 +45,10 @@ private:
     std::unique_ptr<Connection, ReturnToPool> connection_;
 };
 
-// Serves waiters in FIFO order. Connections are opened on demand and reused; a broken one is
-// replaced by the next acquire(). A failed connection attempt starts an exponential backoff with
-// jitter, during which further attempts fail immediately with the last error.
+// Serves waiters in FIFO order, skipping `spare` ones while those are at their limit. Connections
+// are opened on demand, reused, and replaced if broken. A failed connection attempt starts an
+// exponential backoff with jitter, during which further attempts fail immediately with the last
+// error.
 class Pool {
 public:
     using Time = std::chrono::steady_clock::time_point;

@@ -45,7 +45,7 @@ struct Call {
     const Query* query = nullptr;
     Parameters parameters;
     // Marks the second statement of a move between tables (copy, then delete). check_moves() throws
-    // unless it affected as many rows as the preceding call.
+    // unless it affected as many rows as the preceding call. The PostgreSQL driver does not check.
     bool completes_move = false;
     // MySQL only: the statement takes named locks that the driver must release when the transaction
     // ends. Other servers have transaction-scoped locks.

@@ -35,7 +35,7 @@ public:
 protected:
     // Executes `before`, the calls and `after` in order, and throws at the first failure like
     // Connection::run(). `before` and `after` are transaction control statements and may be empty.
-    // Any session settings that the calls need apply only between the two.
+    // Any session settings that the calls need last until `after`; on MySQL, until destruction.
     virtual Results execute(
         std::string_view before, std::span<const Call> calls, std::string_view after) = 0;
     virtual void command(std::string_view text) = 0;
@@ -46,7 +46,7 @@ private:
 };
 
 // Runs `work` atomically. Returns true if it was committed, or false if it joined the application's
-// transaction, which the application must commit.
+// transaction, which the application must commit. Conflicts are retried only in the first case.
 using UserWork = std::function<Results(Transaction&)>;
 bool write_atomically(UserSession& session, const UserWork& work);
 

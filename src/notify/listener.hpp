@@ -31,7 +31,7 @@ public:
     struct Callbacks {
         // Called for a notified queue. An empty `queue` means all queues of the channel.
         std::function<void(std::string_view channel, std::string_view queue)> wake;
-        std::function<void(const Error&)> lost; // called once per outage
+        std::function<void(const Error&)> lost; // once per outage, if the first reconnect fails
         std::function<void()> poll_only;        // called when notifications do not arrive
     };
 

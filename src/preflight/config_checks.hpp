@@ -21,8 +21,8 @@ struct Request {
     std::chrono::milliseconds lease; // the subscription's setting, or the broker's default
 };
 
-// The dead-letter destination for generated SQL. Empty if a custom statement moves jobs to another
-// table.
+// The dead-letter destination for generated SQL. Empty if there is none, or if a custom statement
+// moves jobs to another table.
 [[nodiscard]] std::string dead_letter_destination(const Request& request);
 
 // Checks that the options are valid and fit the table description and the kind of database.

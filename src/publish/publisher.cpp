@@ -33,8 +33,8 @@ namespace {
 // The longest delay of a push, 100 years, so that due times fit in databases and clocks.
 constexpr std::chrono::hours max_push_delay(24 * 36'525);
 
-// Maximum bytes of row data per round trip. Even if escaping doubles the size, it stays within 1
-// MiB, the smallest max_allowed_packet in common use.
+// A round trip ends with the row that reaches this many bytes. Even if escaping doubles its size, a
+// multi-row insert stays within 1 MiB, the smallest max_allowed_packet in common use.
 constexpr std::size_t max_chunk_bytes = 1U << 19U;
 
 sql::InsertShape shape_of(const PushOptions& options) {

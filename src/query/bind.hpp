@@ -77,7 +77,7 @@ struct Inputs {
 // Executes one call and returns its result.
 using RunCall = std::function<db::Result(const db::Call&)>;
 [[nodiscard]] RunCall run_in(db::Transaction& transaction);
-// Gives each call its own write transaction. `limits` must outlive the result.
+// Gives each call its own write transaction. `database` must outlive the result.
 [[nodiscard]] RunCall run_in(db::Database& database, const db::Limits& limits);
 
 // Runs one read-only statement and returns its result.

@@ -16,7 +16,7 @@ namespace rowq::detail::sql {
 [[nodiscard]] std::vector<std::string_view> fragment_tokens(
     const Dialect& dialect, std::string_view text);
 
-// True for white space and comments.
+// True for white space and block comments, except MySQL's and MariaDB's executable comments.
 [[nodiscard]] bool is_blank_token(std::string_view token);
 
 // Returns a custom `where` in a form that is safe to embed; empty if it holds only comments.

@@ -94,7 +94,7 @@ public:
     [[nodiscard]] virtual std::optional<Statement> default_isolation() const { return {}; }
 
     // Builds all statements of a subscription. `dead_letter` names a queue if the table has a queue
-    // column, otherwise a table. It is empty if no dead letter is configured.
+    // column, otherwise a table. It is empty if there is none or custom SQL replaces a table move.
     [[nodiscard]] virtual QueuePlan plan(
         const Table& table, const Catalog& catalog, std::string_view dead_letter) const = 0;
 

@@ -19,7 +19,8 @@ struct ClaimQuery {
     // late holder cannot renew or settle while the next job runs.
     std::vector<Statement> setup;
     Statement from_head;
-    // Resumes the claim after a given row. Absent for FIFO groups and some nullable sort columns.
+    // Resumes the claim after a given row. Absent for FIFO groups, some nullable sort columns,
+    // partition keys on PostgreSQL, advisory locks on MariaDB, and always on MySQL.
     std::optional<Statement> after_cursor = {};
 };
 
@@ -139,7 +140,7 @@ struct SettlementPlan {
     Steps ack;
     Steps retry;
     Steps retry_after;
-    Steps release;       // returns an unstarted job to the queue and refunds its attempt
+    Steps release;       // requeues an unsettled job; see Parameter::attempt_refund
     Steps release_later; // like `release`, but delays the job until `due_at` if possible
     Steps dead_letter;
 
@@ -156,8 +157,8 @@ struct SettlementPlan {
 
 struct InspectionPlan {
     Statement find_row; // selects a row by id, with its lease token if there is one
-    // Given queue names in `ids`, selects the zero-based positions of those that have a due row,
-    // locked or not.
+    // Given queue names in `ids`, selects the zero-based positions of those that have a due row.
+    // Rows under a row or advisory lock count; rows with an active lease do not.
     Statement due_queues;
     Statement unfinished; // returns a row if the queue has an unfinished job, due or not
     // If the id column can hold undecodable values: selects the first few due rows that have one.

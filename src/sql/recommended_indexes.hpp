@@ -5,7 +5,7 @@
 
 namespace rowq::detail::sql {
 
-// Returns a warning, with the DDL to fix it, for each missing index.
+// Returns a warning, with the DDL to fix it, for each index that is missing or inefficient.
 [[nodiscard]] std::vector<std::string> index_advice(
     const Dialect& dialect, const Table& table, const Catalog& catalog);
 

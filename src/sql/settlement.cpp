@@ -52,7 +52,7 @@ MovedColumns moved_columns(const TableSql& t) {
 }
 
 // With row locks, the settlement counts the attempt. With other strategies the claim has done so,
-// and a release refunds it.
+// and a release subtracts Parameter::attempt_refund, which may be 0.
 SettlementPlan settlement_plan(const TableSql& t) {
     const auto set = [&](Role role, const Sql& value) {
         return t.has(role) ? t.column(role) + " = " + value : Sql();

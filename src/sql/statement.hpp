@@ -60,7 +60,7 @@ enum class Output : std::uint8_t {
     data, // row mode: in the order of the description
     lock, // the advisory lock that was taken; NULL: none
     key,  // text: the rendered lock key
-    seen, // integer: the number of candidates examined by a claim that took none
+    seen, // integer: candidates examined by a claim that took none, or the result of a poll
     queue,
     partition_key, // text
     // Comma-separated text: this subscription's advisory locks that other due jobs are waiting for.

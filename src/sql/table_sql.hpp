@@ -36,8 +36,8 @@ struct TableSql {
     }
     // The table with an index hint, where the dialect uses hints and the index exists.
     [[nodiscard]] std::string hinted(const CatalogIndex* index) const;
-    // Like hinted(), but only for tables that keep finished rows, whose statistics mislead the
-    // planner.
+    // Like hinted(), but only for tables with processed_at or a custom `where`, whose finished rows
+    // mislead the planner.
     [[nodiscard]] std::string hinted_if_skewed(const IndexChoice& choice) const;
     // True if scans read one priority at a time, to avoid the delayed rows between priorities.
     [[nodiscard]] bool scans_by_priority() const;
@@ -54,7 +54,8 @@ struct TableSql {
     // An expression for attempt + 1. Treats NULL as 1 and saturates at the 32-bit maximum.
     [[nodiscard]] std::string next_attempt() const;
     [[nodiscard]] std::string set_next_attempt() const;
-    // The SET list of a lease claim: counts the attempt and writes the expiry.
+    // The SET list of a lease claim: writes the expiry and increments the attempt, except for a
+    // suspected poison job (see Parameter::suspect_threshold).
     [[nodiscard]] Sql set_lease() const;
     // The rendered lock key, as a text expression; NULL renders as empty text.
     [[nodiscard]] std::string lock_key() const;

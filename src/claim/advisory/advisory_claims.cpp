@@ -1,5 +1,5 @@
 // The advisory-lock claim strategy. Each job keeps a connection that holds a session-level lock on
-// its key. No transaction stays open.
+// its key. No transaction stays open, unless the handler uses one.
 #include "claim/advisory/advisory_claims.hpp"
 
 #include "base/value_conversions.hpp"

@@ -15,7 +15,8 @@ namespace rowq::detail::claim {
 
 namespace {
 
-// Shared by the jobs of a batch. The transaction ends when the last reference is dropped.
+// Shared by the jobs of a batch. Normally commit() takes the session and ends the transaction. If
+// all jobs are released instead, dropping the last reference rolls it back.
 using SharedSession = std::shared_ptr<WatchedSession>;
 
 class BatchClaim final : public ClaimedJob {

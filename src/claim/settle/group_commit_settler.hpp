@@ -30,7 +30,7 @@ namespace rowq::detail::claim {
 //
 // Outcomes that met a lock, and moves to another table, use a second lane with its own thread, so
 // that their lock waits (at least a second each on MySQL) do not delay the rest. Leases are renewed
-// while their outcomes wait.
+// while their outcomes wait, except between retries in an outage. SQLite has only one lane.
 //
 // Thread safe.
 class Settler {
@@ -56,8 +56,8 @@ public:
             LeaseTable::Number lease = 0;
         };
 
-        // Queues an outcome. With `flush_now`, the calling thread commits all waiting outcomes
-        // unless a commit is already in progress.
+        // Queues an outcome. With `flush_now`, the calling thread commits one batch of the fast
+        // lane, unless a commit is already in progress.
         void add(Submission outcome, bool flush_now);
 
         // Queues several outcomes at once, so that they can share a commit.

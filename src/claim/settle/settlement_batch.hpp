@@ -9,8 +9,8 @@
 
 namespace rowq::detail::claim {
 
-// Acks on the same table share a statement if the dialect supports that; every other settlement has
-// its own. Call add() for each job, execute calls(), and pass the results to changed().
+// Built-in acks and drops on one table share a statement if the dialect allows; other settlements
+// have their own. Call add() for each job, execute calls(), and pass the results to changed().
 //
 // Reuse the object across transactions. A thousand settlements need about 500 kB, and allocating
 // that each time would cost more than the settlements themselves.

@@ -10,7 +10,7 @@
 
 namespace rowq::detail::db {
 
-// Throws `connect` on failure. `timeout` is rounded up to whole seconds.
+// Throws `connect`. The URL's connect_timeout overrides `timeout`, which is rounded up to seconds.
 [[nodiscard]] MysqlHandle connect_mysql(
     const MysqlUrl& url, std::chrono::milliseconds timeout, SocketWatchdog& watchdog);
 

@@ -15,7 +15,7 @@ namespace rowq::detail::db {
 // The URL's ssl_mode, from least to most strict.
 enum class MysqlTls : std::uint8_t {
     off,
-    preferred, // use TLS if the server offers it; do not verify the certificate
+    preferred, // use TLS if offered, except for localhost or a Unix socket; do not verify
     required,  // require TLS; do not verify the certificate
     verified,  // require TLS and a certificate for the host from a trusted CA
 };

@@ -166,7 +166,7 @@ void PostgresConnection::prepare_missing(Deadline deadline, const Frame& frame, 
 
 // For statements that must wait for locks indefinitely, disables lock_timeout and statement_timeout
 // until the transaction ends: either would abort it and release its row locks. The first result
-// column says whether one was set. Returns false if nothing was sent.
+// column says whether one was set. Returns false if nothing was sent, as with a custom dialect.
 bool PostgresConnection::suspend_server_timeouts(SentRun& sent) const {
     if (sent.lock_wait == nullptr || shared_.dialect) return false;
     sent.pipeline.execute(

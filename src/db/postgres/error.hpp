@@ -10,7 +10,7 @@
 
 namespace rowq::detail::db {
 
-// Returns the server's error message on one line, with column values removed.
+// The server's message on one line. Values are removed from data and constraint errors only.
 [[nodiscard]] std::string server_text_of(const PGresult& response);
 [[nodiscard]] std::string sqlstate_of(const PGresult& response);
 

@@ -11,7 +11,7 @@ namespace rowq::detail::db {
 struct PgShared;
 
 // Reads pg_locks on a short-lived connection outside the pool, since blocked statements may occupy
-// the whole pool. Concurrent callers share one query. Thread safe.
+// the whole pool. All callers share one result, cached for up to 500 ms. Thread safe.
 class PgLockMonitor {
 public:
     explicit PgLockMonitor(PgShared& shared) : shared_(shared) {}

@@ -12,9 +12,9 @@ namespace rowq::detail::db {
 
 class PostgresConnection;
 
-// Switches between a handler's session settings and rowq's, in the same round trip as their
-// statements. PostgreSQL reports few changes, so any handler statement is assumed to make some. The
-// session is reset before COMMIT, which is atomic with the ack and works behind a pooler.
+// Switches between a handler's session settings and rowq's, usually without an extra round trip.
+// PostgreSQL reports few changes, so any handler statement is assumed to make some. The session is
+// reset before COMMIT, which is atomic with the ack and works behind a pooler.
 class PgSessionState {
 public:
     explicit PgSessionState(PostgresConnection& connection) noexcept : connection_(connection) {}

@@ -8,7 +8,8 @@
 namespace rowq::detail::db {
 
 // Statements are prepared and described on first use. This costs an extra round trip, because the
-// types are needed to encode parameters and to choose the result format.
+// types are needed to encode parameters and to choose the result format. Behind a transaction
+// pooler, statements are unnamed: only their types are cached, and every run sends the SQL again.
 class PgStatementCache {
 public:
     explicit PgStatementCache(const PgShared& shared);
@@ -29,8 +30,8 @@ public:
 
     [[nodiscard]] const PgStatement* find(const Query& query) { return cache_.find(query); }
 
-    // Empties the cache. The server's copies are deallocated before the next prepare; otherwise a
-    // recurring error would fill the server's memory.
+    // Empties the cache. The server's copies are deallocated before the next prepare, or recurring
+    // errors would fill its memory. Behind a transaction pooler there are none to deallocate.
     void clear() noexcept {
         deallocate_all_ = !shared_.pools_transactions();
         cache_.clear();

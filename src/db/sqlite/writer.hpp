@@ -25,7 +25,8 @@ namespace rowq::detail::db {
 //
 // A failed request is rolled back without affecting the others. If SQLite rolls back the whole
 // transaction (disk full, RAISE(ROLLBACK), statement timeout), each request is rerun in its own
-// transaction. Success is reported only after the commit.
+// transaction, except one that timed out or an interactive one that has already run: those fail.
+// Success is reported only after the commit.
 //
 // Thread safe.
 class SqliteWriter {
@@ -65,7 +66,7 @@ public:
     [[nodiscard]] std::unique_ptr<PooledTransaction> open_transaction(
         const void* owner, SqliteLimits limits, const SharedDeadline& end);
 
-    // Fails the requests of `owner` that have not started with `closed`.
+    // Fails with `closed` the writes of `owner` that are queued or waiting for the write lock.
     void cancel(const void* owner) noexcept;
 
     // Throws `invalid_config` if this thread has the connection checked out, because waiting for

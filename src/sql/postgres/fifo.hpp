@@ -5,7 +5,7 @@
 
 namespace rowq::detail::sql {
 
-// Statements that precede a FIFO claim: they lock the group and clear its expired leases.
+// Before a FIFO claim: locks the group, unless a group scan does, and clears any expired leases.
 [[nodiscard]] std::vector<Statement> postgres_fifo_setup(const TableSql& t);
 
 // Selects the claimable head of each group that the setup or the group scan has locked.

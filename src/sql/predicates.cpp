@@ -88,10 +88,12 @@ Sql is_not_skipped(const TableSql& t) {
     return t.has(Role::retry_after) ? Sql() : id_not_in(t, Parameter::skipped_ids);
 }
 
+Sql is_still_due(const TableSql& t, DueTime time) {
+    return conjunction({has_due_time(t, time), is_unfinished(t), has_no_active_lease(t)});
+}
+
 Sql is_due(const TableSql& t, DueTime time, const Sql& extra) {
-    return conjunction(
-        {has_due_time(t, time), is_unfinished(t), has_no_active_lease(t), extra,
-         id_not_in(t, Parameter::excluded_ids)});
+    return conjunction({is_still_due(t, time), extra, id_not_in(t, Parameter::excluded_ids)});
 }
 
 Sql is_claimable(const TableSql& t, DueTime time, const Sql& extra) {

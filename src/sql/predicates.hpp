@@ -36,6 +36,8 @@ struct OrderedScan {
 // The row is due, unfinished, not leased and not excluded by id, and meets `extra`.
 [[nodiscard]] Sql is_due(
     const TableSql& t, DueTime time = DueTime::past_or_null, const Sql& extra = {});
+// Rechecks a row that met is_due(). Omits the excluded ids, because the id cannot have changed.
+[[nodiscard]] Sql is_still_due(const TableSql& t, DueTime time = DueTime::past_or_null);
 // Like is_due(), and the row's partition key is not excluded.
 [[nodiscard]] Sql is_claimable(
     const TableSql& t, DueTime time = DueTime::past_or_null, const Sql& extra = {});

@@ -53,6 +53,9 @@ Statement lock_due_rows(const TableSql& t, const Sql& range = {}) {
                  t.claim_order() + " LIMIT 1";
         recheck =
             conjunction({recheck, holds_group(t), group_has_no(t, Leases::active_or_expired)});
+    } else if (!t.table.keyed()) {
+        recheck = conjunction({in_queue(t), is_still_due(t)});
+        if (recheck.empty()) recheck = "true";
     }
     return t.select(
         locked_columns(t), "(SELECT " + joined(selected, ", ") + " FROM " +

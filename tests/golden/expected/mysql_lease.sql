@@ -4,14 +4,13 @@
 SELECT `id` FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE (`locked_until` IS
     NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due STRAIGHT_JOIN
     `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <=
-    ?1) AND COALESCE(`id` NOT IN (?2...), true) ORDER BY rowq_1 LIMIT ?3 FOR UPDATE SKIP LOCKED;
+    ?1) ORDER BY rowq_1 LIMIT ?3 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id
 SELECT `id` FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE `id` > ?1 AND
     (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS
     rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS
-    NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1 LIMIT ?4
-    FOR UPDATE SKIP LOCKED;
+    NULL OR `locked_until` <= ?2) ORDER BY rowq_1 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` FORCE INDEX (`claim`) SET `locked_until` = ?1 WHERE `id` IN (?2...);
@@ -111,8 +110,8 @@ SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` 
     `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT
     IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?1 AND
-    `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT
-    IN (?4...), true) ORDER BY rowq_1, rowq_2 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+    `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) ORDER BY rowq_1, rowq_2
+    LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, retry_after, crashed attempt
 SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM (SELECT
@@ -120,8 +119,8 @@ SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` 
     ?1 OR `retry_after` = ?1 AND `id` > ?2) AND `queue` = ?3 AND `retry_after` <= ?4 AND
     (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true)) AS
     rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?3 AND `retry_after` <= ?4 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true) ORDER
-    BY rowq_1, rowq_2 LIMIT ?7 FOR UPDATE SKIP LOCKED;
+    (`locked_until` IS NULL OR `locked_until` <= ?5) ORDER BY rowq_1, rowq_2 LIMIT ?7 FOR UPDATE
+    SKIP LOCKED;
 
 -- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND `attempt` + 0 >= ?1 THEN
@@ -219,8 +218,8 @@ SELECT `id`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 
     INDEX (`claim`) WHERE `queue` = ?1 AND (`retry_after` IS NULL OR `retry_after` <= ?2) AND
     (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)) AS
     rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?1 AND (`retry_after` IS NULL OR
-    `retry_after` <= ?2) AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT
-    IN (?4...), true) ORDER BY rowq_1, rowq_2 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+    `retry_after` <= ?2) AND (`locked_until` IS NULL OR `locked_until` <= ?3) ORDER BY rowq_1,
+    rowq_2 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
@@ -576,8 +575,8 @@ SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THE
     (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND
     (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)) AS
     rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
-    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id`
-    NOT IN (?4...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) ORDER BY rowq_1,
+    rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 limit -> id, priority, retry_after, crashed attempt
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM
@@ -586,8 +585,8 @@ SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THE
     ?2 AND `id` > ?3)) AND `queue` = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND
     (`locked_until` IS NULL OR `locked_until` <= ?6) AND COALESCE(`id` NOT IN (?7...), true)) AS
     rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?4 AND `retry_after` <= ?5 AND
-    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?6) AND COALESCE(`id`
-    NOT IN (?7...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?8 FOR UPDATE SKIP LOCKED;
+    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?6) ORDER BY rowq_1,
+    rowq_2, rowq_3 LIMIT ?8 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND `attempt` + 0 >= ?1 THEN
@@ -953,8 +952,8 @@ SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THE
     (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
     (`claim`) WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND
     COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
-    `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND COALESCE(`id` NOT
-    IN (?3...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+    `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2) ORDER BY rowq_1,
+    rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, priority, retry_after, crashed attempt
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM
@@ -962,8 +961,8 @@ SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THE
     (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` =
     ?2 AND `id` > ?3)) AND `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?5)
     AND COALESCE(`id` NOT IN (?6...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
-    `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT
-    IN (?6...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?7 FOR UPDATE SKIP LOCKED;
+    `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?5) ORDER BY rowq_1,
+    rowq_2, rowq_3 LIMIT ?7 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND `attempt` + 0 >= ?1 THEN
@@ -1093,15 +1092,15 @@ CREATE INDEX `jobs_claim` ON `jobs` (`priority`, `retry_after`, `id`);
 SELECT `id`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM (SELECT `id` AS rowq_1
     FROM `jobs` FORCE INDEX (`claim`) WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND
     COALESCE(`id` NOT IN (?2...), true)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON
-    `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND COALESCE(`id` NOT IN
-    (?2...), true) ORDER BY rowq_1 LIMIT ?3 FOR UPDATE SKIP LOCKED;
+    `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) ORDER BY rowq_1 LIMIT ?3
+    FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, crashed attempt
 SELECT `id`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM (SELECT `id` AS rowq_1
     FROM `jobs` FORCE INDEX (`claim`) WHERE `id` > ?1 AND (`locked_until` IS NULL OR `locked_until`
     <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX
-    (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?2) AND
-    COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+    (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?2) ORDER BY
+    rowq_1 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
 UPDATE `jobs` FORCE INDEX (`claim`) SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND
@@ -1203,15 +1202,15 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 SELECT `The "Id"` FROM (SELECT `The "Id"` AS rowq_1 FROM `main`.`Two "Words"` FORCE INDEX (`claim`)
     WHERE `select` = ?1 AND (`lease end` IS NULL OR `lease end` <= ?2) AND COALESCE(`The "Id"` NOT
     IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `main`.`Two "Words"` ON `The "Id"` = rowq_1 WHERE
-    `select` = ?1 AND (`lease end` IS NULL OR `lease end` <= ?2) AND COALESCE(`The "Id"` NOT IN
-    (?3...), true) ORDER BY rowq_1 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+    `select` = ?1 AND (`lease end` IS NULL OR `lease end` <= ?2) ORDER BY rowq_1 LIMIT ?4 FOR UPDATE
+    SKIP LOCKED;
 
 -- claim: ?1 cursor id, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id
 SELECT `The "Id"` FROM (SELECT `The "Id"` AS rowq_1 FROM `main`.`Two "Words"` FORCE INDEX (`claim`)
     WHERE `The "Id"` > ?1 AND `select` = ?2 AND (`lease end` IS NULL OR `lease end` <= ?3) AND
     COALESCE(`The "Id"` NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `main`.`Two "Words"` ON
-    `The "Id"` = rowq_1 WHERE `select` = ?2 AND (`lease end` IS NULL OR `lease end` <= ?3) AND
-    COALESCE(`The "Id"` NOT IN (?4...), true) ORDER BY rowq_1 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+    `The "Id"` = rowq_1 WHERE `select` = ?2 AND (`lease end` IS NULL OR `lease end` <= ?3) ORDER BY
+    rowq_1 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `main`.`Two "Words"` SET `lease end` = ?1 WHERE `The "Id"` IN (?2...);

@@ -3,8 +3,7 @@
 -- claim: ?1 excluded ids, ?2 limit -> id, payload
 SELECT `id`, `payload` FROM (SELECT `id` AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE
     COALESCE(`id` NOT IN (?1...), true)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON
-    `id` = rowq_1 WHERE COALESCE(`id` NOT IN (?1...), true) ORDER BY rowq_1 LIMIT ?2 FOR UPDATE SKIP
-    LOCKED;
+    `id` = rowq_1 WHERE true ORDER BY rowq_1 LIMIT ?2 FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -57,8 +56,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 SELECT `id`, COALESCE(`attempt`, 1), `payload`, `retry_after` FROM (SELECT `retry_after` AS rowq_1,
     `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
     COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE
-    `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1,
-    rowq_2 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+    `queue` = ?1 AND `retry_after` <= ?2 ORDER BY rowq_1, rowq_2 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -118,8 +116,8 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 SELECT `id`, `payload`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM
     `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND (`retry_after` IS NULL OR `retry_after` <=
     ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2
-    WHERE `queue` = ?1 AND (`retry_after` IS NULL OR `retry_after` <= ?2) AND COALESCE(`id` NOT IN
-    (?3...), true) ORDER BY rowq_1, rowq_2 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+    WHERE `queue` = ?1 AND (`retry_after` IS NULL OR `retry_after` <= ?2) ORDER BY rowq_1, rowq_2
+    LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -330,9 +328,8 @@ CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `prior
 SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_after` FROM (SELECT
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
     WHERE `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due
-    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
-    COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP
-    LOCKED;
+    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 ORDER BY
+    rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 id, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_after` FROM `jobs`
@@ -399,8 +396,8 @@ SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_af
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
     WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN
     (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND
-    `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) ORDER BY
-    rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+    `retry_after` <= ?2 AND `processed_at` IS NULL ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR
+    UPDATE SKIP LOCKED;
 
 -- ack: ?1 now, ?2 id
 UPDATE `jobs` SET `processed_at` = ?1 WHERE `id` = ?2;
@@ -619,8 +616,8 @@ CREATE INDEX `jobs_by_key_all_pending` ON `jobs` (`queue`, `processed_at`, `acco
 SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_after` FROM (SELECT
     `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
     WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due STRAIGHT_JOIN
-    `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true) ORDER
-    BY rowq_1, rowq_2, rowq_3 LIMIT ?3 FOR UPDATE SKIP LOCKED;
+    `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?1 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?3 FOR
+    UPDATE SKIP LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -707,8 +704,8 @@ CREATE INDEX `jobs_claim` ON `jobs` (`priority`, `retry_after`, `id`);
 -- claim: ?1 excluded ids, ?2 limit -> id, attempt, data, data, data
 SELECT `id`, COALESCE(`attempt`, 1), `id`, `account`, `cents` FROM (SELECT `id` AS rowq_1 FROM
     `jobs` FORCE INDEX (`claim`) WHERE COALESCE(`id` NOT IN (?1...), true)) AS rowq_due
-    STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE COALESCE(`id` NOT IN (?1...),
-    true) ORDER BY rowq_1 LIMIT ?2 FOR UPDATE SKIP LOCKED;
+    STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE true ORDER BY rowq_1 LIMIT ?2
+    FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;

@@ -21,7 +21,8 @@ TEST(SmallVector, copies_and_moves_keep_one_reference_per_element) {
             EXPECT_EQ(element.use_count(), 1 + 2 * size);
             target.clear();
             EXPECT_EQ(element.use_count(), 1 + size);
-            EXPECT_EQ(std::vector(moved.begin(), moved.end()), std::vector(std::size_t(size), element));
+            EXPECT_EQ(
+                std::vector(moved.begin(), moved.end()), std::vector(std::size_t(size), element));
         }
     }
 }

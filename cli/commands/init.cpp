@@ -52,7 +52,8 @@ void check_created(detail::db::Database& database, const detail::sql::InitOption
             throw Error(
                 ErrorCode::schema,
                 fmt::format(
-                    "--key: {} has no column {}; the table exists, but workers need a different key",
+                    "--key: {} has no column {}; the table was created or already existed, so "
+                    "give workers a key that uses its columns",
                     options.table, part.text));
     }
     if (!difference.empty())

@@ -49,7 +49,7 @@ BrokerConfig checked(BrokerConfig options) {
     if (options.pool_size == 1)
         throw Error(
             ErrorCode::invalid_config,
-            "the pool needs at least 2 connections: one for claims, one for settlements");
+            "pool_size must be at least 2: one connection for claims, one for settlements");
     if (options.connect_timeout < 1ms || options.statement_timeout < 1ms)
         throw Error(
             ErrorCode::invalid_config,

@@ -106,7 +106,8 @@ bool OutcomePolicy::is_interrupted(const Job& job) const {
 }
 
 void OutcomePolicy::after_run(std::span<Execution> executions) {
-    // During shutdown, the whole batch counts as interrupted if any job's stop token was obtained.
+    // During shutdown, if the handler obtained the stop token of any job in its batch, each job
+    // that it gives up on is released without using an attempt.
     const bool interrupted =
         std::ranges::any_of(executions, [&](const auto& one) { return is_interrupted(*one.job); });
     for (auto& execution : executions) {

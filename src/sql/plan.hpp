@@ -74,7 +74,7 @@ struct LeasePlan {
     };
 
     std::variant<UpdateReturning, SelectUpdate, SelectUpdateRead> method;
-    // Selects due rows without leasing them. PostgreSQL uses it only to get past rows that cannot
+    // Selects due rows without leasing them. PostgreSQL runs it only to get past rows that cannot
     // be claimed, and omits it for FIFO groups, whose jobs must not be skipped.
     std::optional<CandidateScan> candidates;
     std::optional<GroupScan> groups;

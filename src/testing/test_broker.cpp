@@ -92,7 +92,8 @@ std::shared_ptr<const Clock> clock_to_offset(const detail::BrokerConfig& config)
     if (config.uses_database_clock)
         throw Error(
             ErrorCode::invalid_config,
-            "a TestBroker cannot advance the database's clock; remove clock(database_clock)");
+            "cannot create a TestBroker with clock(database_clock), because it needs a clock that "
+            "it can advance; remove that option");
     return config.clock ? config.clock : std::make_shared<const Clock>();
 }
 

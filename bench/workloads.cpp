@@ -51,7 +51,7 @@ std::vector<Workload> all_workloads() {
         {"W6",
          open_snapshot,
          "The load of W5 while another connection holds a snapshot. The reference runs for a tenth "
-         "of the time. The targets are defined over 600 s; a shorter run can only show a miss.",
+         "of the time. The targets are defined over 600 s.",
          {Server::postgres}},
         {"W7",
          network_delay,

@@ -10,6 +10,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <iostream>
 #include <memory>
 #include <stdexcept>
 #include <string>
@@ -33,7 +34,8 @@ struct Consumer {
 class ErrorCounter final : public Observer {
 public:
     void on(const Event& event) noexcept override {
-        if (event.kind == Event::Kind::error) ++count_;
+        if (event.kind == Event::Kind::error && ++count_ <= max_printed)
+            std::cerr << "broker error: " << event.error->what() << '\n';
     }
     void require_none() const {
         if (count_ > 0)
@@ -42,6 +44,7 @@ public:
     }
 
 private:
+    static constexpr int max_printed = 10;
     std::atomic<int> count_{0};
 };
 

@@ -322,7 +322,8 @@ TEST_P(BatchesHeldBySessions, lost_batch_does_not_block_later_jobs) {
     // Each time the sessions are terminated, the free worker claims the same jobs again.
     for (std::size_t claims = 1; claims <= 3; ++claims) {
         ASSERT_TRUE(eventually([&] { return recorder->count(Event::Kind::claimed) >= claims; }));
-        ASSERT_GT(session().terminate("true"), 0);
+        // Sessions end one by one, so the latest claim may already have lost its session too.
+        ASSERT_TRUE(eventually([&] { return session().terminate("true") > 0; }));
     }
     for (int id = 4; id <= 6; ++id) add({.id = id});
     EXPECT_TRUE(eventually([&] { return count("id > 3") == 0; })) << recorder->troubles();

@@ -9,6 +9,7 @@
 #include <chrono>
 #include <exception>
 #include <map>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -26,6 +27,20 @@ constexpr auto min_change_interval = 50ms;
 // A locked table must not delay the polls of the other tables.
 constexpr auto table_lock_timeout = 100ms;
 
+// Keeps stale planner statistics from slowing down the tables that have a backlog.
+void refresh_statistics(db::Database& database, const Consumers& consumers) {
+    std::set<std::string_view> seen;
+    for (const auto& consumer : consumers) try {
+            const auto& queue = consumer->queue();
+            if (!queue.has_backlog->exchange(false) || !seen.insert(queue.table.name()).second)
+                continue;
+            if (const auto analyze = queue.dialect.analyze_if_stale(queue.table))
+                query::run_in(database, {.lock = table_lock_timeout})(query::bind(*analyze, {}));
+        } catch (const std::exception&) {
+            continue; // autovacuum does the same, only later
+        }
+}
+
 } // namespace
 
 IdlePoller::IdlePoller(
@@ -40,7 +55,7 @@ void IdlePoller::run(const std::stop_token& stop) {
     const int descriptor = changes_ ? changes_->descriptor() : -1;
     FailoverProbe failover(database_);
     auto next_tick = EventFd::Time::clock::now() + tick;
-    for (;;) {
+    for (unsigned ticks = 0;;) {
         const bool notified = stopped_.wait(descriptor, next_tick);
         if (stop.stop_requested()) return;
         if (changes_ && changes_->poll()) poll_tables(true);
@@ -51,6 +66,7 @@ void IdlePoller::run(const std::stop_token& stop) {
                 for (const auto& consumer : consumers_) consumer->wake();
             }
             poll_tables(false);
+            if (++ticks % 4 == 0) refresh_statistics(database_, consumers_);
             next_tick = now + tick;
         }
         if (notified) stopped_.wait(-1, now + min_change_interval);

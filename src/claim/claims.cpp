@@ -35,7 +35,7 @@ public:
     ClaimResult claim(const ClaimRequest& request) override {
         queue_.schema->poll_missing_indexes(queue_);
         auto claimed = retry_on_schema_change(queue_, [&] { return claims_->claim(request); });
-        fetch_or_release(claimed);
+        finish_claim(claimed);
         return claimed;
     }
 
@@ -50,7 +50,7 @@ public:
             if (error.code() != ErrorCode::schema) throw;
             return claim({1, std::move(stop)});
         }
-        if (claimed) fetch_or_release(*claimed);
+        if (claimed) finish_claim(*claimed);
         return claimed;
     }
 
@@ -67,7 +67,8 @@ public:
     void abandon() noexcept override { claims_->abandon(); }
 
 private:
-    void fetch_or_release(ClaimResult& claimed) try {
+    void finish_claim(ClaimResult& claimed) try {
+        if (claimed.full) *queue_.has_backlog = true;
         if (queue_.plan.custom.fetch && !claimed.rows.empty())
             run_custom_fetch(queue_, claimed.rows, report_);
     } catch (...) {

@@ -104,6 +104,8 @@ struct Queue {
     std::shared_ptr<std::atomic<Timestamp>> oldest_lease =
         std::make_shared<std::atomic<Timestamp>>(Timestamp::max());
 
+    // Set by a claim that found as many jobs as it asked for, and cleared by the IdlePoller.
+    std::shared_ptr<std::atomic<bool>> has_backlog = std::make_shared<std::atomic<bool>>();
     std::shared_ptr<SchemaTracker> schema = {}; // set by open_queue()
 
     // Returns the expiry of a lease that starts at `begin`. It is truncated to the column's

@@ -118,6 +118,12 @@ public:
     // Returns a row if the server is read-only. Empty for a database without a server.
     [[nodiscard]] virtual std::optional<Statement> read_only() const { return {}; }
 
+    // Updates the table's planner statistics if they describe a nearly empty table that has since
+    // filled up. Empty if the database's plans do not depend on that.
+    [[nodiscard]] virtual std::optional<Statement> analyze_if_stale(const Table&) const {
+        return {};
+    }
+
     // Checks deferred constraints before the commit. Empty if the dialect has no such statement.
     [[nodiscard]] virtual std::optional<Statement> check_constraints() const { return {}; }
 

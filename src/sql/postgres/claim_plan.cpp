@@ -83,10 +83,10 @@ Statement claim_leases(const TableSql& t, SelectDue select) {
     const auto order = aliased(t.sort_columns(), &TableSql::SortColumn::name, 'o');
     return t.statement(
         "WITH rowq_due AS MATERIALIZED (" + select(t, selected, skip_locked) +
-            "), rowq_taken AS (UPDATE " + t.name + " SET " + t.set_lease() +
-            " FROM rowq_due WHERE " + t.id + " = rowq_id RETURNING " + job.definitions + ", " +
-            order.definitions + ") SELECT " + job.names + " FROM rowq_taken ORDER BY " +
-            order.names,
+            "), rowq_taken AS (UPDATE " + t.name + " SET " + t.set_lease() + " FROM " +
+            postgres_lookup_list("rowq_due") + " WHERE " + t.id + postgres_is_listed +
+            " RETURNING " + job.definitions + ", " + order.definitions + ") SELECT " + job.names +
+            " FROM rowq_taken ORDER BY " + order.names,
         outputs(columns));
 }
 

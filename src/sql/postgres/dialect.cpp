@@ -73,6 +73,16 @@ public:
     std::optional<Statement> server_clock() const override {
         return Statement("SELECT clock_timestamp()");
     }
+    // For an empty table all indexes look equally cheap, so a lookup by id may scan a whole index.
+    std::optional<Statement> analyze_if_stale(const Table& table) const override {
+        const std::string name = quote_table(table.name());
+        return Statement(
+            "DO " + literal(
+                        "BEGIN IF (SELECT reltuples BETWEEN 0 AND 100 AND "
+                        "pg_stat_get_live_tuples(oid) > 1000 AND pg_has_role(relowner, 'USAGE') "
+                        "FROM pg_class WHERE oid = to_regclass(" +
+                        literal(name) + ")) THEN ANALYZE (SKIP_LOCKED) " + name + "; END IF; END"));
+    }
     std::optional<Statement> check_constraints() const override {
         return Statement("SET CONSTRAINTS ALL IMMEDIATE");
     }

@@ -16,14 +16,15 @@ Sql typed_list(const TableSql& t, Parameter list, Role role) {
 
 // A table that pairs each listed id with its token, and the condition that joins it with the jobs.
 Sql listed_leases(const TableSql& t) {
-    return "unnest(" + postgres_id_list(t) + ", " +
-           typed_list(t, Parameter::tokens, Role::locked_until) +
-           ") AS rowq_asked(rowq_id, rowq_token)";
+    return postgres_lookup_list(
+        "unnest(" + postgres_id_list(t) + ", " +
+        typed_list(t, Parameter::tokens, Role::locked_until) +
+        ") AS rowq_asked(rowq_id, rowq_token)");
 }
 
 Sql has_listed_lease(const TableSql& t) {
-    return t.id + " = rowq_id AND " + t.column(Role::locked_until) + Sql(t.dialect.token_equals()) +
-           "rowq_token";
+    return t.id + postgres_is_listed + " AND " + t.column(Role::locked_until) +
+           Sql(t.dialect.token_equals()) + "rowq_token";
 }
 
 SettlementPlan::ByList settle_by_list(const TableSql& t) {
@@ -61,22 +62,26 @@ Statement move_to_dead_letter_table(const TableSql& t) {
 
 } // namespace
 
+Sql postgres_lookup_list(const Sql& rows) {
+    return "(SELECT * FROM " + rows +
+           ", generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list";
+}
+
 Sql postgres_id_list(const TableSql& t) { return typed_list(t, Parameter::ids, Role::id); }
 
 // Skips rows locked by other sessions so that they do not delay the other renewals. Skipped rows
 // are returned with their old token.
 Statement postgres_renew(const TableSql& t) {
     const std::string lease = t.column(Role::locked_until);
+    const Sql held = "SELECT rowq_id, rowq_token FROM " + t.name + " AS rowq_row JOIN " +
+                     listed_leases(t) + " ON " + has_listed_lease(t);
     return t.statement(
-        "WITH rowq_asked AS MATERIALIZED (SELECT * FROM " + listed_leases(t) +
-            "), rowq_free AS MATERIALIZED (SELECT rowq_id FROM " + t.name +
-            " AS rowq_row JOIN rowq_asked ON " + has_listed_lease(t) +
+        "WITH rowq_free AS MATERIALIZED (" + held +
             " FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE " + t.name + " SET " +
-            lease + " = " + Parameter::expiry + " FROM rowq_free WHERE " + t.id +
-            " = rowq_id RETURNING rowq_id, " + lease +
-            " AS rowq_token) SELECT rowq_id, rowq_token FROM rowq_renewed" +
-            " UNION ALL SELECT rowq_id, rowq_token FROM rowq_asked JOIN " + t.name + " ON " +
-            has_listed_lease(t) + " WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed)",
+            lease + " = " + Parameter::expiry + " FROM " + postgres_lookup_list("rowq_free") +
+            " WHERE " + t.id + postgres_is_listed + " RETURNING rowq_id, " + lease +
+            ") TABLE rowq_renewed UNION ALL " + held +
+            " WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM rowq_renewed))",
         {Output::id, Output::token});
 }
 

@@ -10,4 +10,11 @@ namespace rowq::detail::sql {
 // Parameter::ids, cast to an array of the id column's type.
 [[nodiscard]] Sql postgres_id_list(const TableSql& t);
 
+// These join `rows`, which have a column rowq_id, with the job table through its id index, even if
+// the statistics describe an empty table. With "=", the planner would then read the whole table.
+// All indexes that contain the id would also look equally cheap, unless it expects many lookups and
+// so prefers the smallest: it estimates 1,000 rows for a series that really has one.
+[[nodiscard]] Sql postgres_lookup_list(const Sql& rows);
+inline constexpr const char* postgres_is_listed = " BETWEEN rowq_id AND rowq_id";
+
 } // namespace rowq::detail::sql

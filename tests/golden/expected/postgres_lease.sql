@@ -11,27 +11,27 @@ SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "lock
 -- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 expiry -> id, token, payload
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("locked_until" IS NULL OR
     "locked_until" <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP
-    LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $4 FROM rowq_due WHERE "id" = rowq_id
-    RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "id" AS o0) SELECT c0, c1, c2 FROM
-    rowq_taken ORDER BY o0;
+    LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $4 WHERE "id" = ANY(ARRAY(SELECT
+    rowq_id FROM rowq_due)) RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "id" AS o0)
+    SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
 
 -- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, token, payload
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("id") > ($1) AND
     ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY
-    "id" LIMIT $4 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $5 FROM
-    rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "id"
-    AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
+    "id" LIMIT $4 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $5
+    WHERE "id" = ANY(ARRAY(SELECT rowq_id FROM rowq_due)) RETURNING "id" AS c0, "locked_until" AS
+    c1, "payload" AS c2, "id" AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
 -- ack: $1 ids, $2 tokens -> id, token
-WITH rowq_done AS (DELETE FROM "jobs" USING unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with
-    time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE "id" = rowq_id AND "locked_until" IS NOT
-    DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) =
-    cardinality(CAST($1 AS bigint[])) AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM
-    rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all
-    WHERE rowq_is;
+WITH rowq_done AS (DELETE FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) AND (("id",
+    "locked_until") IN (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time
+    zone[])))) IS TRUE RETURNING "id") SELECT "id", "locked_until" FROM "jobs" WHERE NOT (SELECT
+    count(*) FROM rowq_done) = cardinality(CAST($1 AS bigint[])) AND "id" = ANY(ARRAY(TABLE
+    rowq_done)) UNION ALL SELECT NULL, NULL WHERE (SELECT count(*) FROM rowq_done) =
+    cardinality(CAST($1 AS bigint[]));
 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
@@ -68,15 +68,14 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT 
 -- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
--- renew: $1 ids, $2 tokens, $3 expiry -> id, token
-WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp
-    with time zone[])) AS rowq_asked(rowq_id, rowq_token)), rowq_free AS MATERIALIZED (SELECT
-    rowq_id FROM "jobs" AS rowq_row JOIN rowq_asked ON "id" = rowq_id AND "locked_until" IS NOT
-    DISTINCT FROM rowq_token FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET
-    "locked_until" = $3 FROM rowq_free WHERE "id" = rowq_id RETURNING rowq_id, "locked_until" AS
-    rowq_token) SELECT rowq_id, rowq_token FROM rowq_renewed UNION ALL SELECT rowq_id, rowq_token
-    FROM rowq_asked JOIN "jobs" ON "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token
-    WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed);
+-- renew: $1 expiry, $2 ids, $3 tokens -> id, token
+WITH rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM
+    "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM
+    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE FOR UPDATE SKIP
+    LOCKED)) RETURNING "id", "locked_until") TABLE rowq_renewed UNION ALL SELECT "id",
+    "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN
+    (SELECT * FROM unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE
+    AND "id" NOT IN (SELECT "id" FROM rowq_renewed);
 
 -- polling for due jobs: $1 ids, $2 lease cutoff, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -128,35 +127,39 @@ SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AN
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     "attempt" END AS rowq_crashed FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
-    "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt"
-    = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= $6 THEN "attempt" ELSE CASE WHEN
-    "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END END,
-    "locked_until" = $7 FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS
-    c1, "locked_until" AS c2, "payload" AS c3, "retry_after" AS c4, rowq_crashed AS c5,
-    "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4, c5 FROM rowq_taken ORDER BY o0, o1;
+    "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED), rowq_crashes AS MATERIALIZED (SELECT *
+    FROM rowq_due WHERE rowq_crashed IS NOT NULL), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
+    WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= $6 THEN "attempt" ELSE CASE WHEN "attempt"
+    + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END END, "locked_until" = $7
+    WHERE "id" = ANY(ARRAY(SELECT rowq_id FROM rowq_due)) RETURNING "id" AS c0, "attempt" - 1 AS c1,
+    "locked_until" AS c2, "payload" AS c3, "retry_after" AS c4, (SELECT rowq_crashed FROM
+    rowq_crashes WHERE rowq_id = "id" LIMIT 1) AS c5, "retry_after" AS o0, "id" AS o1) SELECT c0,
+    c1, c2, c3, c4, c5 FROM rowq_taken ORDER BY o0, o1;
 
 -- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, payload, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     "attempt" END AS rowq_crashed FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" =
     $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
     COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED),
-    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt"
-    + 0 >= $8 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END END, "locked_until" = $9 FROM rowq_due WHERE "id" = rowq_id
-    RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "payload" AS c3, "retry_after"
-    AS c4, rowq_crashed AS c5, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4, c5 FROM
-    rowq_taken ORDER BY o0, o1;
+    rowq_crashes AS MATERIALIZED (SELECT * FROM rowq_due WHERE rowq_crashed IS NOT NULL), rowq_taken
+    AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= $8
+    THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE("attempt", 1) + 1 END END, "locked_until" = $9 WHERE "id" = ANY(ARRAY(SELECT rowq_id
+    FROM rowq_due)) RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "payload" AS
+    c3, "retry_after" AS c4, (SELECT rowq_crashed FROM rowq_crashes WHERE rowq_id = "id" LIMIT 1) AS
+    c5, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4, c5 FROM rowq_taken ORDER BY o0,
+    o1;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
 -- ack: $1 ids, $2 tokens -> id, token
-WITH rowq_done AS (DELETE FROM "jobs" USING unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with
-    time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE "id" = rowq_id AND "locked_until" IS NOT
-    DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) =
-    cardinality(CAST($1 AS bigint[])) AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM
-    rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all
-    WHERE rowq_is;
+WITH rowq_done AS (DELETE FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) AND (("id",
+    "locked_until") IN (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time
+    zone[])))) IS TRUE RETURNING "id") SELECT "id", "locked_until" FROM "jobs" WHERE NOT (SELECT
+    count(*) FROM rowq_done) = cardinality(CAST($1 AS bigint[])) AND "id" = ANY(ARRAY(TABLE
+    rowq_done)) UNION ALL SELECT NULL, NULL WHERE (SELECT count(*) FROM rowq_done) =
+    cardinality(CAST($1 AS bigint[]));
 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
@@ -184,15 +187,14 @@ UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locke
 -- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
--- renew: $1 ids, $2 tokens, $3 expiry -> id, token
-WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp
-    with time zone[])) AS rowq_asked(rowq_id, rowq_token)), rowq_free AS MATERIALIZED (SELECT
-    rowq_id FROM "jobs" AS rowq_row JOIN rowq_asked ON "id" = rowq_id AND "locked_until" IS NOT
-    DISTINCT FROM rowq_token FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET
-    "locked_until" = $3 FROM rowq_free WHERE "id" = rowq_id RETURNING rowq_id, "locked_until" AS
-    rowq_token) SELECT rowq_id, rowq_token FROM rowq_renewed UNION ALL SELECT rowq_id, rowq_token
-    FROM rowq_asked JOIN "jobs" ON "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token
-    WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed);
+-- renew: $1 expiry, $2 ids, $3 tokens -> id, token
+WITH rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM
+    "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM
+    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE FOR UPDATE SKIP
+    LOCKED)) RETURNING "id", "locked_until") TABLE rowq_renewed UNION ALL SELECT "id",
+    "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN
+    (SELECT * FROM unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE
+    AND "id" NOT IN (SELECT "id" FROM rowq_renewed);
 
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -265,9 +267,9 @@ WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs"
     UNION ALL SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1 AND "retry_after"
     IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
     ORDER BY "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_second LIMIT $5),
-    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $6 FROM rowq_due WHERE "id" = rowq_id
-    RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "retry_after" AS c3, "retry_after"
-    AS o0, "id" AS o1) SELECT c0, c1, c2, c3 FROM rowq_taken ORDER BY o0, o1;
+    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $6 WHERE "id" = ANY(ARRAY(SELECT rowq_id FROM
+    rowq_due)) RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "retry_after" AS c3,
+    "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3 FROM rowq_taken ORDER BY o0, o1;
 
 -- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, token, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE
@@ -281,20 +283,20 @@ WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs"
     "jobs" WHERE CAST($1 AS timestamp with time zone) IS NOT NULL AND "queue" = $3 AND "retry_after"
     IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true)
     ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $7),
-    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $8 FROM rowq_due WHERE "id" = rowq_id
-    RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "retry_after" AS c3, "retry_after"
-    AS o0, "id" AS o1) SELECT c0, c1, c2, c3 FROM rowq_taken ORDER BY o0, o1;
+    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $8 WHERE "id" = ANY(ARRAY(SELECT rowq_id FROM
+    rowq_due)) RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "retry_after" AS c3,
+    "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3 FROM rowq_taken ORDER BY o0, o1;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
 -- ack: $1 ids, $2 tokens -> id, token
-WITH rowq_done AS (DELETE FROM "jobs" USING unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with
-    time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE "id" = rowq_id AND "locked_until" IS NOT
-    DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) =
-    cardinality(CAST($1 AS bigint[])) AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM
-    rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all
-    WHERE rowq_is;
+WITH rowq_done AS (DELETE FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) AND (("id",
+    "locked_until") IN (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time
+    zone[])))) IS TRUE RETURNING "id") SELECT "id", "locked_until" FROM "jobs" WHERE NOT (SELECT
+    count(*) FROM rowq_done) = cardinality(CAST($1 AS bigint[])) AND "id" = ANY(ARRAY(TABLE
+    rowq_done)) UNION ALL SELECT NULL, NULL WHERE (SELECT count(*) FROM rowq_done) =
+    cardinality(CAST($1 AS bigint[]));
 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
@@ -320,15 +322,14 @@ UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locke
 -- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
--- renew: $1 ids, $2 tokens, $3 expiry -> id, token
-WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp
-    with time zone[])) AS rowq_asked(rowq_id, rowq_token)), rowq_free AS MATERIALIZED (SELECT
-    rowq_id FROM "jobs" AS rowq_row JOIN rowq_asked ON "id" = rowq_id AND "locked_until" IS NOT
-    DISTINCT FROM rowq_token FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET
-    "locked_until" = $3 FROM rowq_free WHERE "id" = rowq_id RETURNING rowq_id, "locked_until" AS
-    rowq_token) SELECT rowq_id, rowq_token FROM rowq_renewed UNION ALL SELECT rowq_id, rowq_token
-    FROM rowq_asked JOIN "jobs" ON "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token
-    WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed);
+-- renew: $1 expiry, $2 ids, $3 tokens -> id, token
+WITH rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM
+    "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM
+    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE FOR UPDATE SKIP
+    LOCKED)) RETURNING "id", "locked_until") TABLE rowq_renewed UNION ALL SELECT "id",
+    "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN
+    (SELECT * FROM unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE
+    AND "id" NOT IN (SELECT "id" FROM rowq_renewed);
 
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -390,22 +391,22 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" = (
     FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL AND "locked_until" IS NOT NULL) AND
     current_setting('rowq.group_taken') = 'true' FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE
     "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END, "locked_until" = $5 FROM rowq_due WHERE "id" = rowq_id RETURNING
-    "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3, "payload" AS c4,
-    "priority" AS c5, "retry_after" AS c6, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT
-    c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
+    COALESCE("attempt", 1) + 1 END, "locked_until" = $5 WHERE "id" = ANY(ARRAY(SELECT rowq_id FROM
+    rowq_due)) RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3,
+    "payload" AS c4, "priority" AS c5, "retry_after" AS c6, "priority" AS o0, "retry_after" AS o1,
+    "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
 -- ack: $1 now, $2 ids, $3 tokens -> id, token
-WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL FROM unnest(CAST($2
-    AS bigint[]), CAST($3 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE
-    "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token RETURNING rowq_id,
-    rowq_token), rowq_all AS (SELECT count(*) = cardinality(CAST($2 AS bigint[])) AS rowq_is FROM
-    rowq_done) SELECT rowq_id, rowq_token FROM rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all)
-    UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is;
+WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" =
+    ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM unnest(CAST($2 AS
+    bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE RETURNING "id") SELECT "id",
+    "locked_until" FROM "jobs" WHERE NOT (SELECT count(*) FROM rowq_done) = cardinality(CAST($2 AS
+    bigint[])) AND "id" = ANY(ARRAY(TABLE rowq_done)) UNION ALL SELECT NULL, NULL WHERE (SELECT
+    count(*) FROM rowq_done) = cardinality(CAST($2 AS bigint[]));
 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
@@ -433,15 +434,14 @@ UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locke
 -- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
--- renew: $1 ids, $2 tokens, $3 expiry -> id, token
-WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp
-    with time zone[])) AS rowq_asked(rowq_id, rowq_token)), rowq_free AS MATERIALIZED (SELECT
-    rowq_id FROM "jobs" AS rowq_row JOIN rowq_asked ON "id" = rowq_id AND "locked_until" IS NOT
-    DISTINCT FROM rowq_token FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET
-    "locked_until" = $3 FROM rowq_free WHERE "id" = rowq_id RETURNING rowq_id, "locked_until" AS
-    rowq_token) SELECT rowq_id, rowq_token FROM rowq_renewed UNION ALL SELECT rowq_id, rowq_token
-    FROM rowq_asked JOIN "jobs" ON "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token
-    WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed);
+-- renew: $1 expiry, $2 ids, $3 tokens -> id, token
+WITH rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM
+    "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM
+    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE FOR UPDATE SKIP
+    LOCKED)) RETURNING "id", "locked_until") TABLE rowq_renewed UNION ALL SELECT "id",
+    "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN
+    (SELECT * FROM unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE
+    AND "id" NOT IN (SELECT "id" FROM rowq_renewed);
 
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -507,11 +507,11 @@ WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     ALL($3), true) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND
     "processed_at" IS NULL AND "locked_until" IS NOT NULL) FOR UPDATE SKIP LOCKED) AS rowq_head),
     rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END, "locked_until" = $4 FROM rowq_due WHERE "id" =
-    rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3,
-    "queue" AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7, "priority" AS o0,
-    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY
-    o0, o1, o2;
+    2147483647 ELSE COALESCE("attempt", 1) + 1 END, "locked_until" = $4 WHERE "id" =
+    ANY(ARRAY(SELECT rowq_id FROM rowq_due)) RETURNING "id" AS c0, "attempt" - 1 AS c1,
+    "locked_until" AS c2, "headers" AS c3, "queue" AS c4, "payload" AS c5, "priority" AS c6,
+    "retry_after" AS c7, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
+    c4, c5, c6, c7 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- claim: $1 destination, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
@@ -547,12 +547,12 @@ UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND
     NOT DISTINCT FROM $3;
 
 -- ack: $1 now, $2 ids, $3 tokens -> id, token
-WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL FROM unnest(CAST($2
-    AS bigint[]), CAST($3 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE
-    "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token RETURNING rowq_id,
-    rowq_token), rowq_all AS (SELECT count(*) = cardinality(CAST($2 AS bigint[])) AS rowq_is FROM
-    rowq_done) SELECT rowq_id, rowq_token FROM rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all)
-    UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is;
+WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" =
+    ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM unnest(CAST($2 AS
+    bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE RETURNING "id") SELECT "id",
+    "locked_until" FROM "jobs" WHERE NOT (SELECT count(*) FROM rowq_done) = cardinality(CAST($2 AS
+    bigint[])) AND "id" = ANY(ARRAY(TABLE rowq_done)) UNION ALL SELECT NULL, NULL WHERE (SELECT
+    count(*) FROM rowq_done) = cardinality(CAST($2 AS bigint[]));
 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
@@ -580,15 +580,14 @@ UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locke
 -- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
--- renew: $1 ids, $2 tokens, $3 expiry -> id, token
-WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp
-    with time zone[])) AS rowq_asked(rowq_id, rowq_token)), rowq_free AS MATERIALIZED (SELECT
-    rowq_id FROM "jobs" AS rowq_row JOIN rowq_asked ON "id" = rowq_id AND "locked_until" IS NOT
-    DISTINCT FROM rowq_token FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET
-    "locked_until" = $3 FROM rowq_free WHERE "id" = rowq_id RETURNING rowq_id, "locked_until" AS
-    rowq_token) SELECT rowq_id, rowq_token FROM rowq_renewed UNION ALL SELECT rowq_id, rowq_token
-    FROM rowq_asked JOIN "jobs" ON "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token
-    WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed);
+-- renew: $1 expiry, $2 ids, $3 tokens -> id, token
+WITH rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM
+    "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM
+    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE FOR UPDATE SKIP
+    LOCKED)) RETURNING "id", "locked_until") TABLE rowq_renewed UNION ALL SELECT "id",
+    "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN
+    (SELECT * FROM unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE
+    AND "id" NOT IN (SELECT "id" FROM rowq_renewed);
 
 -- polling for due jobs: $1 ids, $2 destination, $3 now, $4 lease cutoff, $5 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -677,38 +676,41 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
     ALL($4), true) ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS
-    rowq_rest LIMIT $5), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS
-    NOT NULL AND "attempt" + 0 >= $6 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END END, "locked_until" = $7 FROM rowq_due WHERE "id"
-    = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3,
-    "payload" AS c4, "priority" AS c5, "retry_after" AS c6, rowq_crashed AS c7, "priority" AS o0,
-    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY
-    o0, o1, o2;
+    rowq_rest LIMIT $5), rowq_crashes AS MATERIALIZED (SELECT * FROM rowq_due WHERE rowq_crashed IS
+    NOT NULL), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND
+    "attempt" + 0 >= $6 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
+    ELSE COALESCE("attempt", 1) + 1 END END, "locked_until" = $7 WHERE "id" = ANY(ARRAY(SELECT
+    rowq_id FROM rowq_due)) RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2,
+    "headers" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, (SELECT rowq_crashed
+    FROM rowq_crashes WHERE rowq_id = "id" LIMIT 1) AS c7, "priority" AS o0, "retry_after" AS o1,
+    "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 suspect threshold, $10 expiry -> id, attempt, token, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     "attempt" END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3)
     AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND ("locked_until" IS NULL
     OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) ORDER BY "priority", "retry_after",
-    "id" LIMIT $8 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN
+    "id" LIMIT $8 FOR UPDATE SKIP LOCKED), rowq_crashes AS MATERIALIZED (SELECT * FROM rowq_due
+    WHERE rowq_crashed IS NOT NULL), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN
     "locked_until" IS NOT NULL AND "attempt" + 0 >= $9 THEN "attempt" ELSE CASE WHEN "attempt" + 0
-    >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END END, "locked_until" = $10 FROM
-    rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2,
-    "headers" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, rowq_crashed AS c7,
-    "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM
-    rowq_taken ORDER BY o0, o1, o2;
+    >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END END, "locked_until" = $10
+    WHERE "id" = ANY(ARRAY(SELECT rowq_id FROM rowq_due)) RETURNING "id" AS c0, "attempt" - 1 AS c1,
+    "locked_until" AS c2, "headers" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6,
+    (SELECT rowq_crashed FROM rowq_crashes WHERE rowq_id = "id" LIMIT 1) AS c7, "priority" AS o0,
+    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY
+    o0, o1, o2;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
     NOT DISTINCT FROM $3;
 
 -- ack: $1 now, $2 ids, $3 tokens -> id, token
-WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL FROM unnest(CAST($2
-    AS bigint[]), CAST($3 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE
-    "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token RETURNING rowq_id,
-    rowq_token), rowq_all AS (SELECT count(*) = cardinality(CAST($2 AS bigint[])) AS rowq_is FROM
-    rowq_done) SELECT rowq_id, rowq_token FROM rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all)
-    UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is;
+WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" =
+    ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM unnest(CAST($2 AS
+    bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE RETURNING "id") SELECT "id",
+    "locked_until" FROM "jobs" WHERE NOT (SELECT count(*) FROM rowq_done) = cardinality(CAST($2 AS
+    bigint[])) AND "id" = ANY(ARRAY(TABLE rowq_done)) UNION ALL SELECT NULL, NULL WHERE (SELECT
+    count(*) FROM rowq_done) = cardinality(CAST($2 AS bigint[]));
 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
@@ -736,15 +738,14 @@ UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locke
 -- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
--- renew: $1 ids, $2 tokens, $3 expiry -> id, token
-WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp
-    with time zone[])) AS rowq_asked(rowq_id, rowq_token)), rowq_free AS MATERIALIZED (SELECT
-    rowq_id FROM "jobs" AS rowq_row JOIN rowq_asked ON "id" = rowq_id AND "locked_until" IS NOT
-    DISTINCT FROM rowq_token FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET
-    "locked_until" = $3 FROM rowq_free WHERE "id" = rowq_id RETURNING rowq_id, "locked_until" AS
-    rowq_token) SELECT rowq_id, rowq_token FROM rowq_renewed UNION ALL SELECT rowq_id, rowq_token
-    FROM rowq_asked JOIN "jobs" ON "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token
-    WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed);
+-- renew: $1 expiry, $2 ids, $3 tokens -> id, token
+WITH rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM
+    "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM
+    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE FOR UPDATE SKIP
+    LOCKED)) RETURNING "id", "locked_until") TABLE rowq_renewed UNION ALL SELECT "id",
+    "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN
+    (SELECT * FROM unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE
+    AND "id" NOT IN (SELECT "id" FROM rowq_renewed);
 
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -860,24 +861,26 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     AND "queue" = $1 AND COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND
     "retry_after" <= $3 AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <>
     ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS
-    rowq_rest LIMIT $6), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS
-    NOT NULL AND "attempt" + 0 >= $7 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END END, "locked_until" = $8 FROM rowq_due WHERE "id"
-    = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, CAST("account" AS
-    text) AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, rowq_crashed AS c7,
-    "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM
-    rowq_taken ORDER BY o0, o1, o2;
+    rowq_rest LIMIT $6), rowq_crashes AS MATERIALIZED (SELECT * FROM rowq_due WHERE rowq_crashed IS
+    NOT NULL), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND
+    "attempt" + 0 >= $7 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
+    ELSE COALESCE("attempt", 1) + 1 END END, "locked_until" = $8 WHERE "id" = ANY(ARRAY(SELECT
+    rowq_id FROM rowq_due)) RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2,
+    CAST("account" AS text) AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, (SELECT
+    rowq_crashed FROM rowq_crashes WHERE rowq_id = "id" LIMIT 1) AS c7, "priority" AS o0,
+    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY
+    o0, o1, o2;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
 -- ack: $1 ids, $2 tokens -> id, token
-WITH rowq_done AS (DELETE FROM "jobs" USING unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with
-    time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE "id" = rowq_id AND "locked_until" IS NOT
-    DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) =
-    cardinality(CAST($1 AS bigint[])) AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM
-    rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all
-    WHERE rowq_is;
+WITH rowq_done AS (DELETE FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) AND (("id",
+    "locked_until") IN (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time
+    zone[])))) IS TRUE RETURNING "id") SELECT "id", "locked_until" FROM "jobs" WHERE NOT (SELECT
+    count(*) FROM rowq_done) = cardinality(CAST($1 AS bigint[])) AND "id" = ANY(ARRAY(TABLE
+    rowq_done)) UNION ALL SELECT NULL, NULL WHERE (SELECT count(*) FROM rowq_done) =
+    cardinality(CAST($1 AS bigint[]));
 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
@@ -905,15 +908,14 @@ UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locke
 -- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
--- renew: $1 ids, $2 tokens, $3 expiry -> id, token
-WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp
-    with time zone[])) AS rowq_asked(rowq_id, rowq_token)), rowq_free AS MATERIALIZED (SELECT
-    rowq_id FROM "jobs" AS rowq_row JOIN rowq_asked ON "id" = rowq_id AND "locked_until" IS NOT
-    DISTINCT FROM rowq_token FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET
-    "locked_until" = $3 FROM rowq_free WHERE "id" = rowq_id RETURNING rowq_id, "locked_until" AS
-    rowq_token) SELECT rowq_id, rowq_token FROM rowq_renewed UNION ALL SELECT rowq_id, rowq_token
-    FROM rowq_asked JOIN "jobs" ON "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token
-    WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed);
+-- renew: $1 expiry, $2 ids, $3 tokens -> id, token
+WITH rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM
+    "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM
+    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE FOR UPDATE SKIP
+    LOCKED)) RETURNING "id", "locked_until") TABLE rowq_renewed UNION ALL SELECT "id",
+    "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN
+    (SELECT * FROM unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE
+    AND "id" NOT IN (SELECT "id" FROM rowq_renewed);
 
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -975,10 +977,10 @@ WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" IS
     NOT NULL) FOR UPDATE SKIP LOCKED) AS rowq_head), rowq_taken AS (UPDATE "jobs" SET "attempt" =
     CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END,
-    "locked_until" = $5 FROM rowq_due WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS
-    c1, "locked_until" AS c2, "account" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS
-    c6, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6 FROM
-    rowq_taken ORDER BY o0, o1, o2;
+    "locked_until" = $5 WHERE "id" = ANY(ARRAY(SELECT rowq_id FROM rowq_due)) RETURNING "id" AS c0,
+    "attempt" - 1 AS c1, "locked_until" AS c2, "account" AS c3, "payload" AS c4, "priority" AS c5,
+    "retry_after" AS c6, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
+    c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- claim: $1 subscription queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
@@ -1017,12 +1019,12 @@ UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND
     NOT DISTINCT FROM $3;
 
 -- ack: $1 now, $2 ids, $3 tokens -> id, token
-WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL FROM unnest(CAST($2
-    AS bigint[]), CAST($3 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE
-    "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token RETURNING rowq_id,
-    rowq_token), rowq_all AS (SELECT count(*) = cardinality(CAST($2 AS bigint[])) AS rowq_is FROM
-    rowq_done) SELECT rowq_id, rowq_token FROM rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all)
-    UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is;
+WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" =
+    ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM unnest(CAST($2 AS
+    bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE RETURNING "id") SELECT "id",
+    "locked_until" FROM "jobs" WHERE NOT (SELECT count(*) FROM rowq_done) = cardinality(CAST($2 AS
+    bigint[])) AND "id" = ANY(ARRAY(TABLE rowq_done)) UNION ALL SELECT NULL, NULL WHERE (SELECT
+    count(*) FROM rowq_done) = cardinality(CAST($2 AS bigint[]));
 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
@@ -1050,15 +1052,14 @@ UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locke
 -- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
--- renew: $1 ids, $2 tokens, $3 expiry -> id, token
-WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp
-    with time zone[])) AS rowq_asked(rowq_id, rowq_token)), rowq_free AS MATERIALIZED (SELECT
-    rowq_id FROM "jobs" AS rowq_row JOIN rowq_asked ON "id" = rowq_id AND "locked_until" IS NOT
-    DISTINCT FROM rowq_token FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET
-    "locked_until" = $3 FROM rowq_free WHERE "id" = rowq_id RETURNING rowq_id, "locked_until" AS
-    rowq_token) SELECT rowq_id, rowq_token FROM rowq_renewed UNION ALL SELECT rowq_id, rowq_token
-    FROM rowq_asked JOIN "jobs" ON "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token
-    WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed);
+-- renew: $1 expiry, $2 ids, $3 tokens -> id, token
+WITH rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM
+    "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM
+    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE FOR UPDATE SKIP
+    LOCKED)) RETURNING "id", "locked_until") TABLE rowq_renewed UNION ALL SELECT "id",
+    "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN
+    (SELECT * FROM unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE
+    AND "id" NOT IN (SELECT "id" FROM rowq_renewed);
 
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -1110,36 +1111,39 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100)
     AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id"
     <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS
-    rowq_rest LIMIT $4), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS
-    NOT NULL AND "attempt" + 0 >= $5 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END END, "locked_until" = $6 FROM rowq_due WHERE "id"
-    = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3,
-    "payload" AS c4, "priority" AS c5, "retry_after" AS c6, rowq_crashed AS c7, "priority" AS o0,
-    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY
-    o0, o1, o2;
+    rowq_rest LIMIT $4), rowq_crashes AS MATERIALIZED (SELECT * FROM rowq_due WHERE rowq_crashed IS
+    NOT NULL), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND
+    "attempt" + 0 >= $5 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
+    ELSE COALESCE("attempt", 1) + 1 END END, "locked_until" = $6 WHERE "id" = ANY(ARRAY(SELECT
+    rowq_id FROM rowq_due)) RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2,
+    "headers" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, (SELECT rowq_crashed
+    FROM rowq_crashes WHERE rowq_id = "id" LIMIT 1) AS c7, "priority" AS o0, "retry_after" AS o1,
+    "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     "attempt" END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3)
     AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id"
     <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED),
-    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt"
-    + 0 >= $8 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END END, "locked_until" = $9 FROM rowq_due WHERE "id" = rowq_id
-    RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3, "payload" AS
-    c4, "priority" AS c5, "retry_after" AS c6, rowq_crashed AS c7, "priority" AS o0, "retry_after"
-    AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY o0, o1, o2;
+    rowq_crashes AS MATERIALIZED (SELECT * FROM rowq_due WHERE rowq_crashed IS NOT NULL), rowq_taken
+    AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= $8
+    THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE("attempt", 1) + 1 END END, "locked_until" = $9 WHERE "id" = ANY(ARRAY(SELECT rowq_id
+    FROM rowq_due)) RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS
+    c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, (SELECT rowq_crashed FROM
+    rowq_crashes WHERE rowq_id = "id" LIMIT 1) AS c7, "priority" AS o0, "retry_after" AS o1, "id" AS
+    o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
 -- ack: $1 ids, $2 tokens -> id, token
-WITH rowq_done AS (DELETE FROM "jobs" USING unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with
-    time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE "id" = rowq_id AND "locked_until" IS NOT
-    DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) =
-    cardinality(CAST($1 AS bigint[])) AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM
-    rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all
-    WHERE rowq_is;
+WITH rowq_done AS (DELETE FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) AND (("id",
+    "locked_until") IN (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time
+    zone[])))) IS TRUE RETURNING "id") SELECT "id", "locked_until" FROM "jobs" WHERE NOT (SELECT
+    count(*) FROM rowq_done) = cardinality(CAST($1 AS bigint[])) AND "id" = ANY(ARRAY(TABLE
+    rowq_done)) UNION ALL SELECT NULL, NULL WHERE (SELECT count(*) FROM rowq_done) =
+    cardinality(CAST($1 AS bigint[]));
 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
@@ -1179,15 +1183,14 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT 
 -- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
--- renew: $1 ids, $2 tokens, $3 expiry -> id, token
-WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp
-    with time zone[])) AS rowq_asked(rowq_id, rowq_token)), rowq_free AS MATERIALIZED (SELECT
-    rowq_id FROM "jobs" AS rowq_row JOIN rowq_asked ON "id" = rowq_id AND "locked_until" IS NOT
-    DISTINCT FROM rowq_token FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET
-    "locked_until" = $3 FROM rowq_free WHERE "id" = rowq_id RETURNING rowq_id, "locked_until" AS
-    rowq_token) SELECT rowq_id, rowq_token FROM rowq_renewed UNION ALL SELECT rowq_id, rowq_token
-    FROM rowq_asked JOIN "jobs" ON "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token
-    WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed);
+-- renew: $1 expiry, $2 ids, $3 tokens -> id, token
+WITH rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM
+    "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM
+    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE FOR UPDATE SKIP
+    LOCKED)) RETURNING "id", "locked_until") TABLE rowq_renewed UNION ALL SELECT "id",
+    "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN
+    (SELECT * FROM unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE
+    AND "id" NOT IN (SELECT "id" FROM rowq_renewed);
 
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -1267,35 +1270,37 @@ SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "lock
 -- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 suspect threshold, $5 expiry -> id, attempt, token, data, data, data, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     "attempt" END AS rowq_crashed FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1)
-    AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP LOCKED), rowq_taken
-    AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= $4
-    THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END END, "locked_until" = $5 FROM rowq_due WHERE "id" = rowq_id
-    RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "id" AS c3, "account" AS c4,
-    "cents" AS c5, rowq_crashed AS c6, "id" AS o0) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken
-    ORDER BY o0;
+    AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP LOCKED), rowq_crashes
+    AS MATERIALIZED (SELECT * FROM rowq_due WHERE rowq_crashed IS NOT NULL), rowq_taken AS (UPDATE
+    "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= $4 THEN
+    "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1)
+    + 1 END END, "locked_until" = $5 WHERE "id" = ANY(ARRAY(SELECT rowq_id FROM rowq_due)) RETURNING
+    "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "id" AS c3, "account" AS c4, "cents" AS
+    c5, (SELECT rowq_crashed FROM rowq_crashes WHERE rowq_id = "id" LIMIT 1) AS c6, "id" AS o0)
+    SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0;
 
 -- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, data, data, data, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     "attempt" END AS rowq_crashed FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR
     "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR UPDATE SKIP
-    LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND
-    "attempt" + 0 >= $5 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE("attempt", 1) + 1 END END, "locked_until" = $6 FROM rowq_due WHERE "id" = rowq_id
-    RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "id" AS c3, "account" AS c4,
-    "cents" AS c5, rowq_crashed AS c6, "id" AS o0) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken
-    ORDER BY o0;
+    LOCKED), rowq_crashes AS MATERIALIZED (SELECT * FROM rowq_due WHERE rowq_crashed IS NOT NULL),
+    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt"
+    + 0 >= $5 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
+    COALESCE("attempt", 1) + 1 END END, "locked_until" = $6 WHERE "id" = ANY(ARRAY(SELECT rowq_id
+    FROM rowq_due)) RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "id" AS c3,
+    "account" AS c4, "cents" AS c5, (SELECT rowq_crashed FROM rowq_crashes WHERE rowq_id = "id"
+    LIMIT 1) AS c6, "id" AS o0) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
 -- ack: $1 ids, $2 tokens -> id, token
-WITH rowq_done AS (DELETE FROM "jobs" USING unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with
-    time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE "id" = rowq_id AND "locked_until" IS NOT
-    DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) =
-    cardinality(CAST($1 AS bigint[])) AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM
-    rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all
-    WHERE rowq_is;
+WITH rowq_done AS (DELETE FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) AND (("id",
+    "locked_until") IN (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time
+    zone[])))) IS TRUE RETURNING "id") SELECT "id", "locked_until" FROM "jobs" WHERE NOT (SELECT
+    count(*) FROM rowq_done) = cardinality(CAST($1 AS bigint[])) AND "id" = ANY(ARRAY(TABLE
+    rowq_done)) UNION ALL SELECT NULL, NULL WHERE (SELECT count(*) FROM rowq_done) =
+    cardinality(CAST($1 AS bigint[]));
 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
@@ -1334,15 +1339,14 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT 
 -- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
--- renew: $1 ids, $2 tokens, $3 expiry -> id, token
-WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp
-    with time zone[])) AS rowq_asked(rowq_id, rowq_token)), rowq_free AS MATERIALIZED (SELECT
-    rowq_id FROM "jobs" AS rowq_row JOIN rowq_asked ON "id" = rowq_id AND "locked_until" IS NOT
-    DISTINCT FROM rowq_token FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET
-    "locked_until" = $3 FROM rowq_free WHERE "id" = rowq_id RETURNING rowq_id, "locked_until" AS
-    rowq_token) SELECT rowq_id, rowq_token FROM rowq_renewed UNION ALL SELECT rowq_id, rowq_token
-    FROM rowq_asked JOIN "jobs" ON "id" = rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token
-    WHERE rowq_id NOT IN (SELECT rowq_id FROM rowq_renewed);
+-- renew: $1 expiry, $2 ids, $3 tokens -> id, token
+WITH rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM
+    "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM
+    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE FOR UPDATE SKIP
+    LOCKED)) RETURNING "id", "locked_until") TABLE rowq_renewed UNION ALL SELECT "id",
+    "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN
+    (SELECT * FROM unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE
+    AND "id" NOT IN (SELECT "id" FROM rowq_renewed);
 
 -- polling for due jobs: $1 ids, $2 lease cutoff, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -1393,28 +1397,28 @@ SELECT "The ""Id""" FROM "main"."Two ""Words""" WHERE ("The ""Id""") > ($1) AND 
 WITH rowq_due AS MATERIALIZED (SELECT "The ""Id""" AS rowq_id FROM "main"."Two ""Words""" WHERE
     "select" = $1 AND ("lease end" IS NULL OR "lease end" <= $2) AND COALESCE("The ""Id""" <>
     ALL($3), true) ORDER BY "The ""Id""" LIMIT $4 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE
-    "main"."Two ""Words""" SET "lease end" = $5 FROM rowq_due WHERE "The ""Id""" = rowq_id RETURNING
-    "The ""Id""" AS c0, "lease end" AS c1, "payload" AS c2, "The ""Id""" AS o0) SELECT c0, c1, c2
-    FROM rowq_taken ORDER BY o0;
+    "main"."Two ""Words""" SET "lease end" = $5 WHERE "The ""Id""" = ANY(ARRAY(SELECT rowq_id FROM
+    rowq_due)) RETURNING "The ""Id""" AS c0, "lease end" AS c1, "payload" AS c2, "The ""Id""" AS o0)
+    SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
 
 -- claim: $1 cursor id, $2 queue, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, payload
 WITH rowq_due AS MATERIALIZED (SELECT "The ""Id""" AS rowq_id FROM "main"."Two ""Words""" WHERE
     ("The ""Id""") > ($1) AND "select" = $2 AND ("lease end" IS NULL OR "lease end" <= $3) AND
     COALESCE("The ""Id""" <> ALL($4), true) ORDER BY "The ""Id""" LIMIT $5 FOR UPDATE SKIP LOCKED),
-    rowq_taken AS (UPDATE "main"."Two ""Words""" SET "lease end" = $6 FROM rowq_due WHERE "The
-    ""Id""" = rowq_id RETURNING "The ""Id""" AS c0, "lease end" AS c1, "payload" AS c2, "The ""Id"""
-    AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
+    rowq_taken AS (UPDATE "main"."Two ""Words""" SET "lease end" = $6 WHERE "The ""Id""" =
+    ANY(ARRAY(SELECT rowq_id FROM rowq_due)) RETURNING "The ""Id""" AS c0, "lease end" AS c1,
+    "payload" AS c2, "The ""Id""" AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
 
 -- ack: $1 id, $2 token
 DELETE FROM "main"."Two ""Words""" WHERE "The ""Id""" = $1 AND "lease end" IS NOT DISTINCT FROM $2;
 
 -- ack: $1 ids, $2 tokens -> id, token
-WITH rowq_done AS (DELETE FROM "main"."Two ""Words""" USING unnest(CAST($1 AS uuid[]), CAST($2 AS
-    timestamp without time zone[])) AS rowq_asked(rowq_id, rowq_token) WHERE "The ""Id""" = rowq_id
-    AND "lease end" IS NOT DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all AS
-    (SELECT count(*) = cardinality(CAST($1 AS uuid[])) AS rowq_is FROM rowq_done) SELECT rowq_id,
-    rowq_token FROM rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL
-    FROM rowq_all WHERE rowq_is;
+WITH rowq_done AS (DELETE FROM "main"."Two ""Words""" WHERE "The ""Id""" = ANY(CAST($1 AS uuid[]))
+    AND (("The ""Id""", "lease end") IN (SELECT * FROM unnest(CAST($1 AS uuid[]), CAST($2 AS
+    timestamp without time zone[])))) IS TRUE RETURNING "The ""Id""") SELECT "The ""Id""", "lease
+    end" FROM "main"."Two ""Words""" WHERE NOT (SELECT count(*) FROM rowq_done) =
+    cardinality(CAST($1 AS uuid[])) AND "The ""Id""" = ANY(ARRAY(TABLE rowq_done)) UNION ALL SELECT
+    NULL, NULL WHERE (SELECT count(*) FROM rowq_done) = cardinality(CAST($1 AS uuid[]));
 
 -- ack: $1 ids -> id, token
 SELECT "The ""Id""", "lease end" FROM "main"."Two ""Words""" WHERE "The ""Id""" = ANY(CAST($1 AS
@@ -1443,16 +1447,15 @@ UPDATE "main"."Two ""Words""" SET "select" = $1, "lease end" = NULL WHERE "The "
 -- inspecting a row: $1 id -> id, token
 SELECT "The ""Id""", "lease end" FROM "main"."Two ""Words""" WHERE "The ""Id""" = $1;
 
--- renew: $1 ids, $2 tokens, $3 expiry -> id, token
-WITH rowq_asked AS MATERIALIZED (SELECT * FROM unnest(CAST($1 AS uuid[]), CAST($2 AS timestamp
-    without time zone[])) AS rowq_asked(rowq_id, rowq_token)), rowq_free AS MATERIALIZED (SELECT
-    rowq_id FROM "main"."Two ""Words""" AS rowq_row JOIN rowq_asked ON "The ""Id""" = rowq_id AND
-    "lease end" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS
-    (UPDATE "main"."Two ""Words""" SET "lease end" = $3 FROM rowq_free WHERE "The ""Id""" = rowq_id
-    RETURNING rowq_id, "lease end" AS rowq_token) SELECT rowq_id, rowq_token FROM rowq_renewed UNION
-    ALL SELECT rowq_id, rowq_token FROM rowq_asked JOIN "main"."Two ""Words""" ON "The ""Id""" =
-    rowq_id AND "lease end" IS NOT DISTINCT FROM rowq_token WHERE rowq_id NOT IN (SELECT rowq_id
-    FROM rowq_renewed);
+-- renew: $1 expiry, $2 ids, $3 tokens -> id, token
+WITH rowq_renewed AS (UPDATE "main"."Two ""Words""" SET "lease end" = $1 WHERE "The ""Id""" =
+    ANY(ARRAY(SELECT "The ""Id""" FROM "main"."Two ""Words""" WHERE "The ""Id""" = ANY(CAST($2 AS
+    uuid[])) AND (("The ""Id""", "lease end") IN (SELECT * FROM unnest(CAST($2 AS uuid[]), CAST($3
+    AS timestamp without time zone[])))) IS TRUE FOR UPDATE SKIP LOCKED)) RETURNING "The ""Id""",
+    "lease end") TABLE rowq_renewed UNION ALL SELECT "The ""Id""", "lease end" FROM "main"."Two
+    ""Words""" WHERE "The ""Id""" = ANY(CAST($2 AS uuid[])) AND (("The ""Id""", "lease end") IN
+    (SELECT * FROM unnest(CAST($2 AS uuid[]), CAST($3 AS timestamp without time zone[])))) IS TRUE
+    AND "The ""Id""" NOT IN (SELECT "The ""Id""" FROM rowq_renewed);
 
 -- polling for due jobs: $1 ids, $2 lease cutoff, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS

@@ -24,10 +24,12 @@ std::chrono::milliseconds parse_duration(std::string_view option, const std::str
                                         : 0;
     const bool starts_as_number =
         !text.empty() && (text[0] == '.' || (text[0] >= '0' && text[0] <= '9'));
-    if (!starts_as_number || hexadecimal || factor == 0 || !std::isfinite(count) ||
-        count * factor > 3.2e12)
+    if (!starts_as_number || hexadecimal || factor == 0 || !std::isfinite(count))
         throw UsageError(
             fmt::format("{}: \"{}\" is not a duration; write 500ms, 30s, 5m or 2h", option, text));
+    if (count * factor > 3.2e12)
+        throw UsageError(
+            fmt::format("{}: \"{}\" exceeds the limit of about 100 years", option, text));
     return std::chrono::milliseconds(std::llround(count * factor));
 }
 

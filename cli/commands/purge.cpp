@@ -24,8 +24,8 @@ void run(const GlobalOptions& globals, const PurgeCommand& command) {
     const detail::Table table(description);
     if (!table.has(detail::Role::processed_at))
         throw UsageError(fmt::format(
-            "{} keeps no finished rows to purge: without processed_at they are deleted at once; if it has such a "
-            "column, declare it in the --config file",
+            "cannot purge {}: no processed_at column is declared, and without one finished jobs "
+            "are deleted at once; if the column exists, declare it in the --config file",
             globals.table));
     if (command.queue) static_cast<void>(resolve_queue(description, command.queue));
     const auto database = open_database(globals);

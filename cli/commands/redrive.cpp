@@ -45,7 +45,8 @@ void run(const GlobalOptions& globals, const RedriveCommand& command) {
     const auto named = static_cast<std::int64_t>(redrive.ids.size());
     if (moved < named)
         throw std::runtime_error(fmt::format(
-            "--id: {} of {} jobs were not moved, since they are not in {} or are running",
+            "--id: {} of {} jobs were not moved, since they are not in {} or are running, "
+            "locked or finished",
             named - moved, named, command.from));
 }
 

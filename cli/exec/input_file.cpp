@@ -15,7 +15,7 @@ namespace {
 
 [[noreturn]] void fail() {
     throw std::system_error(
-        errno, std::generic_category(), "cannot write the payload to the command's input file");
+        errno, std::generic_category(), "cannot store the payload for the command's stdin");
 }
 
 bool memfd_unsupported(int error) {

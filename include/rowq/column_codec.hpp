@@ -39,7 +39,7 @@ struct ColumnCodec<std::chrono::sys_time<Unit>> {
         if constexpr (!finer) {
             if (instant > std::chrono::floor<Unit>(Timestamp::max()) ||
                 instant < std::chrono::ceil<Unit>(Timestamp::min()))
-                throw std::out_of_range("the member's time point is out of range for a column");
+                throw std::out_of_range("the time point is out of range for rowq::Timestamp");
         }
         return std::chrono::floor<Timestamp::duration>(instant);
     }

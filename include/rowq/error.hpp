@@ -23,7 +23,7 @@ enum class ErrorCode {
     lease_lost,         ///< the lease was taken over or released; nothing was changed
     lock_lost,          ///< the row or advisory lock was lost; nothing was changed
     batch_rolled_back,  ///< a batch was rolled back as a whole; nothing was changed
-    transaction_held,   ///< a Tx was kept beyond its handler; its writes were rolled back
+    transaction_held,   ///< a Tx was moved from, or kept beyond its handler
     listen,             ///< the LISTEN connection cannot receive notifications
     publish,            ///< the database rejected a push; no job was written
     header,             ///< the headers are not a JSON object

@@ -26,7 +26,7 @@ struct Event {
         started, ///< a handler is about to run job `row`
         settled, ///< the `outcome` of job `row` was committed
         renewed, ///< `count` leases were extended
-        lost,    ///< job `row` lost its lease or lock while its handler was running
+        lost,    ///< job `row` lost its lease or lock before it was settled
         /// The handler threw or max_attempts was exceeded. `text` gives the reason, and `outcome`
         /// is applied next.
         failed,

@@ -18,14 +18,14 @@ namespace rowq {
 struct Generated {
     explicit Generated() = default;
 };
-/// The Generated tag.
+/// Pass as the last argument for a column that the database fills: `.id("id", rowq::generated)`.
 inline constexpr Generated generated{};
 
-/// Tag passed to Broker::subscribe() instead of a queue name to consume every FIFO group.
+/// The type of rowq::fifo_all.
 struct FifoAll {
     explicit FifoAll() = default;
 };
-/// The FifoAll tag.
+/// Pass to Broker::subscribe() instead of a queue name to consume every FIFO group.
 inline constexpr FifoAll fifo_all{};
 
 namespace detail {

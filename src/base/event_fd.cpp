@@ -8,12 +8,16 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
+#include <system_error>
 
 namespace rowq::detail {
 
 EventFd::EventFd() : event_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
-    if (event_ < 0)
-        throw Error(ErrorCode::connect, "out of file descriptors: raise the limit (ulimit -n)");
+    if (event_ >= 0) return;
+    const std::error_code error(errno, std::generic_category());
+    const char* const hint = error.value() == EMFILE ? "; raise the limit (ulimit -n)" : "";
+    throw Error(ErrorCode::connect, "cannot create an eventfd: " + error.message() + hint);
 }
 
 EventFd::~EventFd() { close(event_); }

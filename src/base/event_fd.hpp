@@ -9,7 +9,7 @@ class EventFd {
 public:
     using Time = std::chrono::steady_clock::time_point;
 
-    EventFd(); // throws `connect` if no file descriptor is available
+    EventFd(); // throws `connect` if eventfd() fails, usually for lack of file descriptors
     ~EventFd();
     EventFd(const EventFd&) = delete;
     EventFd& operator=(const EventFd&) = delete;

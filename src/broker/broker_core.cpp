@@ -49,7 +49,8 @@ BrokerConfig checked(BrokerConfig options) {
     if (options.pool_size == 1)
         throw Error(
             ErrorCode::invalid_config,
-            "pool_size must be at least 2: one connection for claims, one for settlements");
+            "pool_size cannot be 1, because claims and settlements each need a connection: "
+            "use at least 2, or 0 (the default) to size the pool automatically");
     if (options.connect_timeout < 1ms || options.statement_timeout < 1ms)
         throw Error(
             ErrorCode::invalid_config,
@@ -104,7 +105,7 @@ void BrokerCore::add(consume::SubscriptionConfig config) {
         throw Error(code, text).at(table, config.name());
     };
     if (state_ != State::fresh)
-        reject("the broker has started: subscribe before start()", ErrorCode::closed);
+        reject("the broker has started or stopped: subscribe before start()", ErrorCode::closed);
     if (config.table.all_groups() && !config.table.fifo())
         reject("fifo_all requires a FIFO table: add fifo() to the table's description");
     if (config.table.has(Role::queue) && config.queue.empty() && !config.table.all_groups())

@@ -54,7 +54,8 @@ private:
         case Event::Kind::opened: return fmt::format("reading table {}", event.table);
         case Event::Kind::warning: return fmt::format("warning: {}", event.text);
         case Event::Kind::lost:
-            return fmt::format("{} lost its lease or lock while its handler was running", row);
+            return fmt::format(
+                "{} lost its lease or lock before it was settled; it may run twice", row);
         case Event::Kind::failed:
             return fmt::format(
                 "{} failed on attempt {}: {} (outcome: {})", row, event.attempt, event.text,

@@ -8,7 +8,9 @@
 #include <unistd.h>
 
 #include <array>
+#include <cerrno>
 #include <cstdint>
+#include <system_error>
 #include <utility>
 
 namespace rowq::detail::claim {
@@ -29,8 +31,11 @@ bool control(int epoll, int operation, int socket, std::uint32_t events, std::ui
 DisconnectMonitor::DisconnectMonitor() : epoll_(epoll_create1(EPOLL_CLOEXEC)) {
     try {
         // Id 0 is reserved for the stop event.
-        if (!control(epoll_, EPOLL_CTL_ADD, stopped_.descriptor(), EPOLLIN, 0))
-            throw Error(ErrorCode::connect, "out of file descriptors: raise the limit (ulimit -n)");
+        if (epoll_ < 0 || !control(epoll_, EPOLL_CTL_ADD, stopped_.descriptor(), EPOLLIN, 0)) {
+            const std::error_code error(errno, std::generic_category());
+            const char* const hint = error.value() == EMFILE ? "; raise the limit (ulimit -n)" : "";
+            throw Error(ErrorCode::connect, "cannot set up epoll: " + error.message() + hint);
+        }
         thread_ = std::jthread([this] { run(); });
     } catch (...) {
         if (epoll_ >= 0) close(epoll_);

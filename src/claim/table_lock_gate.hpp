@@ -24,7 +24,9 @@ public:
             Error::Details details;
             details.cause = ErrorCause::lock_not_available;
             throw Error(
-                ErrorCode::database, "the table is locked by another session", std::move(details));
+                ErrorCode::database,
+                "not attempted: a recent statement on the table was blocked by a lock",
+                std::move(details));
         }
         const auto started = Time::clock::now();
         try {

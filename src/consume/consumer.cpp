@@ -248,8 +248,8 @@ void Consumer::inspect_queue(bool idle, WakeEpoch epoch) try {
 void Consumer::warn_about_table_lock() const {
     if (!queue_.gate->should_warn()) return;
     reporter_.warn(fmt::format(
-        "another session has had the table locked for more than {} s; "
-        "claims and settlements are waiting",
+        "another session has had the table locked for more than {} s, or holds another lock "
+        "that claims or lease renewals need; look for long-running transactions",
         claim::TableLockGate::long_lock.count()));
 }
 

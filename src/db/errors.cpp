@@ -21,7 +21,7 @@ Error transaction_ended_error() {
 Error shadowed_table_error() {
     return {
         ErrorCode::database,
-        "push() dropped a temporary table, view or trigger that interfered with the job table; "
+        "push() dropped a temporary table, view or trigger that could affect the job table; "
         "rename it, or push after the handler's last statement"};
 }
 

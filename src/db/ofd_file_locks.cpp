@@ -99,7 +99,7 @@ void OfdFileLocks::open_folder() {
     const bool created = ::mkdir(path_.c_str(), 0777) == 0;
     if (created || errno == EEXIST)
         folder_ = ::open(path_.c_str(), O_DIRECTORY | O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    if (folder_ < 0) fail(fmt::format("the lock directory {} cannot be opened", path_), errno);
+    if (folder_ < 0) fail(fmt::format("cannot create or open lock directory {}", path_), errno);
     if (created) copy_permissions(database_, folder_, true);
 }
 
@@ -116,7 +116,7 @@ const OfdFileLocks::File& OfdFileLocks::file_of(std::uint64_t byte) {
     if (!created && errno == EEXIST) file.descriptor = ::openat(folder_, name.c_str(), flags, 0666);
     if (file.descriptor < 0 && errno == ENOENT) fail_replaced(path_);
     if (file.descriptor < 0)
-        fail(fmt::format("the lock file {} cannot be opened", file.path), errno);
+        fail(fmt::format("cannot create or open lock file {}", file.path), errno);
     if (created) copy_permissions(database_, file.descriptor, false);
     file.close_on_fork.emplace(file.descriptor);
     ::fstat(file.descriptor, &file.status); // on failure, the file counts as replaced

@@ -68,7 +68,7 @@ void Pool::take_slot(bool spare, const std::stop_token& stop, std::chrono::milli
         ErrorCode::database,
         fmt::format(
             "no connection became available within {} ms: all {} pooled connections are in "
-            "use; increase pool_size or shorten the handlers",
+            "use or reserved; increase pool_size or shorten the handlers",
             acquire_timeout_.count(), size_),
         {.retryable = true});
 }

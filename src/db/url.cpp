@@ -202,8 +202,8 @@ std::string redact(std::string_view url) {
 
 std::string ambiguity_in(std::string_view url) {
     if (!split(url).ambiguous) return {};
-    return "a user, password, port or database name contains a character that is reserved "
-           "in URLs; write @ as %40, : as %3A, / as %2F, ? as %3F";
+    return "the port is not a number, or a user, password, database name or option contains a "
+           "reserved character; write @ as %40, : as %3A, / as %2F, ? as %3F";
 }
 
 std::vector<std::string> passwords_in(std::string_view url) {
@@ -232,14 +232,15 @@ std::string scrub(std::string text, const std::vector<std::string>& passwords) {
     return text;
 }
 
-ServerUrl::ServerUrl(std::string_view url) : name_(redact(url)), passwords_(passwords_in(url)) {
+ServerUrl::ServerUrl(std::string_view url)
+    : redacted_url_(redact(url)), passwords_(passwords_in(url)) {
     if (const std::string why = ambiguity_in(url); !why.empty()) reject(why);
     if (url.find('\0') != none) reject("it contains a zero byte");
 }
 
 void ServerUrl::reject(std::string_view why) const {
     throw Error(
-        ErrorCode::connect, fmt::format("{} is not a valid connection URL: {}", name_, why));
+        ErrorCode::connect, fmt::format("{} is not a valid connection URL: {}", name(), why));
 }
 
 } // namespace rowq::detail::db

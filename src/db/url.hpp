@@ -46,7 +46,7 @@ struct UrlOption {
 // might be a password is hidden too, so malformed input is safe.
 [[nodiscard]] std::string redact(std::string_view url);
 
-// Returns an error message if a reserved character that is not percent-encoded makes the URL
+// Returns an error message if an unencoded reserved character or a non-numeric port makes the URL
 // ambiguous, otherwise an empty string. The message quotes no part of the URL.
 [[nodiscard]] std::string ambiguity_in(std::string_view url);
 
@@ -62,8 +62,8 @@ public:
     // Throws `connect` if the URL is ambiguous or contains a zero byte.
     explicit ServerUrl(std::string_view url);
 
-    // The URL without its password.
-    [[nodiscard]] const std::string& name() const noexcept { return name_; }
+    // The URL with anything that might be a password hidden; see redact().
+    [[nodiscard]] const std::string& name() const noexcept { return redacted_url_; }
     [[nodiscard]] std::string without_passwords(const std::string& text) const {
         return scrub(text, passwords_);
     }
@@ -71,7 +71,7 @@ public:
     [[noreturn]] void reject(std::string_view why) const;
 
 private:
-    std::string name_;
+    std::string redacted_url_;
     std::vector<std::string> passwords_;
 };
 

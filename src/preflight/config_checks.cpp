@@ -107,9 +107,7 @@ Findings check_server(const Request& request, const db::Server& server) {
         findings.push_back(
             {ErrorCode::server_too_old,
              fmt::format("{} {} is too old", dialect.name(), server.version),
-             fmt::format(
-                 "the {} strategy needs {}.{} or newer", to_string(strategy), oldest.major,
-                 oldest.minor)});
+             fmt::format("rowq needs {}.{} or newer", oldest.major, oldest.minor)});
     return findings;
 }
 
@@ -133,7 +131,7 @@ Findings check_columns(
     const auto* key = catalog.find(request.table.column(Role::partition_key));
     if (key != nullptr && key->nullable)
         findings.push_back(
-            {ErrorCode::schema, "ordered_by_key() needs a partition key in every row",
+            {ErrorCode::schema, "ordered_by_key() needs a partition key column that cannot be NULL",
              "declare the column \"" + key->name +
                  "\" NOT NULL, and give a unique key to each job that needs no ordering"});
     return findings;

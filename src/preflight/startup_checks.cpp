@@ -64,7 +64,7 @@ void StartupChecks::read_catalog() try {
         findings_.push_back(
             {ErrorCode::schema,
              fmt::format("there is no table {} in {}", request_.table.name(), database_.name()),
-             "create it, or check the name's case and schema"});
+             "create it, or check the name's case, the schema and the user's privileges"});
         return;
     }
     const auto indexes = read(dialect_.catalog_indexes(request_.table));

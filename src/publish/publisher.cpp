@@ -248,8 +248,8 @@ void PublisherCore::Push::read_ids(db::Results results, std::span<const db::Call
             if (!id)
                 throw Error(
                     ErrorCode::publish,
-                    "the server returned no id for the job: make the id column AUTO_INCREMENT, or "
-                    "supply the id in row mode");
+                    "the server returned no id for the job: check that no trigger skips the row, "
+                    "and that the id is generated (AUTO_INCREMENT on MySQL) or set in row mode");
             if (request_.sink)
                 request_.sink(streamed_++, *id);
             else

@@ -54,10 +54,6 @@ struct IndexChoice {
 // Chooses the index that yields the due rows of a queue in claim order without sorting.
 [[nodiscard]] IndexChoice choose_claim_index(
     const Dialect& dialect, const Table& table, const Catalog& catalog);
-[[nodiscard]] inline bool serves_claim_order(
-    const Dialect& dialect, const Table& table, const Catalog& catalog) {
-    return choose_claim_index(dialect, table, catalog).index != nullptr;
-}
 
 // Chooses the index that finds the leased rows of a FIFO group.
 [[nodiscard]] IndexChoice choose_lease_index(

@@ -121,10 +121,10 @@ std::vector<std::string> mysql_type_problems(const Table& table, const Catalog& 
             role,
             {"smallint", "int", "bigint", "smallint unsigned", "int unsigned", "bigint unsigned",
              "varchar", "char", "uuid"},
-            "an integer type or varchar");
+            "smallint, int, bigint or varchar");
     check.need_not_null(Role::id);
     check.need(Role::queue, {"varchar", "char"}, "varchar");
-    check.need(Role::priority, {"smallint", "int", "bigint"}, "an integer type");
+    check.need(Role::priority, {"smallint", "int", "bigint"}, "a signed smallint, int or bigint");
     // Immediate retries could overflow a smallint within minutes, and the row would block claims.
     check.need(
         Role::attempt, {"int", "bigint", "int unsigned", "bigint unsigned"}, "int or bigint");
@@ -224,7 +224,8 @@ std::vector<std::string> mysql_type_warnings(
     if (due != nullptr && due->type.find('(') == std::string::npos)
         texts.push_back(
             "column \"" + due->name +
-            "\" holds whole seconds, and delays are rounded to them; better: ALTER TABLE " +
+            "\" holds whole seconds, and delays are rounded to them; "
+            "append the column's DEFAULT, if any, and run: ALTER TABLE " +
             dialect.quote_table(table.name()) + " MODIFY " + dialect.quote(due->name) + " " +
             due->type + "(6)" + (due->nullable ? "" : " NOT NULL"));
     return texts;

@@ -38,7 +38,7 @@ std::string quoted(
     if (name.size() > max_bytes) {
         std::string text("the name \"");
         text.append(name).append("\" is longer than ").append(std::to_string(max_bytes));
-        text.append(" bytes, the maximum that ").append(server).append(" allows");
+        text.append(" bytes, the maximum that rowq allows on ").append(server);
         throw Error(ErrorCode::invalid_config, text);
     }
     return enclosed(name, mark);

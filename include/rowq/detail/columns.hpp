@@ -114,7 +114,7 @@ template <class T>
         return member;
     } else if constexpr (std::integral<T>) {
         if (!fits_in<std::int64_t>(member))
-            throw std::out_of_range("a member's number is too large for a column");
+            throw std::out_of_range("rowq cannot write an integer outside the signed 64-bit range");
         return static_cast<std::int64_t>(member);
     } else if constexpr (std::floating_point<T>) {
         return static_cast<double>(member);

@@ -106,7 +106,8 @@ template <class F, class JobType>
     if (takes_tx<F> && Access::moved_from(tx))
         throw Error(
             ErrorCode::transaction_held,
-            "the handler moved its transaction away, so its writes are rolled back; do not keep a Tx beyond its handler");
+            "the handler returned with its Tx parameter moved from, so its writes are rolled back; "
+            "pass the Tx on by reference, or move it back before returning");
     return outcome;
 }
 
@@ -144,7 +145,10 @@ template <class TableType, class First>
 // Returns whether F is a valid handler. If not, exactly one static_assert explains why.
 template <class TableType, class F>
 [[nodiscard]] consteval bool check_handler() {
-    static_assert(KnownSignature<F>, "a handler must have explicit parameter types, not auto");
+    static_assert(
+        KnownSignature<F>,
+        "a handler must have explicit parameter types, not auto, "
+        "and be a function or have exactly one operator(), without a ref-qualifier");
     if constexpr (KnownSignature<F>) {
         using Arguments = typename Signature<F>::arguments;
         constexpr bool any = std::tuple_size_v < Arguments >> 0;

@@ -109,8 +109,8 @@ void UnclaimableHeads::mark_blocked(const std::string& group, const Error& cause
     report_(queue_.located(Error(
         cause.code(),
         fmt::format(
-            "the first row of group \"{}\" cannot be claimed, so the group is blocked: {}", group,
-            cause.text()),
+            "the first row of FIFO group \"{}\" cannot be claimed, so the group is blocked: {}",
+            group, cause.text()),
         cause.details())));
 }
 

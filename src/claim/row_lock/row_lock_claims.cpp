@@ -135,7 +135,8 @@ db::RunResult RowLockClaims::settle_again(
                 throw Error(
                     ErrorCode::lock_lost,
                     "a conflict aborted the transaction that locked the row, and another worker "
-                    "has since claimed it; nothing was changed and the job will be redelivered");
+                    "has since claimed it, or another session has locked or changed it; "
+                    "the outcome was not saved and the job may run again");
             return session.run(settling, {.commit = true, .lock_wait = &warning});
         });
         if (session.in_transaction()) session.rollback();

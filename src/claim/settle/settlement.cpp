@@ -65,7 +65,7 @@ void LockWaitWarning::blocked() {
     if (std::exchange(warned_, true) || !callbacks_.warning) return;
     callbacks_.warning(
         id_, std::string(action_) +
-                 " is waiting for a lock held by another session and will commit "
+                 " is waiting for a lock held by another session and will continue "
                  "when the lock is released; look for long-running transactions");
 }
 
@@ -114,11 +114,15 @@ Error unchanged_error(
     };
     const auto lost = lease ? ErrorCode::lease_lost : ErrorCode::lock_lost;
     if (found_rows.front().rows() == 0)
-        return error(lost, "the row is gone; it was deleted after the job was claimed");
+        return error(
+            lost, "the row is gone; it was deleted or hidden after the claim, "
+                  "for example by another worker that finished the job");
     const auto row = read_claimed(queue.plan.inspection.find_row, found_rows.front(), 0);
     if (lease &&
         (!row.token || std::find(tokens.begin(), tokens.end(), *row.token) == tokens.end()))
-        return error(lost, "the lease expired and another worker claimed the job");
+        return error(
+            lost, "the lease expired and another worker claimed the job, "
+                  "or other SQL changed the row's locked_until column");
     return error(
         ErrorCode::database,
         "the row exists, but the database ignored the change; check for a policy, "

@@ -154,7 +154,7 @@ Error connect_error(std::string_view name, const MysqlFailure& failure, std::str
     auto details = details_of({failure.number, failure.state, std::move(text)});
     std::string_view why;
     if (failure.number == ER_ACCESS_DENIED_ERROR)
-        why = ": authentication failed; check the user and password";
+        why = ": authentication failed; check the user, password, allowed hosts and ssl_mode";
     if (failure.number == ER_BAD_DB_ERROR) why = ": there is no such database";
     if (failure.number == ER_CON_COUNT_ERROR) why = ": all connections of the server are in use";
     if (failure.number == CR_SSL_CONNECTION_ERROR)

@@ -87,7 +87,7 @@ void MysqlUserSession::fail(const MysqlFailure& failure, bool commits) const {
     if (!ends_session(failure)) {
         if (details.cause != ErrorCause::conflict || !in_transaction()) throw Error(error);
         throw Error(
-            error.code(), error.text() + "; the server has rolled back the whole transaction",
+            error.code(), error.text() + "; roll back and retry the whole transaction",
             std::move(details));
     }
     details.outcome_unknown = commits;

@@ -59,10 +59,10 @@ std::string_view reason(std::string_view state) {
     if (state == "3F000") return "a schema does not exist";
     if (state == "42501") return "the user lacks a required privilege";
     if (state == "25P02") return "an earlier statement of the transaction failed";
-    if (state == "25006") return "the server or the session is read only";
+    if (state == "25006") return "the transaction, session or server is read only";
     if (state == "57014") return "it was cancelled or took too long";
-    if (state == "26000" || state == "0A000")
-        return "the prepared statement is outdated or uses an unsupported feature";
+    if (state == "26000") return "the prepared statement does not exist in this session";
+    if (state == "0A000") return "it uses an unsupported feature, or its result type has changed";
     return {};
 }
 
@@ -147,11 +147,11 @@ Error connect_error(std::string_view name, std::string text) {
     details.sqlstate = sqlstate_in(text);
     const std::string_view state = details.sqlstate;
     std::string_view why;
-    if (state == "28P01" || state == "28000")
-        why = ": authentication failed; check the user and password";
+    if (state == "28P01") why = ": authentication failed; check the user and password";
+    if (state == "28000") why = ": authentication failed; check the role and pg_hba.conf";
     if (state == "3D000") why = ": there is no such database";
-    if (state == "53300") why = ": all connections of the server are in use";
-    if (state == "57P03") why = ": the server is starting or stopping";
+    if (state == "53300") why = ": the server, database or role is at its connection limit";
+    if (state == "57P03") why = ": the server is starting, stopping or in recovery";
     details.retryable = !state.starts_with("28") && state != "3D000";
     details.cause = cause_of(state);
     // libpq gives no SQLSTATE when target_session_attrs rejects a host.

@@ -102,7 +102,7 @@ void PgParameters::add_stored_text(std::string text) {
 
 void PgParameters::add_raw(std::string_view content) {
     if (content.size() > static_cast<std::size_t>(std::numeric_limits<int>::max()))
-        throw Error(ErrorCode::database, "a parameter exceeds PostgreSQL's size limit (2 GiB)");
+        throw Error(ErrorCode::database, "a parameter exceeds PostgreSQL's size limit (1 GiB)");
     // libpq would send a null pointer as SQL NULL.
     pointers_.push_back(content.data() == nullptr ? "" : content.data());
     lengths_.push_back(static_cast<int>(content.size()));

@@ -28,14 +28,16 @@ SqliteCommitWatcher::SqliteCommitWatcher(Database& database, const std::string& 
     : database_(database), notifications_(inotify_init1(IN_NONBLOCK | IN_CLOEXEC)) {
     if (notifications_ >= 0 && inotify_add_watch(notifications_, log.c_str(), IN_MODIFY) >= 0)
         return;
-    const std::string why = std::generic_category().message(errno);
+    const int error = errno;
+    std::string why = std::generic_category().message(error);
+    if (error == EMFILE) why += "; check fs.inotify.max_user_instances and ulimit -n";
+    if (error == ENOSPC) why = "the limit fs.inotify.max_user_watches is reached";
     if (notifications_ >= 0) close(notifications_);
     throw Error(
         ErrorCode::listen,
         fmt::format(
-            "{} cannot be watched ({}; check fs.inotify.max_user_instances and "
-            "max_user_watches): jobs from other processes will be found by polling",
-            log, why));
+            "{} cannot be watched ({}): jobs from other processes will be found by polling", log,
+            why));
 }
 
 SqliteCommitWatcher::~SqliteCommitWatcher() { close(notifications_); }
@@ -51,7 +53,7 @@ bool SqliteCommitWatcher::poll() noexcept {
         maybe_changed_ = false;
         return std::exchange(version_, version) != version;
     } catch (...) {
-        return false; // the write lock was unavailable; the next call checks again
+        return false; // usually the write lock was unavailable; the next call checks again
     }
 }
 

@@ -45,15 +45,14 @@ std::string lock_timeout_text(std::string_view display_name, std::chrono::millis
     const std::string holder = sqlite_lock_holder(std::string(display_name));
     return fmt::format(
         "{} stayed locked for {} ms by {}", display_name, waited.count(),
-        holder.empty() ? "another process that keeps a write transaction open, for example a "
-                         "database browser, a backup or a stopped program"
-                       : holder);
+        holder.empty() ? "an open transaction or statement in this or another process" : holder);
 }
 
 std::string text_of(int code, std::string_view display_name, std::chrono::milliseconds waited) {
     if (is_sqlite_busy(code)) return lock_timeout_text(display_name, waited);
     switch (code & 0xff) {
     case SQLITE_FULL: return fmt::format("disk full: {} cannot grow", display_name);
+    case SQLITE_AUTH: return "statement not authorized (handlers cannot BEGIN, COMMIT or ROLLBACK)";
     case SQLITE_READONLY: return fmt::format("{} cannot be written", display_name);
     case SQLITE_IOERR: return fmt::format("reading or writing {} failed", display_name);
     case SQLITE_CANTOPEN:
@@ -62,6 +61,7 @@ std::string text_of(int code, std::string_view display_name, std::chrono::millis
     case SQLITE_NOTADB: return fmt::format("{} is not an SQLite database", display_name);
     case SQLITE_NOMEM: return fmt::format("SQLite ran out of memory on {}", display_name);
     case SQLITE_INTERRUPT:
+        if (waited.count() == 0) return "the statement was interrupted"; // rowq set no timeout
         return fmt::format(
             "a statement on {} ran longer than {} ms and was stopped", display_name,
             waited.count());

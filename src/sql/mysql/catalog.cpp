@@ -18,7 +18,7 @@ void where_table(Sql& text, const Table& table) {
 void other_engine(Sql& text, const Dialect& dialect, const Table& table) {
     const std::string name = dialect.quote_table(table.name());
     text << "SELECT CONCAT(" << literal(name + " uses the storage engine ")
-         << ", engine, ', which has no transactions: ', "
+         << ", engine, ', but rowq needs the transactions and row locks of InnoDB: ', "
          << literal("ALTER TABLE " + name + " ENGINE = InnoDB")
          << ") FROM information_schema.tables";
     where_table(text, table);

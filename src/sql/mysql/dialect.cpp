@@ -138,11 +138,6 @@ std::string Mysql::list_of(std::span<const Id> ids, std::span<const Timestamp> t
 
 std::vector<std::string> Mysql::schema_warnings(const Table& table, const Catalog& catalog) const {
     auto texts = index_advice(*this, table, catalog);
-    if (!serves_claim_order(*this, table, catalog) && table.strategy() != ClaimStrategy::advisory)
-        texts.front() =
-            "no index serves the claim order, so a claim locks all due rows and other workers find "
-            "none; add: " +
-            claim_index_ddl(*this, table);
     for (auto& text : mysql_type_warnings(*this, table, catalog)) texts.push_back(std::move(text));
     return texts;
 }

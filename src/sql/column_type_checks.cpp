@@ -6,35 +6,11 @@
 
 #include <rowq/error.hpp>
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 namespace rowq::detail::sql {
-
-// Checks columns against lists of accepted types. SQLite has type affinities instead.
-class TypeCheck {
-public:
-    using Types = std::initializer_list<std::string_view>;
-
-    TypeCheck(const Table& table, const Catalog& catalog) : table_(table), catalog_(catalog) {}
-
-    // Requires one of `types`, ignoring length and precision. `expected` describes the accepted types
-    // in the error message.
-    void need(Role role, Types types, std::string_view expected);
-    // Like need(), but length and precision must match too.
-    void need_exactly(Role role, Types types, std::string_view expected);
-    void need_nullable(Role role);
-    void need_not_null(Role role);
-
-    std::vector<std::string> problems; // one message per failed check
-
-private:
-    [[nodiscard]] const CatalogColumn* find(Role role) const;
-    void add(
-        const CatalogColumn& column, Role role, std::string_view found, std::string_view expected);
-
-    const Table& table_;
-    const Catalog& catalog_;
-};
 
 namespace {
 
@@ -45,49 +21,41 @@ std::string without_length(std::string_view type) {
     return std::string(type.substr(0, open)).append(type.substr(close + 1));
 }
 
-bool is_one_of(std::string_view type, TypeCheck::Types types) {
-    return std::find(types.begin(), types.end(), type) != types.end();
-}
+// Checks columns against lists of accepted types. SQLite has type affinities instead.
+struct TypeCheck {
+    const Table& table;
+    const Catalog& catalog;
+    std::vector<std::string> problems = {}; // one message per failed check
+
+    // Requires one of `types`, which `expected` describes. A type without a length matches any.
+    void need(Role role, std::initializer_list<std::string_view> types, std::string_view expected) {
+        const auto* column = find(role);
+        if (column != nullptr && std::ranges::count(types, column->type) == 0 &&
+            std::ranges::count(types, without_length(column->type)) == 0)
+            add(role, "is " + column->type, expected);
+    }
+    void need_nullable(Role role) {
+        if (const auto* column = find(role); column != nullptr && !column->nullable)
+            add(role, "is declared NOT NULL", "a column that may be NULL");
+    }
+    void need_not_null(Role role) {
+        if (const auto* column = find(role); column != nullptr && column->nullable)
+            add(role, "may be NULL", "a column that is declared NOT NULL");
+    }
+    [[nodiscard]] const CatalogColumn* find(Role role) const {
+        return table.has(role) ? catalog.find(table.column(role)) : nullptr;
+    }
+    void add(Role role, std::string_view found, std::string_view expected) {
+        problems.push_back(fmt::format(
+            "column \"{}\" {}; the role {} needs {}", table.column(role), found, to_string(role),
+            expected));
+    }
+};
 
 } // namespace
 
-void TypeCheck::need(Role role, Types types, std::string_view expected) {
-    const auto* column = find(role);
-    if (column != nullptr && !is_one_of(without_length(column->type), types))
-        add(*column, role, "is " + column->type, expected);
-}
-
-void TypeCheck::need_exactly(Role role, Types types, std::string_view expected) {
-    const auto* column = find(role);
-    if (column != nullptr && !is_one_of(column->type, types))
-        add(*column, role, "is " + column->type, expected);
-}
-
-void TypeCheck::need_nullable(Role role) {
-    const auto* column = find(role);
-    if (column != nullptr && !column->nullable)
-        add(*column, role, "is declared NOT NULL", "a column that may be NULL");
-}
-
-void TypeCheck::need_not_null(Role role) {
-    const auto* column = find(role);
-    if (column != nullptr && column->nullable)
-        add(*column, role, "may be NULL", "a column that is declared NOT NULL");
-}
-
-const CatalogColumn* TypeCheck::find(Role role) const {
-    return table_.has(role) ? catalog_.find(table_.column(role)) : nullptr;
-}
-
-void TypeCheck::add(
-    const CatalogColumn& column, Role role, std::string_view found, std::string_view expected) {
-    std::string text = "column \"" + column.name + "\" ";
-    text.append(found).append("; the role ").append(to_string(role));
-    problems.push_back(text.append(" needs ").append(expected));
-}
-
 std::vector<std::string> postgres_type_problems(const Table& table, const Catalog& catalog) {
-    TypeCheck check(table, catalog);
+    TypeCheck check{table, catalog};
     check.need(
         Role::id,
         {"smallint", "integer", "bigint", "text", "character varying", "character", "uuid"},
@@ -115,7 +83,7 @@ std::vector<std::string> postgres_type_problems(const Table& table, const Catalo
 }
 
 std::vector<std::string> mysql_type_problems(const Table& table, const Catalog& catalog) {
-    TypeCheck check(table, catalog);
+    TypeCheck check{table, catalog};
     for (const Role role : {Role::id, Role::partition_key})
         check.need(
             role,
@@ -131,7 +99,7 @@ std::vector<std::string> mysql_type_problems(const Table& table, const Catalog& 
     for (const Role role : {Role::retry_after, Role::processed_at})
         check.need(role, {"datetime", "timestamp"}, "datetime(6)");
     // The lease expiry is the fencing token, so the column must store it to the microsecond.
-    check.need_exactly(Role::locked_until, {"datetime(6)", "timestamp(6)"}, "datetime(6)");
+    check.need(Role::locked_until, {"datetime(6)", "timestamp(6)"}, "datetime(6)");
     for (const Role role : {Role::locked_until, Role::processed_at}) check.need_nullable(role);
     check.need(
         Role::headers, {"json", "text", "mediumtext", "longtext", "varchar"}, "json or text");

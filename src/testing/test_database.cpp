@@ -9,7 +9,6 @@
 #include <stdlib.h>
 
 #include <cerrno>
-#include <cstdint>
 #include <filesystem>
 #include <random>
 #include <span>

@@ -1,6 +1,7 @@
 // Describes a table that the user owns: which column plays which role.
 #pragma once
 
+#include <rowq/column_options.hpp>
 #include <rowq/detail/access.hpp>
 #include <rowq/detail/description.hpp>
 #include <rowq/error.hpp>
@@ -162,6 +163,55 @@ constexpr void set_lock_key(Description& d, std::string_view text) {
     d.lock_key.assign(text);
 }
 
+constexpr void add_time_column(Description& d, Role role, TimeColumn column, bool is_generated) {
+    add_column(d, role, column.name, is_generated);
+    d.columns[d.count - 1].format = column.format;
+}
+
+constexpr void set_locked_at(
+    Description& d, TimeColumn column, std::optional<std::chrono::milliseconds> lease) {
+    if (lease && *lease < std::chrono::seconds(1))
+        reject_column(d.table.view(), column.name, "the lease must be at least 1 s");
+    add_time_column(d, Role::locked_until, column, true);
+    d.columns[d.count - 1].is_lease_start = true;
+    d.lease = lease;
+}
+
+constexpr void set_status(Description& d, std::string_view column, const StatusValues& values) {
+    add_column(d, Role::status, column, false);
+    const std::array<std::optional<StatusValue>, 4> given{
+        values.pending, values.running, values.done, values.dead};
+    for (std::size_t i = 0; i < given.size(); ++i) {
+        if (!given[i]) continue;
+        const StatusCode code = Access::description(*given[i]);
+        if (code.kind == StatusCode::too_long)
+            reject_column(d.table.view(), column, "a status value holds at most 64 bytes");
+        for (const auto& other : d.statuses) {
+            if (other && other->number == code.number && other->text.view() == code.text.view())
+                reject_column(d.table.view(), column, "two statuses have the same value");
+        }
+        d.statuses[i] = std::optional(code);
+    }
+}
+
+// Sets an option that takes text. `rule` says that it may be set once, and how long it may be.
+template <std::size_t Capacity>
+constexpr void set_text(
+    const Description& d, FixedText<Capacity>& option, std::string_view text, const char* rule) {
+    if (option.size > 0 || text.empty() || !option.fits(text))
+        reject_table(d.table.view(), "", text, rule);
+    option.assign(text);
+}
+constexpr void set_filter(Description& d, std::string_view condition) {
+    set_text(d, d.filter, condition, "where takes one condition of 1 to 1,024 bytes");
+}
+constexpr void set_order_by(Description& d, std::string_view column) {
+    set_text(d, d.order_by, column, "order_by takes one column name of 1 to 128 bytes");
+}
+constexpr void set_null_queue(Description& d, std::string_view queue) {
+    set_text(d, d.null_queue, queue, "null_queue takes one queue name of 1 to 128 bytes");
+}
+
 template <class Row, class MembersClass>
 constexpr void check_member() {
     static_assert(
@@ -237,11 +287,11 @@ public:
     }
 
     /// Sets the timestamp column that holds the due time. Enables delayed jobs and delayed retries.
-    [[nodiscard]] constexpr Table retry_after(std::string_view column) const {
+    [[nodiscard]] constexpr Table retry_after(TimeColumn column) const {
         return with(detail::Role::retry_after, column, false);
     }
     /// Like retry_after(column), but a push without a due time uses the column's default.
-    [[nodiscard]] constexpr Table retry_after(std::string_view column, Generated) const {
+    [[nodiscard]] constexpr Table retry_after(TimeColumn column, Generated) const {
         return with(detail::Role::retry_after, column, true);
     }
 
@@ -254,15 +304,94 @@ public:
     [[nodiscard]] constexpr Table attempt(std::string_view column, Generated) const {
         return with(detail::Role::attempt, column, true);
     }
+    /// Sets an integer column that is 0 in a new job. Delivery::attempt() still counts from 1.
+    [[nodiscard]] constexpr Table attempt(std::string_view column, FromZero) const {
+        Table next = attempt(column);
+        next.description_.first_attempt = 0;
+        return next;
+    }
 
     /// Sets the nullable timestamp column for the lease expiry, and selects the lease strategy.
-    [[nodiscard]] constexpr Table locked_until(std::string_view column) const {
+    [[nodiscard]] constexpr Table locked_until(TimeColumn column) const {
         return with(detail::Role::locked_until, column, true);
     }
 
     /// Sets a nullable timestamp column that an ack fills in instead of deleting the row.
-    [[nodiscard]] constexpr Table processed_at(std::string_view column) const {
+    [[nodiscard]] constexpr Table processed_at(TimeColumn column) const {
         return with(detail::Role::processed_at, column, true);
+    }
+
+    /// Sets the nullable column for the start of a lease, and selects the lease strategy. Use it
+    /// instead of locked_until(). Each renewal moves the start forward.
+    ///
+    /// @param lease How long a lease lasts, at least 1 s. The table does not store this, so all of
+    ///   its consumers must use the same length. Default: BrokerOptions::lease (30 s).
+    [[nodiscard]] constexpr Table locked_at(
+        TimeColumn column, std::optional<std::chrono::milliseconds> lease = {}) const {
+        Table next = *this;
+        detail::set_locked_at(next.description_, column, lease);
+        return next;
+    }
+
+    /// Sets a nullable column for the worker that has leased the job: "host:pid", or the process id
+    /// in an integer column. In a table with a status(), it also records who finished the job.
+    [[nodiscard]] constexpr Table locked_by(std::string_view column) const {
+        return with(detail::Role::locked_by, column, true);
+    }
+
+    /// Sets the column that holds each job's state. Only pending jobs are claimed, and an ack sets
+    /// the status instead of deleting the row.
+    /// @param values For example `{.pending = "new", .done = "sent", .dead = "failed"}`.
+    [[nodiscard]] constexpr Table status(
+        std::string_view column, const StatusValues& values) const {
+        Table next = *this;
+        detail::set_status(next.description_, column, values);
+        return next;
+    }
+
+    /// Sets a nullable time column that marks dead jobs. Rows in which it is set never run.
+    [[nodiscard]] constexpr Table failed_at(TimeColumn column) const {
+        return with(detail::Role::failed_at, column, true);
+    }
+
+    /// Sets a text column that receives the message of a job's latest failure.
+    [[nodiscard]] constexpr Table last_error(std::string_view column) const {
+        return with(detail::Role::last_error, column, true);
+    }
+
+    /// Sets a time column that publishers fill with the time of the push.
+    [[nodiscard]] constexpr Table created_at(TimeColumn column) const {
+        return with(detail::Role::created_at, column, false);
+    }
+    /// Like created_at(column), but new jobs get the column's default.
+    [[nodiscard]] constexpr Table created_at(TimeColumn column, Generated) const {
+        return with(detail::Role::created_at, column, true);
+    }
+
+    /// Restricts rowq to the rows that meet an SQL condition, such as `kind = 'email'`. Other rows
+    /// are not claimed, counted, listed, redriven or purged. Call at most once.
+    /// @param condition At most 1,024 bytes, without parameters or table-qualified column names.
+    [[nodiscard]] constexpr Table where(std::string_view condition) const {
+        Table next = *this;
+        detail::set_filter(next.description_, condition);
+        return next;
+    }
+
+    /// Claims due jobs of equal priority in ascending order of this column, then of their id.
+    /// @param column An integer, time or text column, which may have another role too. Default: the
+    ///   retry_after() column, if there is one.
+    [[nodiscard]] constexpr Table order_by(std::string_view column) const {
+        Table next = *this;
+        detail::set_order_by(next.description_, column);
+        return next;
+    }
+
+    /// Assigns rows whose queue() column is NULL to the queue `name`. Otherwise they never run.
+    /// Claims then cannot use an index on the queue column. Not supported for FIFO groups.
+    [[nodiscard]] constexpr Table null_queue(std::string_view name) const {
+        Table next = *this;
+        detail::set_null_queue(next.description_, name);
+        return next;
     }
 
     /// Sets the partition key column. Within one broker's subscription, jobs with equal keys run
@@ -346,9 +475,9 @@ private:
         : description_(description), members_(members) {}
 
     [[nodiscard]] constexpr Table with(
-        detail::Role role, std::string_view column, bool is_generated) const {
+        detail::Role role, TimeColumn column, bool is_generated) const {
         Table next = *this;
-        detail::add_column(next.description_, role, column, is_generated);
+        detail::add_time_column(next.description_, role, column, is_generated);
         return next;
     }
 

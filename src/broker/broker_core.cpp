@@ -157,7 +157,8 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(const consume::SubscriptionC
          .writes = config.handler.writes,
          .batches = bool(config.handler.call_batch),
          .options = *config.options,
-         .lease = config.options->lease.value_or(options_.lease)});
+         .lease = config.options->lease.value_or(
+             config.table.declared_lease().value_or(options_.lease))});
     opened.queue.gate = gates_.try_emplace(config.table.name(), opened.queue.gate).first->second;
     auto consumer = std::make_unique<consume::Consumer>(
         config, std::move(opened.queue),

@@ -14,10 +14,10 @@ sql::CustomStatements custom_statements(
     const sql::Dialect& dialect) {
     using Kind = Outcome::Kind;
     using sql::Parameter;
-    static constexpr std::array known{
+    const std::array known{
         sql::NamedParameter{"id", Parameter::id}, sql::NamedParameter{"queue", Parameter::queue},
         sql::NamedParameter{"now", Parameter::now},
-        sql::NamedParameter{"due_at", Parameter::due_at},
+        sql::NamedParameter{"due_at", Parameter::due_at, table.time(Role::retry_after)},
         sql::NamedParameter{"destination", Parameter::destination}};
     sql::CustomStatements statements;
     const std::array<std::pair<Kind, std::string_view>, 5> texts{
@@ -31,9 +31,10 @@ sql::CustomStatements custom_statements(
             statements.settlements.at(static_cast<std::size_t>(kind)) =
                 sql::custom_statement(dialect, text, known);
     }
-    static constexpr std::array of_renewal{
-        sql::NamedParameter{"id", Parameter::id}, sql::NamedParameter{"token", Parameter::token},
-        sql::NamedParameter{"expiry", Parameter::expiry}};
+    const std::array of_renewal{
+        sql::NamedParameter{"id", Parameter::id},
+        sql::NamedParameter{"token", Parameter::token, table.time(Role::locked_until)},
+        sql::NamedParameter{"expiry", Parameter::expiry, table.time(Role::locked_until)}};
     if (!custom.renew.empty())
         statements.renew = sql::custom_statement(dialect, custom.renew, of_renewal);
     if (!custom.fetch.empty())

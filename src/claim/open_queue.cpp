@@ -38,14 +38,24 @@ void apply_default_isolation(
     if (level == "serializable") table.set_isolation(Isolation::serializable);
 }
 
-// Returns the precision of the lease column, such as 1 ms for "timestamp(3) with time zone".
-std::chrono::microseconds lease_precision(const Table& table, const sql::Catalog& catalog) {
-    std::chrono::microseconds step{1};
-    const auto* column =
-        table.has(Role::locked_until) ? catalog.find(table.column(Role::locked_until)) : nullptr;
-    if (column == nullptr || !column->type.starts_with("timestamp(")) return step;
-    for (char digits = column->type[10]; digits < '6'; ++digits) step *= 10;
-    return step;
+// The server would round to the nearest step, but leases and delays must be rounded up.
+void apply_time_precision(const sql::Dialect& dialect, const sql::Catalog& catalog, Table& table) {
+    for (const Role role : {Role::locked_until, Role::retry_after}) {
+        if (!table.has(role)) continue;
+        std::chrono::microseconds step{1};
+        for (int digits = dialect.time_precision(*catalog.find(table.column(role))); digits < 6;
+             ++digits)
+            step *= 10;
+        table.limit_precision(role, step);
+    }
+}
+
+// Combines the `where` of the table with that of the subscription.
+std::string combined_filter(const sql::Dialect& dialect, const Request& request) {
+    const auto first = sql::custom_condition(dialect, request.table.condition());
+    const auto second = sql::custom_condition(dialect, request.options.custom.where);
+    return first.empty() || second.empty() ? first + second
+                                           : "(" + first + ") AND (" + second + ")";
 }
 
 } // namespace
@@ -53,7 +63,8 @@ std::chrono::microseconds lease_precision(const Table& table, const sql::Catalog
 Opened open_queue(
     db::Database& database, const Clock& clock, const sql::Dialect& dialect, Request request) {
     if (!request.options.custom.fetch.empty()) request.table.use_custom_fetch();
-    request.table.set_condition(sql::custom_condition(dialect, request.options.custom.where));
+    request.table.set_condition(combined_filter(dialect, request));
+    request.table.set_lease(request.lease);
     request.table.set_key_lock({request.options.custom.lock, request.options.custom.unlock});
     preflight::StartupChecks checks(database, dialect, request);
     preflight::throw_errors(checks.check_table());
@@ -62,16 +73,15 @@ Opened open_queue(
     if (request.options.ordered_by_key) table.order_by_key();
     table.set_max_attempts(request.options.max_attempts.value_or(0));
     apply_default_isolation(database, dialect, request, table);
+    apply_time_precision(dialect, catalog, table);
     auto plan = dialect.plan(table, catalog, dead_letter_destination(request));
     plan.custom = custom_statements(request.options.custom, table, catalog, dialect);
     auto findings = checks.check_operation(table, sql::list_statements(plan), clock);
     preflight::throw_errors(findings);
     const std::size_t batch = batch_size_of(request, table);
-    const auto step = lease_precision(table, catalog);
     Queue queue{database,         dialect,       clock,
                 std::move(table), request.queue, request.options.dead_letter,
                 request.lease,    batch,         std::move(plan)};
-    queue.lease_step = step;
     queue.schema =
         std::make_shared<SchemaTracker>(queue, catalog, dead_letter_destination(request));
     return {std::move(queue), std::move(findings)};

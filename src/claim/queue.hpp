@@ -97,8 +97,6 @@ struct Queue {
     std::shared_ptr<ExcludedKeys> excluded_keys = std::make_shared<ExcludedKeys>();
     std::shared_ptr<ClaimExclusions> exclusions = std::make_shared<ClaimExclusions>();
 
-    std::chrono::microseconds lease_step{1}; // precision of the locked_until column
-
     // The earliest lease expiry among this subscription's unsettled jobs; written by its LeaseSet.
     // Claims take over only leases that expired earlier, so we never reclaim a job we still hold.
     std::shared_ptr<std::atomic<Timestamp>> oldest_lease =
@@ -108,11 +106,16 @@ struct Queue {
     std::shared_ptr<std::atomic<bool>> has_backlog = std::make_shared<std::atomic<bool>>();
     std::shared_ptr<SchemaTracker> schema = {}; // set by open_queue()
 
-    // Returns the expiry of a lease that starts at `begin`. It is truncated to the column's
+    // Returns the expiry of a lease that starts at `begin`. It is rounded up to the column's
     // precision, because settlements compare it with the stored value.
     [[nodiscard]] Timestamp lease_expiry(Timestamp begin) const {
-        const Timestamp end = begin + lease;
-        return end - end.time_since_epoch() % lease_step;
+        return table.time(Role::locked_until).round_up(begin + lease);
+    }
+
+    // Returns when a job that is delayed now will be due, at the precision of retry_after.
+    [[nodiscard]] Timestamp due_time(std::chrono::microseconds delay) const {
+        const Timestamp now = clock.now();
+        return delay.count() > 0 ? table.time(Role::retry_after).round_up(now + delay) : now;
     }
 
     [[nodiscard]] db::Limits limits() const { return {.isolation = table.isolation()}; }

@@ -96,7 +96,7 @@ Decision OutcomePolicy::without_running(const Job& job, Outcome outcome) {
     const bool retries = outcome == retry() || outcome.kind() == Outcome::Kind::retry_after;
     if (!retries || queue_.table.strategy() == ClaimStrategy::row_lock)
         return after_outcome(job, outcome, false);
-    return {outcome, Reason::postponed, queue_.clock.now() + outcome.delay()};
+    return {outcome, Reason::postponed, queue_.due_time(outcome.delay())};
 }
 
 // Whether shutdown has begun and the handler has obtained its stop token. If such a handler gives
@@ -163,7 +163,7 @@ Decision OutcomePolicy::after_outcome(const Job& job, Outcome outcome, bool inte
         !warned_no_retry_after_.exchange(true))
         reporter_.warn("the table has no retry_after column, so delayed retries come back at once; "
                        "add that column to make delays take effect");
-    return {outcome, Reason::normal, queue_.clock.now() + outcome.delay()};
+    return {outcome, Reason::normal, queue_.due_time(outcome.delay())};
 }
 
 std::optional<Decision> OutcomePolicy::after_exception(

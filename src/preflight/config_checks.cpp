@@ -1,6 +1,8 @@
 // Validates a subscription's options against its table description, server and catalog.
 #include "preflight/config_checks.hpp"
 
+#include "preflight/role_checks.hpp"
+
 #include <rowq/table.hpp>
 
 #include <fmt/format.h>
@@ -61,6 +63,10 @@ Findings check_options(const Request& request, db::Kind kind) {
     if (!options.custom.renew.empty() && table.strategy() != ClaimStrategy::lease)
         reject("a custom renew statement needs a table with a locked_until column");
 
+    if (!table.null_queue().empty() &&
+        (!table.has(Role::queue) || table.fifo() || options.ordered_by_key))
+        reject(
+            "null_queue needs a queue column, and cannot be combined with fifo or ordered_by_key");
     const auto level = table.isolation();
     if (options.ordered_by_key && !table.keyed())
         reject("ordered_by_key() needs a partition key column", "add it to the table description");
@@ -120,12 +126,15 @@ Findings check_columns(
         findings.push_back({ErrorCode::schema, message, "add it, or correct the description"});
     };
     for (const auto& column : request.table.columns())
-        require(column.name, fmt::format("the role {}", to_string(column.role)));
+        require(column.name, fmt::format("the role {}", column.role_name()));
     for (const auto& part : request.table.lock_key()) {
         if (part.is_column) require(part.text, "the lock key");
     }
     for (const auto& problem : dialect.type_problems(request.table, catalog))
         findings.push_back({ErrorCode::schema, problem});
+    for (auto& finding :
+         check_role_options(request.table, catalog, request.options.max_attempts.value_or(0)))
+        findings.push_back(std::move(finding));
     if (!request.options.ordered_by_key) return findings;
     // A job without a key would belong to no FIFO group.
     const auto* key = catalog.find(request.table.column(Role::partition_key));

@@ -2,6 +2,7 @@
 #include "preflight/startup_checks.hpp"
 
 #include "base/value_conversions.hpp"
+#include "preflight/role_checks.hpp"
 #include "sql/text.hpp"
 
 #include <fmt/format.h>
@@ -47,6 +48,7 @@ Findings StartupChecks::check_operation(
     } catch (const Error& error) {
         findings_.push_back({error.code(), error.text(), {}, Severity::error, error.details()});
     }
+    for (auto& warning : role_warnings(table, catalog_)) findings_.push_back(std::move(warning));
     for (const auto& advice : dialect_.schema_warnings(table, catalog_))
         findings_.push_back({ErrorCode::schema, advice, {}, Severity::warning});
     return findings_;

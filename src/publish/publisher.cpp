@@ -201,12 +201,15 @@ std::vector<Id> PublisherCore::Push::execute(
 // own timestamp, so that the jobs of one push stay in order.
 std::vector<db::Call> PublisherCore::Push::calls(std::size_t& next) const {
     query::NewRow written;
+    written.attempt = state_.table.first_attempt();
+    written.status = state_.table.value(Status::pending);
     written.priority = request_.options.priority.value_or(0);
     if (request_.options.headers) written.headers = request_.options.headers->text();
     if (const auto& key = request_.options.partition_key) written.partition_key = parameter(*key);
     query::Inputs inputs;
     inputs.queue = state_.queue;
     inputs.row = &written;
+    const auto due_time = state_.table.time(Role::retry_after);
     const bool first = next == 0;
     std::vector<db::Call> rows;
     const std::size_t end = std::min(request_.count, next + MultiRowInserts::max_rows);
@@ -220,6 +223,7 @@ std::vector<db::Call> PublisherCore::Push::calls(std::size_t& next) const {
         inputs.due_at = inputs.now + request_.options.delay.value_or(std::chrono::microseconds{0});
         if (request_.options.due_at)
             inputs.due_at = *request_.options.due_at + std::chrono::microseconds(next);
+        inputs.due_at = due_time.round_due_time(inputs.due_at, inputs.now);
         rows.push_back(query::bind(inserts_.single_row(), inputs));
         for (const auto& value : rows.back().parameters) bytes += size_of(value);
     }

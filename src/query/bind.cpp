@@ -2,8 +2,11 @@
 #include "query/bind.hpp"
 
 #include "base/value_conversions.hpp"
+#include "base/worker_name.hpp"
 
 #include <rowq/error.hpp>
+
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -21,7 +24,8 @@ Value to_value(const Id& id) {
 Value argument_of_insert(sql::Parameter parameter, const NewRow* row, std::size_t& written) {
     if (row != nullptr) {
         if (parameter == sql::Parameter::priority) return row->priority;
-        if (parameter == sql::Parameter::attempt) return std::int64_t{1};
+        if (parameter == sql::Parameter::attempt) return row->attempt;
+        if (parameter == sql::Parameter::status) return row->status;
         if (parameter == sql::Parameter::headers) return row->headers;
         if (parameter == sql::Parameter::partition_key) return row->partition_key;
         if (written < row->values.size()) return std::move(row->values[written++]);
@@ -61,11 +65,14 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
     case sql::Parameter::locks: return inputs.locks;
     case sql::Parameter::version: return inputs.version;
     case sql::Parameter::cursor_priority: return cursor(inputs).priority;
-    case sql::Parameter::cursor_retry_after: return cursor(inputs).retry_after;
+    case sql::Parameter::cursor_order: return cursor(inputs).order;
     case sql::Parameter::cursor_id: return to_value(cursor(inputs).id);
     case sql::Parameter::partition_keys: return inputs.partition_keys;
     case sql::Parameter::excluded_ids: return inputs.excluded ? inputs.excluded->all : Value{};
     case sql::Parameter::skipped_ids: return inputs.excluded ? inputs.excluded->skipped : Value{};
+    case sql::Parameter::worker: return worker_name();
+    case sql::Parameter::process_id: return std::int64_t{getpid()};
+    case sql::Parameter::status:
     case sql::Parameter::partition_key:
     case sql::Parameter::priority:
     case sql::Parameter::attempt:
@@ -90,7 +97,7 @@ void read_id(ClaimedRow& row, const Value& value) {
     if (id) row.content.id = std::move(*id);
 }
 
-void read_output(ClaimedRow& row, sql::Output output, Value& value) {
+void read_output(ClaimedRow& row, sql::Output output, Value& value, const TimeEncoding& token) {
     switch (output) {
     case sql::Output::id: read_id(row, value); break;
     case sql::Output::attempt: row.content.attempt = read_attempt(value); break;
@@ -98,7 +105,7 @@ void read_output(ClaimedRow& row, sql::Output output, Value& value) {
         row.content.lease_expired = !std::holds_alternative<Null>(value);
         if (row.content.lease_expired) row.content.attempt = read_attempt(value);
         break;
-    case sql::Output::token: row.token = as_timestamp(value); break;
+    case sql::Output::token: row.token = token.decode(value); break;
     case sql::Output::headers:
         if (auto text = as_text(value)) row.content.headers = std::move(*text);
         break;
@@ -113,7 +120,7 @@ void read_output(ClaimedRow& row, sql::Output output, Value& value) {
     case sql::Output::awaited: row.awaited = as_text(value).value_or(""); break;
     case sql::Output::seen: row.seen = as_integer(value).value_or(0); break;
     case sql::Output::priority: row.priority = std::move(value); break;
-    case sql::Output::retry_after: row.retry_after = std::move(value); break;
+    case sql::Output::order: row.order = std::move(value); break;
     case sql::Output::version: row.version = std::move(value); break;
     }
 }
@@ -125,6 +132,10 @@ db::Call bind(const sql::Statement& statement, const Inputs& inputs) {
     std::size_t written = 0;
     for (const auto parameter : statement.parameters)
         call.parameters.push_back(argument(parameter, inputs, written));
+    for (std::size_t i = 0; i < statement.time_encodings.size(); ++i) {
+        const auto* time = std::get_if<Timestamp>(&call.parameters[i]);
+        if (time != nullptr) call.parameters[i] = statement.time_encodings[i].encode(*time);
+    }
     return call;
 }
 
@@ -146,7 +157,7 @@ db::Result fetch(db::Database& database, const sql::Statement& statement, const 
 ClaimedRow read_claimed(const sql::Statement& statement, db::Result& result, std::size_t row) {
     ClaimedRow claimed;
     for (std::size_t i = 0; i < statement.outputs.size(); ++i)
-        read_output(claimed, statement.outputs[i], result.at(row, i));
+        read_output(claimed, statement.outputs[i], result.at(row, i), statement.token_encoding);
     return claimed;
 }
 
@@ -168,16 +179,14 @@ std::map<Id, Content> read_jobs(
     return jobs;
 }
 
-Position position_of(const ClaimedRow& row) {
-    return {row.priority, row.retry_after, row.content.id};
-}
+Position position_of(const ClaimedRow& row) { return {row.priority, row.order, row.content.id}; }
 
 Position position_of(const sql::Statement& statement, const db::Result& result, std::size_t row) {
     Position position;
     for (std::size_t i = 0; i < statement.outputs.size(); ++i) {
         const Value& value = result.at(row, i);
         if (statement.outputs[i] == sql::Output::priority) position.priority = value;
-        if (statement.outputs[i] == sql::Output::retry_after) position.retry_after = value;
+        if (statement.outputs[i] == sql::Output::order) position.order = value;
         if (statement.outputs[i] == sql::Output::id) position.id = as_id(value).value_or(Id{});
     }
     return position;

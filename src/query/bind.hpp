@@ -22,6 +22,8 @@ namespace rowq::detail::query {
 // The values of an inserted row, except for its timestamps and queue.
 struct NewRow {
     std::int64_t priority = 0;
+    std::int64_t attempt = 1;
+    Value status = {};
     std::string headers = "{}";
     Value partition_key = {};
     // The payload or, in row mode, the members' values in order. bind() moves from them.
@@ -31,7 +33,7 @@ struct NewRow {
 // A cursor in the claim order: the values of a row's sort columns.
 struct Position {
     Value priority = {};
-    Value retry_after = {};
+    Value order = {};
     Id id = {};
 };
 
@@ -94,7 +96,7 @@ struct ClaimedRow {
     std::string awaited;
     std::string key;
     Value priority;
-    Value retry_after;
+    Value order;
     Value version;
 };
 

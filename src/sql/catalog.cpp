@@ -1,6 +1,7 @@
 // Parses catalog query results and chooses the indexes that claims use.
 #include "sql/catalog.hpp"
 
+#include "base/value_conversions.hpp"
 #include "sql/custom_sql.hpp"
 #include "sql/text.hpp"
 
@@ -38,24 +39,161 @@ std::string normalized(std::string_view condition) {
     return text;
 }
 
-// True if the index covers all unfinished rows. A partial index may exclude only finished ones.
-bool holds_unfinished_rows(const Table& table, const CatalogIndex& index) {
-    if (index.predicate.empty()) return true;
-    const std::string condition = normalized(index.predicate);
-    if (!table.condition().empty() && condition == normalized(table.condition())) return true;
-    const auto* finished = table.find(Role::processed_at);
-    if (finished == nullptr) return false;
-    return condition == normalized(finished->name + " is null") ||
-           condition == normalized(finished->name + " isnull");
+// Splits a condition at each AND and normalizes the parts.
+std::vector<std::string> terms_of(std::string_view condition) {
+    std::vector<std::string> terms;
+    const std::string text = lower(condition);
+    for (std::size_t start = 0; start < text.size();) {
+        const auto end = std::min(text.find(" and ", start), text.size());
+        terms.push_back(normalized(text.substr(start, end - start)));
+        start = end + std::string_view(" and ").size();
+    }
+    return terms;
 }
 
-// Returns the columns, in normalized() form, that have one value in all unfinished rows:
-// processed_at, and those that a custom `where` of the form "a = 'x' AND b IS NULL AND .." fixes.
+// The normalized condition that a pending job meets in the column `marker`.
+std::string pending_term(const Table& table, Role marker) {
+    const std::string& name = table.column(marker);
+    if (marker != Role::status) return normalized(name + " is null");
+    return normalized(name + " = " + constant(table.value(Status::pending)));
+}
+
+// True if the index covers all pending jobs. A partial index may exclude only other rows.
+bool holds_pending_jobs(const Table& table, const CatalogIndex& index) {
+    auto implied = terms_of(table.condition());
+    for (const Role marker : {Role::status, Role::processed_at, Role::failed_at}) {
+        if (table.has(marker)) implied.push_back(pending_term(table, marker));
+    }
+    return std::ranges::all_of(terms_of(index.predicate), [&](const auto& term) {
+        return std::ranges::count(implied, term) > 0;
+    });
+}
+
+// Returns the columns, in normalized() form, that have one value in all pending jobs.
 std::vector<std::string> fixed_columns(const Dialect& dialect, const Table& table) {
+    auto fixed = columns_fixed_by_filter(dialect, table);
+    for (const Role marker : table.finish_markers()) {
+        if (marker == Role::status || dialect.index_features().ordered_after_null)
+            fixed.push_back(normalized(table.column(marker)));
+    }
+    return fixed;
+}
+
+// InnoDB appends the primary key to each index, and SQLite the rowid.
+std::vector<std::string> key_columns(const Catalog& catalog, const CatalogIndex& index) {
+    auto columns = index.columns;
+    for (const auto& other : catalog.indexes) {
+        if (index.complete && (other.name == "PRIMARY" || other.name == "(rowid)"))
+            columns.insert(columns.end(), other.columns.begin(), other.columns.end());
+    }
+    return columns;
+}
+
+// Among the `eligible` indexes on the queue columns followed by `order`, chooses the most
+// selective. Columns that are constant in pending jobs may appear anywhere before `order`.
+IndexChoice choose_index(
+    const Dialect& dialect, const Table& table, const Catalog& catalog,
+    const std::vector<Role>& order, const std::function<bool(const CatalogIndex&)>& eligible) {
+    std::vector<std::string> wanted = table.indexed_queue_columns();
+    const std::size_t prefix = wanted.size();
+    for (const Role role : order) {
+        if (table.has(role)) wanted.push_back(table.column(role));
+    }
+    const auto fixed = fixed_columns(dialect, table);
+    IndexChoice best;
+    int best_filters = -1;
+    for (const auto& index : catalog.indexes) {
+        std::size_t matched = 0;
+        int filters = 0;
+        // A partial index is assumed to skip finished jobs, unless the table has a status.
+        auto missing = table.finish_markers();
+        std::erase_if(missing, [&](Role marker) {
+            return marker == Role::status
+                       ? std::ranges::count(
+                             terms_of(index.predicate), pending_term(table, marker)) > 0
+                       : !index.predicate.empty();
+        });
+        for (const auto& column : key_columns(catalog, index)) {
+            if (matched < wanted.size() && column == wanted[matched]) {
+                ++matched;
+                continue;
+            }
+            if (matched > prefix || std::ranges::count(fixed, normalized(column)) == 0) break;
+            ++filters;
+            // To skip finished FIFO groups, an index needs the marker before the group column.
+            if (!table.all_groups() || matched < prefix)
+                std::erase_if(missing, [&](Role marker) { return table.column(marker) == column; });
+        }
+        if (matched < wanted.size() || !eligible(index)) continue;
+        if (std::pair(missing.empty(), filters) <= std::pair(best.skips_finished, best_filters))
+            continue;
+        best = {&index, missing.empty()};
+        best_filters = filters;
+    }
+    return best;
+}
+
+// MariaDB and SQLite report a NULL default as text.
+std::optional<std::string> default_of(const Value& value) {
+    const auto text = as_text(value);
+    return text == "NULL" || (text && text->starts_with("NULL::")) ? std::nullopt : text;
+}
+
+} // namespace
+
+const CatalogColumn* Catalog::find(std::string_view column) const noexcept {
+    const auto found = std::find_if(
+        columns.begin(), columns.end(), [&](const auto& c) { return c.name == column; });
+    return found == columns.end() ? nullptr : &*found;
+}
+
+Catalog read_catalog(
+    const std::vector<Value>& columns, std::size_t column_width, const std::vector<Value>& indexes,
+    std::size_t index_width) {
+    Catalog catalog;
+    for (std::size_t i = 0; column_width >= 5 && i + column_width <= columns.size();
+         i += column_width)
+        catalog.columns.push_back(
+            {text_of(columns[i]), text_of(columns[i + 1]), flag_of(columns[i + 2]),
+             flag_of(columns[i + 3]), default_of(columns[i + 4])});
+    bool cut = false;
+    for (std::size_t i = 0; index_width >= 5 && i + index_width <= indexes.size();
+         i += index_width) {
+        const std::string name = text_of(indexes[i]);
+        if (catalog.indexes.empty() || catalog.indexes.back().name != name) {
+            catalog.indexes.push_back({name, {}, text_of(indexes[i + 4])});
+            cut = false;
+        }
+        cut = cut || std::holds_alternative<Null>(indexes[i + 2]) || flag_of(indexes[i + 3]);
+        catalog.indexes.back().complete = !cut;
+        if (!cut) catalog.indexes.back().columns.push_back(text_of(indexes[i + 2]));
+    }
+    return catalog;
+}
+
+IndexChoice choose_claim_index(const Dialect& dialect, const Table& table, const Catalog& catalog) {
+    // The index need not include the id after another column: ties are rare and cheap to sort.
+
+    return choose_index(
+        dialect, table, catalog, {Role::priority, table.order_role()},
+        [&](const CatalogIndex& index) { return holds_pending_jobs(table, index); });
+}
+
+IndexChoice choose_lease_index(const Dialect& dialect, const Table& table, const Catalog& catalog) {
+    if (table.writes_running())
+        return choose_index(dialect, table, catalog, {}, [](const CatalogIndex& index) {
+            return index.predicate.empty();
+        });
+    const std::string leased = normalized(table.column(Role::locked_until) + " is not null");
+    return choose_index(
+        dialect, table, catalog, {Role::locked_until}, [&](const CatalogIndex& index) {
+            return index.predicate.empty() || normalized(index.predicate) == leased;
+        });
+}
+
+std::vector<std::string> columns_fixed_by_filter(const Dialect& dialect, const Table& table) {
     const bool nulls = dialect.index_features().ordered_after_null;
     std::vector<std::string> fixed;
-    if (nulls && table.has(Role::processed_at))
-        fixed.push_back(normalized(table.column(Role::processed_at)));
     constexpr std::array<std::string_view, 5> complex{"or", "xor", "(", "case", "between"};
     std::vector<std::vector<std::string>> terms(1);
     for (const auto token : fragment_tokens(dialect, table.condition())) {
@@ -75,91 +213,6 @@ std::vector<std::string> fixed_columns(const Dialect& dialect, const Table& tabl
             fixed.push_back(normalized(term[0]));
     }
     return fixed;
-}
-
-// Among the `eligible` indexes on the queue columns followed by `order`, chooses the most
-// selective. Columns that are constant in unfinished rows may appear anywhere before `order`.
-IndexChoice choose_index(
-    const Dialect& dialect, const Table& table, const Catalog& catalog,
-    const std::vector<Role>& order, const std::function<bool(const CatalogIndex&)>& eligible) {
-    std::vector<std::string> wanted;
-    if (const auto* queue = table.queue_column()) wanted.push_back(*queue);
-    if (table.has(Role::queue)) wanted.push_back(table.column(Role::queue));
-    const std::size_t prefix = wanted.size();
-    for (const Role role : order) {
-        if (table.has(role)) wanted.push_back(table.column(role));
-    }
-    const auto fixed = fixed_columns(dialect, table);
-    IndexChoice best;
-    int best_filters = -1;
-    for (const auto& index : catalog.indexes) {
-        std::size_t matched = 0;
-        int filters = 0;
-        bool skips = !table.has(Role::processed_at) || !index.predicate.empty();
-        for (const auto& column : index.columns) {
-            if (matched < wanted.size() && column == wanted[matched]) {
-                ++matched;
-                continue;
-            }
-            if (matched > prefix || std::ranges::count(fixed, normalized(column)) == 0) break;
-            ++filters;
-            // To skip finished FIFO groups, an index needs processed_at before the group column.
-            skips = skips || (column == table.column(Role::processed_at) &&
-                              (!table.all_groups() || matched < prefix));
-        }
-        if (matched < wanted.size() || !eligible(index)) continue;
-        if (std::pair(skips, filters) <= std::pair(best.skips_finished, best_filters)) continue;
-        best = {&index, skips};
-        best_filters = filters;
-    }
-    return best;
-}
-
-} // namespace
-
-const CatalogColumn* Catalog::find(std::string_view column) const noexcept {
-    const auto found = std::find_if(
-        columns.begin(), columns.end(), [&](const auto& c) { return c.name == column; });
-    return found == columns.end() ? nullptr : &*found;
-}
-
-Catalog read_catalog(
-    const std::vector<Value>& columns, std::size_t column_width, const std::vector<Value>& indexes,
-    std::size_t index_width) {
-    Catalog catalog;
-    for (std::size_t i = 0; column_width >= 4 && i + column_width <= columns.size();
-         i += column_width)
-        catalog.columns.push_back(
-            {text_of(columns[i]), text_of(columns[i + 1]), flag_of(columns[i + 2]),
-             flag_of(columns[i + 3])});
-    bool cut = false;
-    for (std::size_t i = 0; index_width >= 5 && i + index_width <= indexes.size();
-         i += index_width) {
-        const std::string name = text_of(indexes[i]);
-        if (catalog.indexes.empty() || catalog.indexes.back().name != name) {
-            catalog.indexes.push_back({name, {}, text_of(indexes[i + 4])});
-            cut = false;
-        }
-        cut = cut || std::holds_alternative<Null>(indexes[i + 2]) || flag_of(indexes[i + 3]);
-        if (!cut) catalog.indexes.back().columns.push_back(text_of(indexes[i + 2]));
-    }
-    return catalog;
-}
-
-IndexChoice choose_claim_index(const Dialect& dialect, const Table& table, const Catalog& catalog) {
-    // The index need not include the id after retry_after: ties are rare and cheap to sort.
-    const Role last = table.has(Role::retry_after) ? Role::retry_after : Role::id;
-    return choose_index(
-        dialect, table, catalog, {Role::priority, last},
-        [&](const CatalogIndex& index) { return holds_unfinished_rows(table, index); });
-}
-
-IndexChoice choose_lease_index(const Dialect& dialect, const Table& table, const Catalog& catalog) {
-    const std::string leased = normalized(table.column(Role::locked_until) + " is not null");
-    return choose_index(
-        dialect, table, catalog, {Role::locked_until}, [&](const CatalogIndex& index) {
-            return index.predicate.empty() || normalized(index.predicate) == leased;
-        });
 }
 
 } // namespace rowq::detail::sql

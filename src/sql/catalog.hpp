@@ -6,6 +6,7 @@
 #include <rowq/value.hpp>
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +20,8 @@ struct CatalogColumn {
     std::string type; // as reported: "bigint", "timestamp with time zone", "TEXT"
     bool nullable = true;
     bool computed = false; // cannot be written
+    // The default as SQL, "identity" for an auto-increment column, or empty if there is none.
+    std::optional<std::string> default_value = {};
 
     bool operator==(const CatalogColumn&) const = default;
 };
@@ -28,6 +31,7 @@ struct CatalogIndex {
     // The leading columns, up to the first expression or descending column.
     std::vector<std::string> columns;
     std::string predicate; // the WHERE clause of a partial index, as the database reports it
+    bool complete = true;  // `columns` lists all of them
 
     bool operator==(const CatalogIndex&) const = default;
 };
@@ -39,7 +43,7 @@ struct Catalog {
 };
 
 // Builds a Catalog from two query results, each flattened row by row: Dialect::catalog_columns
-// (name, type, nullable, computed) and Dialect::catalog_indexes (index, position, column or NULL,
+// (name, type, nullable, computed, default) and Dialect::catalog_indexes (index, position, column or NULL,
 // descending, predicate).
 [[nodiscard]] Catalog read_catalog(
     const std::vector<Value>& columns, std::size_t column_width, const std::vector<Value>& indexes,
@@ -48,15 +52,19 @@ struct Catalog {
 // The best index for one kind of search.
 struct IndexChoice {
     const CatalogIndex* index = nullptr; // null: no index fits
-    bool skips_finished = false;         // the search reads no rows whose processed_at is set
+    bool skips_finished = false;         // the search reads no done or dead jobs
 };
 
 // Chooses the index that yields the due rows of a queue in claim order without sorting.
 [[nodiscard]] IndexChoice choose_claim_index(
     const Dialect& dialect, const Table& table, const Catalog& catalog);
 
-// Chooses the index that finds the leased rows of a FIFO group.
+// Chooses the index that finds the leased rows of a FIFO group, or those with a running status.
 [[nodiscard]] IndexChoice choose_lease_index(
     const Dialect& dialect, const Table& table, const Catalog& catalog);
+
+// The columns, in lower case, that a `where` of the form "a = 'x' AND b IS NULL AND .." fixes.
+[[nodiscard]] std::vector<std::string> columns_fixed_by_filter(
+    const Dialect& dialect, const Table& table);
 
 } // namespace rowq::detail::sql

@@ -1,6 +1,7 @@
 // Checks column types and nullability, and formats the resulting messages.
 #include "sql/column_type_checks.hpp"
 
+#include "sql/column_types.hpp"
 #include "sql/dialect.hpp"
 #include "sql/text.hpp"
 
@@ -14,11 +15,9 @@ namespace rowq::detail::sql {
 
 namespace {
 
-// Removes the length or precision: "character varying(36)" becomes "character varying".
-std::string without_length(std::string_view type) {
-    const auto open = type.find('('), close = type.find(')');
-    if (open == std::string_view::npos || close == std::string_view::npos) return std::string(type);
-    return std::string(type.substr(0, open)).append(type.substr(close + 1));
+bool must_be_nullable(Role role) {
+    return role == Role::locked_until || role == Role::locked_by || role == Role::processed_at ||
+           role == Role::failed_at;
 }
 
 // Checks columns against lists of accepted types. SQLite has type affinities instead.
@@ -38,6 +37,31 @@ struct TypeCheck {
         if (const auto* column = find(role); column != nullptr && !column->nullable)
             add(role, "is declared NOT NULL", "a column that may be NULL");
     }
+    // The checks that both servers share. preflight/role_checks.cpp reports a time column that is an
+    // integer but not declared as one, or the reverse.
+    void need_common(
+        std::initializer_list<std::string_view> timestamps, std::string_view expected) {
+        for (const auto& described : table.columns()) {
+            const Role role = described.role;
+            const auto* column = catalog.find(described.name);
+            if (column == nullptr) continue;
+            const std::string found = "is " + column->type;
+            const bool integer = is_integer(*column);
+            if (is_time(role) && !integer && !described.time.is_epoch)
+                need(role, timestamps, expected);
+            if (integer && described.format == TimeFormat::epoch_milliseconds)
+                need(role, {"bigint", "bigint unsigned"}, "bigint to store epoch milliseconds");
+            if ((role == Role::priority || role == Role::attempt) && !integer)
+                add(role, found, "an integer type");
+            if (role == Role::last_error && !is_text(*column)) add(role, found, "text");
+            if (role == Role::locked_by && !is_text(*column) &&
+                (!integer || max_counter(*column) < INT32_MAX))
+                add(role, found, "text, integer or bigint");
+            if (role == Role::order_by && !integer && !is_text(*column))
+                need(role, timestamps, "an integer, time or text type");
+            if (must_be_nullable(role)) need_nullable(role);
+        }
+    }
     void need_not_null(Role role) {
         if (const auto* column = find(role); column != nullptr && column->nullable)
             add(role, "may be NULL", "a column that is declared NOT NULL");
@@ -47,8 +71,8 @@ struct TypeCheck {
     }
     void add(Role role, std::string_view found, std::string_view expected) {
         problems.push_back(fmt::format(
-            "column \"{}\" {}; the role {} needs {}", table.column(role), found, to_string(role),
-            expected));
+            "column \"{}\" {}; the role {} needs {}", table.column(role), found,
+            table.find(role)->role_name(), expected));
     }
 };
 
@@ -66,14 +90,8 @@ std::vector<std::string> postgres_type_problems(const Table& table, const Catalo
         Role::partition_key,
         {"text", "character varying", "character", "uuid", "smallint", "integer", "bigint"},
         "text, uuid or an integer type");
-    check.need(Role::priority, {"smallint", "integer", "bigint"}, "an integer type");
-    // Immediate retries could overflow a smallint within minutes, and the row would block claims.
-    check.need(Role::attempt, {"integer", "bigint"}, "integer or bigint");
-    for (const Role role : {Role::retry_after, Role::locked_until, Role::processed_at})
-        check.need(
-            role, {"timestamp with time zone", "timestamp without time zone"},
-            "timestamp with time zone");
-    for (const Role role : {Role::locked_until, Role::processed_at}) check.need_nullable(role);
+    check.need_common(
+        {"timestamp with time zone", "timestamp without time zone"}, "timestamp with time zone");
     check.need(
         Role::headers, {"json", "jsonb", "text", "character varying"}, "json, jsonb or text");
     check.need(
@@ -92,15 +110,7 @@ std::vector<std::string> mysql_type_problems(const Table& table, const Catalog& 
             "smallint, int, bigint or varchar");
     check.need_not_null(Role::id);
     check.need(Role::queue, {"varchar", "char"}, "varchar");
-    check.need(Role::priority, {"smallint", "int", "bigint"}, "a signed smallint, int or bigint");
-    // Immediate retries could overflow a smallint within minutes, and the row would block claims.
-    check.need(
-        Role::attempt, {"int", "bigint", "int unsigned", "bigint unsigned"}, "int or bigint");
-    for (const Role role : {Role::retry_after, Role::processed_at})
-        check.need(role, {"datetime", "timestamp"}, "datetime(6)");
-    // The lease expiry is the fencing token, so the column must store it to the microsecond.
-    check.need(Role::locked_until, {"datetime(6)", "timestamp(6)"}, "datetime(6)");
-    for (const Role role : {Role::locked_until, Role::processed_at}) check.need_nullable(role);
+    check.need_common({"datetime", "timestamp"}, "datetime(6)");
     check.need(
         Role::headers, {"json", "text", "mediumtext", "longtext", "varchar"}, "json or text");
     check.need(
@@ -137,15 +147,16 @@ std::string affinity_problem(const CatalogColumn& column, Role role, std::string
 
 // Returns why the column cannot store this role's timestamps, or an empty string if it can.
 std::string time_problem(const CatalogColumn& column, Role role) {
-    if (!type_contains(column, {"text", "char", "datetime", "timestamp"}))
+    if (!type_contains(column, {"text", "char", "datetime", "timestamp", "int"}))
         return affinity_problem(
             column, role, "a TEXT column with timestamps in UTC as 'YYYY-MM-DD HH:MM:SS.ffffff'");
-    if (role != Role::retry_after && !column.nullable)
-        return affinity_problem(column, role, "a column that may be NULL");
+
     return {};
 }
 
 std::string type_problem(const CatalogColumn& column, Role role) {
+    if (must_be_nullable(role) && !column.nullable)
+        return affinity_problem(column, role, "a column that may be NULL");
     switch (role) {
     case Role::id:
         return type_contains(column, {"blob", "real", "floa", "doub"})
@@ -157,13 +168,19 @@ std::string type_problem(const CatalogColumn& column, Role role) {
                                               : affinity_problem(column, role, "an INTEGER column");
     case Role::retry_after:
     case Role::locked_until:
+    case Role::failed_at:
+    case Role::created_at:
     case Role::processed_at: return time_problem(column, role);
     case Role::headers: // JSON has numeric affinity, but an object never looks like a number
         return keeps_text(column) || type_contains(column, {"json"})
                    ? ""
                    : affinity_problem(column, role, "a TEXT column");
+    case Role::last_error:
     case Role::payload:
         return keeps_text(column) ? "" : affinity_problem(column, role, "a TEXT or BLOB column");
+    case Role::status:
+    case Role::locked_by:
+    case Role::order_by:
     case Role::queue:
     case Role::partition_key:
     case Role::data: return {};
@@ -189,7 +206,8 @@ std::vector<std::string> mysql_type_warnings(
     std::vector<std::string> texts;
     const auto* due =
         table.has(Role::retry_after) ? catalog.find(table.column(Role::retry_after)) : nullptr;
-    if (due != nullptr && due->type.find('(') == std::string::npos)
+    if (due != nullptr && table.find(Role::retry_after)->format == TimeFormat::timestamp &&
+        due->type.find('(') == std::string::npos)
         texts.push_back(
             "column \"" + due->name +
             "\" holds whole seconds, and delays are rounded to them; "

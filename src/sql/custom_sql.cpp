@@ -128,7 +128,7 @@ Statement custom_statement(
         [&](std::string_view name) {
             const auto found = std::ranges::find(known, name, &NamedParameter::name);
             if (found == known.end()) throw_unknown_name(name, known);
-            writer << found->parameter;
+            writer << Sql(found->parameter, found->time);
         });
     return writer.build(dialect);
 }

@@ -26,6 +26,7 @@ namespace rowq::detail::sql {
 struct NamedParameter {
     std::string_view name;
     Parameter parameter;
+    TimeEncoding time = {};
 };
 // Replaces each {name} with a placeholder, as in "UPDATE .. WHERE id = {id}". Braces in quotes and
 // comments are left alone. Throws `invalid_config` for a name that is not in `known`.

@@ -110,7 +110,8 @@ public:
     // Encodes a list of ids, or of their lease tokens, as one text parameter.
     [[nodiscard]] virtual std::string list_of(std::span<const Id> ids) const = 0;
     [[nodiscard]] virtual std::string list_of(
-        std::span<const Id> ids, std::span<const Timestamp> tokens) const = 0;
+        std::span<const Id> ids, std::span<const Timestamp> tokens,
+        const TimeEncoding& encoding) const = 0;
 
     // Selects the server's current time. Empty if the database uses this host's clock.
     [[nodiscard]] virtual std::optional<Statement> server_clock() const { return {}; }
@@ -204,6 +205,9 @@ public:
     // An extra condition that addresses the row locked by this transaction directly, for databases
     // where an index lookup by id causes serialization conflicts. Empty if not needed.
     [[nodiscard]] virtual std::string_view locked_row_condition() const noexcept { return {}; }
+
+    // The number of fractional digits that a timestamp column stores.
+    [[nodiscard]] virtual int time_precision(const CatalogColumn&) const { return 6; }
 
     // The type name to use in a CAST to text.
     [[nodiscard]] virtual std::string_view text_type() const noexcept { return "text"; }

@@ -6,7 +6,7 @@ namespace rowq::detail::sql {
 Sql head_id(const TableSql& t, std::string_view group) {
     const auto scan = ordered_scan(t, group);
     return "(SELECT " + t.id + " FROM " + t.hinted_if_skewed(t.claim_index()) +
-           where({scan.filter, is_unfinished(t), is_not_skipped(t), t.valid_id}) + scan.order_by +
+           where({scan.filter, is_pending(t), is_not_skipped(t), t.valid_id}) + scan.order_by +
            " LIMIT 1)";
 }
 
@@ -23,19 +23,19 @@ Sql is_claimable_head(const TableSql& t, std::string_view group) {
 
 Sql group_has_no(const TableSql& t, Leases leases, std::string_view group) {
     if (!t.uses(ClaimStrategy::lease)) return {};
-    const Sql test = leases == Leases::active ? " > " + Parameter::lease_cutoff : " IS NOT NULL";
+    const Sql test =
+        leases == Leases::active ? " > " + t.lease_time(Parameter::lease_cutoff) : " IS NOT NULL";
     return "NOT EXISTS (SELECT 1 FROM " + t.hinted_if_skewed(t.lease_index()) +
-           where({in_queue(t, group), is_unfinished(t), t.column(Role::locked_until) + test}) + ")";
+           where({in_queue(t, group), may_be_leased(t), t.column(Role::locked_until) + test}) + ")";
 }
 
 Sql has_expired_lease(const TableSql& t, std::string_view group) {
-    const Sql expired = t.column(Role::locked_until) + " <= " + Parameter::lease_cutoff;
-    return conjunction({in_queue(t, group), is_unfinished(t), expired});
+    return conjunction({in_queue(t, group), is_abandoned(t)});
 }
 
 Sql first_group(const TableSql& t, const Sql& comparison) {
     const std::string group = t.column(Role::queue);
-    const Sql unfinished = is_unfinished(t).empty() ? "true" : is_unfinished(t);
+    const Sql unfinished = is_pending(t).empty() ? "true" : is_pending(t);
     const Sql matches = comparison.empty() ? Sql() : group + comparison;
     return "(SELECT " + group + " FROM " + t.name +
            where({unfinished, in_subscription_queue(t), matches}) + " ORDER BY " + group +

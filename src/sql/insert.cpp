@@ -26,6 +26,12 @@ std::optional<Parameter> written(
     case Role::headers: return given(shape.headers, Parameter::headers);
     case Role::payload: return Parameter::payload;
     case Role::partition_key: return given(shape.partition_key, Parameter::partition_key);
+    case Role::status: return Parameter::status;
+    case Role::created_at: return given(false, Parameter::now);
+    case Role::locked_by:
+    case Role::failed_at:
+    case Role::last_error:
+    case Role::order_by:
     case Role::data:
     case Role::locked_until:
     case Role::processed_at: return std::nullopt;
@@ -39,7 +45,7 @@ std::vector<WrittenColumn> written_columns(const Table& table, const InsertShape
     std::vector<WrittenColumn> columns;
     for (const auto& column : table.columns()) {
         if (const auto value = written(column, shape, !table.has(Role::payload)))
-            columns.push_back({column.name, *value});
+            columns.push_back({column.name, *value, column.time});
     }
     return columns;
 }
@@ -59,7 +65,7 @@ Statement insert_jobs(
         text << (row == 0 ? "(" : ", (");
         for (std::size_t i = 0; i < values.size(); ++i) {
             if (i > 0) text << ", ";
-            text << Sql(values[i].value, same_in_all_rows(values[i].value));
+            text << Sql(values[i].value, values[i].time, same_in_all_rows(values[i].value));
         }
         text << ")";
     }

@@ -16,13 +16,15 @@ struct InsertShape {
 // True for parameters that all rows of a multi-row insert share.
 [[nodiscard]] constexpr bool same_in_all_rows(Parameter parameter) noexcept {
     return parameter == Parameter::queue || parameter == Parameter::priority ||
-           parameter == Parameter::headers || parameter == Parameter::partition_key;
+           parameter == Parameter::status || parameter == Parameter::headers ||
+           parameter == Parameter::partition_key;
 }
 
 // A column that an insert writes, and the parameter that supplies its value.
 struct WrittenColumn {
     std::string_view name;
     Parameter value;
+    TimeEncoding time;
 };
 [[nodiscard]] std::vector<WrittenColumn> written_columns(
     const Table& table, const InsertShape& shape);

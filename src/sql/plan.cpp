@@ -40,7 +40,9 @@ struct StatementList {
     }
     void add(Name n, const RecursiveGroupScan& p) { add_all(n, p.from_first, p.after_group); }
     void add(Name n, const PagedGroupScan& p) { add_all(n, p.page, p.last_of_page); }
-    void add(Name n, const LeasePlan& p) { add_all(n, p.candidates, p.method, p.groups); }
+    void add(Name n, const LeasePlan& p) {
+        add_all(n, p.candidates, p.method, p.groups, p.requeue_expired);
+    }
     void add(Name n, const LeasePlan::UpdateReturning& p) { add(n, p.claim); }
     void add(Name n, const LeasePlan::SelectUpdate& p) { add_all(n, p.setup, p.update); }
     void add(Name n, const LeasePlan::SelectUpdateRead& p) {

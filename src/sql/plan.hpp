@@ -79,6 +79,8 @@ struct LeasePlan {
     std::optional<CandidateScan> candidates;
     std::optional<GroupScan> groups;
     std::variant<RenewReturning, LockThenRenew> renewal;
+    // If claims write a running status: makes the running jobs with an expired lease pending.
+    std::optional<Statement> requeue_expired = {};
 };
 
 struct RowLockPlan {

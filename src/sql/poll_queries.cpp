@@ -8,9 +8,17 @@ InspectionPlan inspection_plan(
     row_columns.insert(row_columns.begin(), {t.id, Output::id});
     if (t.uses(ClaimStrategy::lease))
         row_columns.push_back({t.column(Role::locked_until), Output::token});
-    const Sql unfinished =
+    Sql unfinished =
         t.hinted_if_skewed(t.claim_index()) +
-        where({"true", in_subscription(t), is_unfinished(t), is_not_skipped(t), t.valid_id});
+        where({"true", in_subscription(t), is_pending(t), is_not_skipped(t), t.valid_id});
+    if (t.table.writes_running()) {
+        const Sql running =
+            t.hinted(t.lease_index().index) + where(
+                                                  {in_subscription(t), may_be_leased(t),
+                                                   t.column(Role::locked_until) + " IS NOT NULL"});
+        unfinished = "(SELECT 1) AS rowq_one WHERE EXISTS (SELECT 1 FROM " + unfinished +
+                     ") OR EXISTS (SELECT 1 FROM " + running + ")";
+    }
     return {
         .find_row = t.select(row_columns, t.name + " WHERE " + t.id + " = " + Parameter::id),
         .due_queues = t.statement(due_queues, {Output::seen}),
@@ -19,10 +27,13 @@ InspectionPlan inspection_plan(
 
 Sql select_due_queues(const TableSql& t, const Sql& numbered) {
     const auto& named = t.table.filter_column();
-    const Sql queue = named.empty() ? in_subscription(t) : t.dialect.quote(named) + " = rowq_group";
-    return "SELECT rowq_number FROM (" + numbered +
-           ") AS rowq_groups WHERE EXISTS (SELECT 1 FROM " + t.name +
-           where({queue, is_due(t, DueTime::past_or_null, t.valid_id)}) + ")";
+    const Sql queue = named.empty() ? in_subscription(t) : t.queue_name(named) + " = rowq_group";
+    const auto exists = [&](const Sql& condition) {
+        return "EXISTS (SELECT 1 FROM " + t.name + where({queue, condition}) + ")";
+    };
+    Sql has_work = exists(is_due(t, DueTime::past_or_null, t.valid_id));
+    if (t.table.writes_running()) has_work << " OR " << exists(is_abandoned(t));
+    return "SELECT rowq_number FROM (" + numbered + ") AS rowq_groups WHERE " + has_work;
 }
 
 } // namespace rowq::detail::sql

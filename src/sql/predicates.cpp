@@ -1,6 +1,8 @@
 // The conditions that all dialects share.
 #include "sql/predicates.hpp"
 
+#include "sql/custom_sql.hpp"
+
 namespace rowq::detail::sql {
 
 namespace {
@@ -22,14 +24,38 @@ Sql queue_value(std::string_view group) {
 
 Sql queue_matches(const TableSql& t, const Sql& comparison) {
     if (!t.has(Role::queue)) return {};
-    return conjunction({in_subscription_queue(t), t.column(Role::queue) + comparison});
+    return conjunction(
+        {in_subscription_queue(t), t.queue_name(t.table.column(Role::queue)) + comparison});
+}
+
+// Returns the role that an ordered scan must match as a range, if any; see OrderedScan. It is the
+// last column before the sort columns in the claim index, so the scan still ends with the range.
+std::optional<Role> range_role(const TableSql& t) {
+    const auto [index, skips_finished] = t.claim_index();
+    if (!t.dialect.index_features().prefers_primary_key || index == nullptr ||
+        t.has(Role::priority) || t.sorts_by_due_time())
+        return std::nullopt;
+    if (index->predicate.empty() && !(t.has(Role::status) && skips_finished)) return std::nullopt;
+    std::optional<Role> last;
+    for (const auto& name : index->columns) {
+        if (name == t.table.column(t.table.order_role())) break;
+        if (t.has(Role::queue) && name == t.table.column(Role::queue)) last = Role::queue;
+        if (index->predicate.empty() && name == t.table.column(Role::status)) last = Role::status;
+    }
+    return last;
+}
+
+Sql is_unfinished_with(const TableSql& t, const Sql& status) {
+    const auto unset = [&](Role role) { return t.has(role) ? t.column(role) + " IS NULL" : ""; };
+    return conjunction(
+        {status, unset(Role::processed_at), unset(Role::failed_at), passes_filter(t)});
 }
 
 Sql has_due_time(const TableSql& t, DueTime time) {
     if (!t.has(Role::retry_after) || time == DueTime::any) return {};
     const std::string column = t.column(Role::retry_after);
     if (time == DueTime::null) return column + " IS NULL";
-    Sql past = column + " <= " + Parameter::now;
+    Sql past = column + " <= " + t.time(Role::retry_after, Parameter::now);
     if (time == DueTime::past || !t.nullable(Role::retry_after)) return past;
     return "(" + column + " IS NULL OR " + past + ")";
 }
@@ -60,28 +86,45 @@ Sql is_not_dead_letter(const TableSql& t, const Sql& group) {
 // If an expression names the FIFO group, the order starts with the group column. Otherwise MySQL
 // would sort all rows of the group.
 OrderedScan ordered_scan(const TableSql& t, std::string_view group) {
-    const auto* index = t.claim_index().index;
-    const bool as_range = t.dialect.index_features().prefers_primary_key && t.has(Role::queue) &&
-                          t.sort_columns().size() == 1 && index != nullptr &&
-                          !index->predicate.empty();
+    const auto range = range_role(t);
+    const bool as_range = range == Role::queue;
     const Sql value = queue_value(group);
-    const std::string prefix = as_range || !group.empty() ? t.column(Role::queue) + ", " : "";
+    std::string prefix = as_range || !group.empty() ? t.column(Role::queue) + ", " : "";
+    if (range == Role::status) prefix += t.column(Role::status) + ", ";
     return {
         queue_matches(t, as_range ? " BETWEEN " + value + " AND " + value : " = " + value),
         " ORDER BY " + prefix + t.claim_order()};
 }
 
-Sql is_unfinished(const TableSql& t) {
-    const auto& custom = t.table.condition();
+Sql passes_filter(const TableSql& t) {
+    const auto condition = custom_condition(t.dialect, t.table.condition());
+    return condition.empty() ? "" : "(" + condition + ")";
+}
+
+Sql is_pending(const TableSql& t) {
+    if (!t.has(Role::status) || range_role(t) != Role::status)
+        return is_unfinished_with(t, t.status_is(Status::pending));
+    const std::string pending = constant(t.table.value(Status::pending));
+    return is_unfinished_with(
+        t, t.column(Role::status) + " BETWEEN " + pending + " AND " + pending);
+}
+
+Sql may_be_leased(const TableSql& t) {
+    return is_unfinished_with(
+        t, t.status_is(t.table.writes_running() ? Status::running : Status::pending));
+}
+
+Sql is_abandoned(const TableSql& t) {
     return conjunction(
-        {t.has(Role::processed_at) ? t.column(Role::processed_at) + " IS NULL" : "",
-         custom.empty() ? "" : "(" + custom + ")"});
+        {may_be_leased(t),
+         t.column(Role::locked_until) + " <= " + t.lease_time(Parameter::lease_cutoff)});
 }
 
 Sql has_no_active_lease(const TableSql& t) {
     if (!t.has(Role::locked_until)) return {};
     const std::string lease = t.column(Role::locked_until);
-    return "(" + lease + " IS NULL OR " + lease + " <= " + Parameter::lease_cutoff + ")";
+    return "(" + lease + " IS NULL OR " + lease + " <= " + t.lease_time(Parameter::lease_cutoff) +
+           ")";
 }
 
 Sql is_not_skipped(const TableSql& t) {
@@ -89,7 +132,7 @@ Sql is_not_skipped(const TableSql& t) {
 }
 
 Sql is_still_due(const TableSql& t, DueTime time) {
-    return conjunction({has_due_time(t, time), is_unfinished(t), has_no_active_lease(t)});
+    return conjunction({has_due_time(t, time), is_pending(t), has_no_active_lease(t)});
 }
 
 Sql is_due(const TableSql& t, DueTime time, const Sql& extra) {
@@ -107,7 +150,7 @@ Sql is_claimable(const TableSql& t, DueTime time, const Sql& extra) {
 Sql is_not_last_attempt(const TableSql& t) {
     const int limit = t.table.max_attempts();
     if (limit < 2) return {};
-    return "COALESCE(" + t.column(Role::attempt) + ", 1) <> " + std::to_string(limit);
+    return t.attempt_number() + " <> " + std::to_string(limit);
 }
 
 } // namespace rowq::detail::sql

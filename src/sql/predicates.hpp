@@ -20,7 +20,7 @@ enum class DueTime : std::uint8_t { past_or_null, past, null, any };
 [[nodiscard]] Sql is_not_dead_letter(const TableSql& t, const Sql& group);
 
 // The filter and ORDER BY that read a queue in claim order. If the planner would walk the primary
-// key past all finished rows, they match the queue as a range and sort by it, which only the claim
+// key past all finished rows, they match the queue or status as a range and sort by it, which only the claim
 // index can serve.
 struct OrderedScan {
     Sql filter;
@@ -28,7 +28,15 @@ struct OrderedScan {
 };
 [[nodiscard]] OrderedScan ordered_scan(const TableSql& t, std::string_view group = {});
 
-[[nodiscard]] Sql is_unfinished(const TableSql& t);
+// The row meets the `where` of the table and of the subscription.
+[[nodiscard]] Sql passes_filter(const TableSql& t);
+// The row passes the filter and is neither done nor dead. It may be leased, unless the table marks
+// leased jobs with a running status.
+[[nodiscard]] Sql is_pending(const TableSql& t);
+// Like is_pending(), but for the state that a job has while it is leased.
+[[nodiscard]] Sql may_be_leased(const TableSql& t);
+// The row is an unfinished job whose lease has expired.
+[[nodiscard]] Sql is_abandoned(const TableSql& t);
 [[nodiscard]] Sql has_no_active_lease(const TableSql& t);
 // Leaves out undecodable jobs that the subscription skips. With retry_after, such jobs are delayed
 // in the table instead.

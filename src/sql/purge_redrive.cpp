@@ -34,7 +34,7 @@ BulkStatements bulk_change(
 
 // Rows with an active lease are left alone: a subscription may be consuming the dead letter.
 Sql is_redrivable(const TableSql& t) {
-    return conjunction({in_queue(t), is_unfinished(t), has_no_active_lease(t)});
+    return conjunction({in_queue(t), is_pending(t), has_no_active_lease(t)});
 }
 
 // The value that a redrive gives the column.

@@ -1,7 +1,9 @@
 #include "sql/recommended_indexes.hpp"
 
+#include "sql/custom_sql.hpp"
 #include "sql/table_sql.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace rowq::detail::sql {
@@ -18,7 +20,12 @@ std::vector<std::string> index_advice(
         texts.push_back(
             "claims scan finished rows in index \"" + claims.index->name +
             "\" and slow down as these accumulate; add: " + claim_index_ddl(dialect, table));
-    if (!table.fifo() || table.strategy() != ClaimStrategy::lease) return texts;
+    else if (table.writes_running() && !choose_lease_index(dialect, table, catalog).skips_finished)
+        texts.push_back(
+            "no index finds the running jobs, so the search for expired leases reads the whole table; add: " +
+            claim_index_ddl(dialect, table));
+    if (table.writes_running() || !table.fifo() || table.strategy() != ClaimStrategy::lease)
+        return texts;
     const auto leases = choose_lease_index(dialect, table, catalog);
     // A search of all FIFO groups uses a correlated subquery, in which MySQL cannot scan an index
     // range.
@@ -32,18 +39,35 @@ std::vector<std::string> index_advice(
 
 namespace {
 
-// An index on the queue columns and `order`, with processed_at if it cannot be partial.
+// Whether a `where` is simple enough to be the predicate of an index, which must be immutable.
+bool is_indexable(const Dialect& dialect, std::string_view condition) {
+    const auto tokens = fragment_tokens(dialect, condition);
+    return !tokens.empty() && std::ranges::none_of(tokens, [](std::string_view token) {
+        const auto word = lower(token);
+        return word == "(" || word == "or" || word.starts_with("current_") ||
+               word.starts_with("localtime");
+    });
+}
+
+// An index on the queue columns and `order`, with the status and, if it cannot be partial, the
+// other columns that tell pending jobs from the rest.
 // Indexes with different definitions get different names, so that one can be added beside another.
 IndexParts index_on(
     const TableSql& t, std::string suffix, const std::string& order, std::string predicate) {
     std::vector<std::string> columns;
-    if (const auto* queue = t.table.queue_column()) columns.push_back(t.dialect.quote(*queue));
-    if (t.has(Role::queue)) columns.push_back(t.column(Role::queue));
-    if (t.has(Role::processed_at)) {
-        suffix += t.table.all_groups() ? "_all_pending" : "_pending";
-        if (!t.dialect.index_features().partial)
-            columns.insert(
-                columns.end() - (t.table.all_groups() ? 1 : 0), t.column(Role::processed_at));
+    for (const auto& name : t.table.indexed_queue_columns())
+        columns.push_back(t.dialect.quote(name));
+    const auto markers = t.table.finish_markers();
+    if (!markers.empty()) suffix += t.table.all_groups() ? "_all_pending" : "_pending";
+    const auto add = [&](const std::string& column) {
+        if (std::ranges::count(columns, column) == 0 && order.find(column) == std::string::npos)
+            columns.insert(columns.end() - (t.table.all_groups() ? 1 : 0), column);
+    };
+    if (t.has(Role::status)) columns.insert(columns.begin(), t.column(Role::status));
+    if (!t.dialect.index_features().partial) {
+        for (const Role marker : markers) add(t.column(marker));
+        for (const auto& name : columns_fixed_by_filter(t.dialect, t.table))
+            add(t.dialect.quote(name));
     }
     columns.push_back(order);
     return {std::move(suffix), "(" + joined(columns, ", ") + ")", std::move(predicate)};
@@ -53,9 +77,15 @@ IndexParts index_on(
 
 IndexParts claim_index(const Dialect& dialect, const Table& table) {
     const TableSql t{dialect, table};
+    std::vector<std::string> terms;
+    if (!table.has(Role::status)) {
+        for (const Role marker : table.finish_markers())
+            terms.push_back(t.column(marker) + " IS NULL");
+        if (is_indexable(dialect, table.condition()))
+            terms.push_back(custom_condition(dialect, table.condition()));
+    }
     return index_on(
-        t, table.ordered_by_key() ? "_by_key" : "_claim", t.claim_order(),
-        t.has(Role::processed_at) ? t.column(Role::processed_at) + " IS NULL" : "");
+        t, table.ordered_by_key() ? "_by_key" : "_claim", t.claim_order(), joined(terms, " AND "));
 }
 
 std::string claim_index_ddl(const Dialect& dialect, const Table& table) {

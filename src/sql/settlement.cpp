@@ -5,8 +5,10 @@ namespace rowq::detail::sql {
 
 namespace {
 
-Sql clear_lease(const TableSql& t) {
-    return t.uses(ClaimStrategy::lease) ? t.column(Role::locked_until) + " = NULL" : "";
+// Keeps any status but `running`, so that a retry does not revive a job that its owner cancelled.
+std::string status_after_lease(const TableSql& t) {
+    return "CASE WHEN " + t.status_is(Status::running) + " THEN " +
+           constant(t.table.value(Status::pending)) + " ELSE " + t.column(Role::status) + " END";
 }
 
 SettlementPlan::Steps update_steps(const TableSql& t, const std::vector<Sql>& assignments) {
@@ -20,7 +22,7 @@ Sql where_claimed_row(const TableSql& t) {
     Sql text = " WHERE " + t.id + " = " + Parameter::id;
     if (t.uses(ClaimStrategy::lease))
         text << " AND " << t.column(Role::locked_until) << t.dialect.token_equals()
-             << Parameter::token;
+             << t.lease_time(Parameter::token);
     if (t.table.locks_separately()) text << t.dialect.locked_row_condition();
     return text;
 }
@@ -30,8 +32,28 @@ Statement update_claimed_row(const TableSql& t, const std::vector<Sql>& assignme
         "UPDATE " + t.name + " SET " + separated(assignments, ", ") + where_claimed_row(t));
 }
 
-Sql set_processed(const TableSql& t) {
-    return separated({t.column(Role::processed_at) + " = " + Parameter::now, clear_lease(t)}, ", ");
+Sql clear_lease(const TableSql& t, const Sql& lease) {
+    if (!t.uses(ClaimStrategy::lease)) return {};
+    return separated(
+        {t.equals(Role::locked_until, lease), t.equals(Role::locked_by, "NULL"),
+         t.table.writes_running() ? t.equals(Role::status, status_after_lease(t)) : Sql()},
+        ", ");
+}
+
+Sql set_requeued(const TableSql& t) {
+    return t.table.fifo() ? clear_lease(t) : t.status_is(Status::pending);
+}
+
+// With a status, the columns locked_at and locked_by go on recording when and where the job ran.
+Sql set_finished(const TableSql& t, Status status) {
+    const Role marker = status == Status::done ? Role::processed_at : Role::failed_at;
+    const Sql time = t.equals(marker, t.time(marker, Parameter::now));
+    if (!t.table.has(status)) return separated({time, clear_lease(t)}, ", ");
+    const auto* lease = t.table.find(Role::locked_until);
+    const Sql holder = lease == nullptr        ? t.set_locked_by()
+                       : lease->is_lease_start ? Sql()
+                                               : t.equals(Role::locked_until, "NULL");
+    return separated({t.status_is(status), time, holder}, ", ");
 }
 
 MovedColumns moved_columns(const TableSql& t) {
@@ -42,7 +64,8 @@ MovedColumns moved_columns(const TableSql& t) {
             return t.has(role) && t.table.column(role) == column.name;
         };
         names.push_back(t.dialect.quote(column.name));
-        values.push_back(is(Role::locked_until) ? "NULL" : names.back());
+        values.push_back(is(Role::locked_until) || is(Role::locked_by) ? "NULL" : names.back());
+        if (is(Role::status) && t.table.writes_running()) values.back() = status_after_lease(t);
         if (is(Role::attempt) && t.uses(ClaimStrategy::row_lock)) values.back() = t.next_attempt();
     }
     return {
@@ -54,30 +77,32 @@ MovedColumns moved_columns(const TableSql& t) {
 // With row locks, the settlement counts the attempt. With other strategies the claim has done so,
 // and a release subtracts Parameter::attempt_refund, which may be 0.
 SettlementPlan settlement_plan(const TableSql& t) {
-    const auto set = [&](Role role, const Sql& value) {
-        return t.has(role) ? t.column(role) + " = " + value : Sql();
-    };
     const bool counts = t.has(Role::attempt) && t.uses(ClaimStrategy::row_lock);
     const bool refunds = t.has(Role::attempt) && !counts;
     const auto refund = [&](const Sql& amount) {
-        return refunds ? set(Role::attempt, t.column(Role::attempt) + " - " + amount) : Sql();
+        return refunds ? t.equals(Role::attempt, t.column(Role::attempt) + " - " + amount) : Sql();
     };
     const Sql end_attempt = counts ? t.set_next_attempt() : clear_lease(t);
-    const Sql delay = set(Role::retry_after, Parameter::due_at);
+    const Sql delay = t.equals(Role::retry_after, t.time(Role::retry_after, Parameter::due_at));
     const Statement remove = t.statement("DELETE FROM " + t.name + where_claimed_row(t));
 
     SettlementPlan plan;
-    plan.ack = {t.has(Role::processed_at) ? update_claimed_row(t, {set_processed(t)}) : remove};
+    plan.ack = {
+        t.table.keeps_done_jobs() ? update_claimed_row(t, {set_finished(t, Status::done)})
+                                  : remove};
     plan.retry = update_steps(t, {end_attempt});
     plan.retry_after = update_steps(t, {delay, end_attempt});
     plan.release = update_steps(
-        t, {set(Role::locked_until, Parameter::released_lease),
+        t, {clear_lease(t, t.lease_time(Parameter::released_lease)),
             refund("COALESCE(" + Parameter::attempt_refund + ", 1)")});
     plan.release_later = refunds && t.has(Role::retry_after)
                              ? update_steps(t, {delay, refund("1"), clear_lease(t)})
                              : plan.release;
-    if (t.dead_letter.empty()) return plan;
-    if (t.table.moves_dead_letters_to_queue()) {
+    if (t.dead_letter.empty()) {
+        if (t.table.has_dead_state())
+            plan.dead_letter =
+                update_steps(t, {set_finished(t, Status::dead), counts ? end_attempt : Sql()});
+    } else if (t.table.moves_dead_letters_to_queue()) {
         const auto* queue = t.table.queue_column();
         const auto column = queue != nullptr ? t.dialect.quote(*queue) : t.column(Role::queue);
         plan.dead_letter = update_steps(t, {column + " = " + Parameter::destination, end_attempt});

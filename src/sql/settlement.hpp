@@ -11,8 +11,12 @@ namespace rowq::detail::sql {
 // A WHERE clause that matches one row by id and, with leases, by token.
 [[nodiscard]] Sql where_claimed_row(const TableSql& t);
 [[nodiscard]] Statement update_claimed_row(const TableSql& t, const std::vector<Sql>& assignments);
-// The SET list of an ack, for tables with processed_at.
-[[nodiscard]] Sql set_processed(const TableSql& t);
+// The SET list that marks a job as done or dead, in a table that keeps such jobs.
+[[nodiscard]] Sql set_finished(const TableSql& t, Status status);
+// The SET list that ends a lease and makes the job pending again. Empty for other strategies.
+[[nodiscard]] Sql clear_lease(const TableSql& t, const Sql& lease = "NULL");
+// The SET list of LeasePlan::requeue_expired. Leaves the expired lease as evidence of the crash.
+[[nodiscard]] Sql set_requeued(const TableSql& t);
 
 // The parts of a move to a dead-letter table.
 struct MovedColumns {

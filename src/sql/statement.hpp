@@ -2,6 +2,7 @@
 #pragma once
 
 #include "db/query.hpp"
+#include "table/time_encoding.hpp"
 
 #include <atomic>
 #include <cstdint>
@@ -40,7 +41,7 @@ enum class Parameter : std::uint8_t {
     skipped_ids,        // list of the jobs that count as absent from the queue; NULL: none
     // The three cursor_* values form a cursor: the sort key of the row after which a scan resumes.
     cursor_priority,
-    cursor_retry_after,
+    cursor_order,
     cursor_id,
     lease_cutoff, // leases that end at or before this instant may be taken over
     // The attempt from which a job with an expired lease is suspected of crashing its worker.
@@ -48,6 +49,9 @@ enum class Parameter : std::uint8_t {
     suspect_threshold,
     released_lease, // what a release leaves in locked_until: NULL, or a time in the past
     attempt_refund, // what a release subtracts from the attempt; NULL: 1
+    status,         // the status of a new job
+    worker,         // text: this process, as "host:pid"
+    process_id,     // integer
 };
 
 // What a column of the result means.
@@ -65,8 +69,8 @@ enum class Output : std::uint8_t {
     partition_key, // text
     // Comma-separated text: this subscription's advisory locks that other due jobs are waiting for.
     awaited,
-    priority, // with retry_after and id, the cursor for a later claim
-    retry_after,
+    priority,        // with order and id, the cursor for a later claim
+    order,           // the value of Table::order_role(), unless that is the id
     version,         // text: PostgreSQL's ctid, valid until the row is updated
     crashed_attempt, // the attempt before this claim if the row had an expired lease, else NULL
 };
@@ -86,6 +90,9 @@ public:
 
     std::vector<Parameter> parameters;
     std::vector<Output> outputs;
+    // How each parameter is encoded if it is a time. Empty if all use the default encoding.
+    std::vector<TimeEncoding> time_encodings;
+    TimeEncoding token_encoding; // of Output::token
     // True if the statement takes session-level named locks (GET_LOCK), which must be released when
     // the transaction ends.
     bool takes_named_locks = false;

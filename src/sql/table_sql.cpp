@@ -1,6 +1,8 @@
 // The column expressions that all dialects share.
 #include "sql/table_sql.hpp"
 
+#include "sql/column_types.hpp"
+
 namespace rowq::detail::sql {
 
 const Catalog& TableSql::no_catalog() {
@@ -9,8 +11,23 @@ const Catalog& TableSql::no_catalog() {
 }
 
 bool TableSql::nullable(Role role) const {
-    const auto* found = has(role) ? catalog.find(table.column(role)) : nullptr;
+    const auto* found = find(role);
     return found != nullptr && found->nullable;
+}
+
+std::string TableSql::status_is(Status status) const {
+    return table.has(status) ? column(Role::status) + " = " + constant(table.value(status)) : "";
+}
+
+Sql TableSql::truncated(Role role, const Sql& text) const {
+    const auto* found = find(role);
+    const auto length = found != nullptr ? declared_length(*found) : std::nullopt;
+    return length ? "SUBSTR(" + text + ", 1, " + std::to_string(*length) + ")" : text;
+}
+
+std::string TableSql::queue_name(std::string_view queue_column) const {
+    if (table.null_queue().empty()) return dialect.quote(queue_column);
+    return "COALESCE(" + dialect.quote(queue_column) + ", " + literal(table.null_queue()) + ")";
 }
 
 std::string_view TableSql::list_suffix(Role role) const {
@@ -28,22 +45,23 @@ std::string TableSql::hinted(const CatalogIndex* index) const {
 }
 
 std::string TableSql::hinted_if_skewed(const IndexChoice& choice) const {
-    return has(Role::processed_at) || !table.condition().empty() ? hinted(choice.index) : name;
+    return !table.finish_markers().empty() || !table.condition().empty() ? hinted(choice.index)
+                                                                         : name;
 }
 
 bool TableSql::scans_by_priority() const {
-    return has(Role::priority) && has(Role::retry_after) && !nullable(Role::priority) &&
+    return has(Role::priority) && sorts_by_due_time() && !nullable(Role::priority) &&
            claim_index().index != nullptr;
 }
 
 std::vector<TableSql::SortColumn> TableSql::sort_columns() const {
     std::vector<SortColumn> columns;
-    for (const auto& [role, cursor] :
-         {std::pair(Role::priority, Parameter::cursor_priority),
-          std::pair(Role::retry_after, Parameter::cursor_retry_after),
-          std::pair(Role::id, Parameter::cursor_id)}) {
-        if (has(role)) columns.push_back({role, column(role), cursor});
-    }
+    const auto add = [&](Role role, Parameter cursor) {
+        columns.push_back({role, column(role), cursor});
+    };
+    if (has(Role::priority)) add(Role::priority, Parameter::cursor_priority);
+    if (table.order_role() != Role::id) add(table.order_role(), Parameter::cursor_order);
+    add(Role::id, Parameter::cursor_id);
     return columns;
 }
 
@@ -57,28 +75,48 @@ std::string TableSql::set_next_attempt() const {
     return column(Role::attempt) + " = " + next_attempt();
 }
 
+std::string TableSql::attempt_number() const {
+    const std::string attempt = column(Role::attempt);
+    if (table.first_attempt() == 1) return "COALESCE(" + attempt + ", 1)";
+    return "COALESCE(CASE WHEN " + attempt + " < 2147483647 THEN " + attempt + " + 1 END, " +
+           attempt + ", 1)";
+}
+
 // "+ 0" converts text to a number. SQLite would otherwise rank any text above the limit.
 std::string TableSql::next_attempt() const {
     const std::string attempt = column(Role::attempt);
-    return "CASE WHEN " + attempt + " + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE(" + attempt +
-           ", 1) + 1 END";
+    const auto* found = find(Role::attempt);
+    const auto max = std::to_string(max_counter(found != nullptr ? *found : CatalogColumn{}));
+    return "CASE WHEN " + attempt + " + 0 >= " + max + " THEN " + max + " WHEN " + attempt +
+           " + 0 > 0 THEN " + attempt + " + 1 ELSE " + std::to_string(table.first_attempt() + 1) +
+           " END";
+}
+
+Sql TableSql::set_locked_by() const {
+    const auto* found = find(Role::locked_by);
+    if (found != nullptr && is_integer(*found))
+        return equals(Role::locked_by, Parameter::process_id);
+    return equals(Role::locked_by, truncated(Role::locked_by, Parameter::worker));
 }
 
 // Assigns attempt before locked_until, because on MySQL later assignments see the new values.
 Sql TableSql::set_lease() const {
     const std::string lease = column(Role::locked_until);
-    Sql expiry = lease + " = " + Parameter::expiry;
-    if (!has(Role::attempt)) return expiry;
-    if (!table.has_crash_marker()) return set_next_attempt() + ", " + expiry;
+    Sql taken = separated(
+        {lease + " = " + lease_time(Parameter::expiry), set_locked_by(),
+         status_is(Status::running)},
+        ", ");
+    if (!has(Role::attempt)) return taken;
+    if (!table.has_crash_marker()) return set_next_attempt() + ", " + taken;
     const std::string attempt = column(Role::attempt);
-    return attempt + " = CASE WHEN " + lease + " IS NOT NULL AND " + attempt +
+    return attempt + " = CASE WHEN " + lease + " IS NOT NULL AND " + attempt_number() +
            " + 0 >= " + Parameter::suspect_threshold + " THEN " + attempt + " ELSE " +
-           next_attempt() + " END, " + expiry;
+           next_attempt() + " END, " + taken;
 }
 
 ResultColumn TableSql::crashed_attempt() const {
     return {
-        "CASE WHEN " + column(Role::locked_until) + " IS NOT NULL THEN " + column(Role::attempt) +
+        "CASE WHEN " + column(Role::locked_until) + " IS NOT NULL THEN " + attempt_number() +
             " END",
         Output::crashed_attempt};
 }
@@ -97,9 +135,9 @@ std::string TableSql::lock_key() const {
 ResultColumns TableSql::job_columns(bool counted, bool with_token) const {
     ResultColumns columns{{id, Output::id}};
     if (has(Role::attempt)) {
-        const std::string attempt = column(Role::attempt);
-        columns.push_back(
-            {counted ? attempt + " - 1" : "COALESCE(" + attempt + ", 1)", Output::attempt});
+        const std::string before =
+            column(Role::attempt) + (table.first_attempt() == 1 ? " - 1" : "");
+        columns.push_back({counted ? before : attempt_number(), Output::attempt});
     }
     if (with_token) columns.push_back({column(Role::locked_until), Output::token});
     if (has(Role::headers)) columns.push_back({column(Role::headers), Output::headers});
@@ -121,7 +159,8 @@ ResultColumn TableSql::group_column() const {
 
 ResultColumns TableSql::with_sort_key(ResultColumns columns) const {
     if (has(Role::priority)) columns.push_back({column(Role::priority), Output::priority});
-    if (has(Role::retry_after)) columns.push_back({column(Role::retry_after), Output::retry_after});
+    if (table.order_role() != Role::id)
+        columns.push_back({column(table.order_role()), Output::order});
     return columns;
 }
 

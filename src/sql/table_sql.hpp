@@ -22,6 +22,26 @@ struct TableSql {
     [[nodiscard]] bool has(Role role) const noexcept { return table.has(role); }
     [[nodiscard]] bool uses(ClaimStrategy strategy) const { return table.strategy() == strategy; }
     [[nodiscard]] std::string column(Role role) const { return dialect.quote(table.column(role)); }
+    // The catalog's entry for the column with this role. Null if there is none.
+    [[nodiscard]] const CatalogColumn* find(Role role) const {
+        return has(role) ? catalog.find(table.column(role)) : nullptr;
+    }
+    // A placeholder for a time that is compared with, or assigned to, the column with this role.
+    [[nodiscard]] Sql time(Role role, Parameter parameter) const {
+        return {parameter, table.time(role)};
+    }
+    [[nodiscard]] Sql lease_time(Parameter parameter) const {
+        return time(Role::locked_until, parameter);
+    }
+    // "column = value", as an assignment or a condition. Empty if the table lacks the role or status.
+    [[nodiscard]] Sql equals(Role role, const Sql& value) const {
+        return has(role) ? column(role) + " = " + value : Sql();
+    }
+    [[nodiscard]] std::string status_is(Status status) const;
+    // Truncates `text` to the length of the column with this role, if its type declares one.
+    [[nodiscard]] Sql truncated(Role role, const Sql& text) const;
+    // An expression for the queue of a row, given the name of the queue column.
+    [[nodiscard]] std::string queue_name(std::string_view queue_column) const;
     // Whether the column with this role may be NULL. False if the table has no such column.
     [[nodiscard]] bool nullable(Role role) const;
     // The type marker to put after the placeholder of a list that is compared with this column.
@@ -36,8 +56,8 @@ struct TableSql {
     }
     // The table with an index hint, where the dialect uses hints and the index exists.
     [[nodiscard]] std::string hinted(const CatalogIndex* index) const;
-    // Like hinted(), but only for tables with processed_at or a custom `where`, whose finished rows
-    // mislead the planner.
+    // Like hinted(), but only for tables that keep finished jobs or have a `where`, because the
+    // ignored rows mislead the planner.
     [[nodiscard]] std::string hinted_if_skewed(const IndexChoice& choice) const;
     // True if scans read one priority at a time, to avoid the delayed rows between priorities.
     [[nodiscard]] bool scans_by_priority() const;
@@ -47,16 +67,20 @@ struct TableSql {
         std::string name;
         Parameter cursor;
     };
-    // The sort columns of the claim order that the table has: priority, retry_after, id.
+    // The sort columns of the claim order that the table has: priority, Table::order_role(), id.
     [[nodiscard]] std::vector<SortColumn> sort_columns() const;
     [[nodiscard]] std::string claim_order() const;
+    [[nodiscard]] bool sorts_by_due_time() const { return table.order_role() == Role::retry_after; }
 
-    // An expression for attempt + 1. Treats NULL as 1 and saturates at the 32-bit maximum.
+    // An expression for the number of the job's next run, counted from 1.
+    [[nodiscard]] std::string attempt_number() const;
+    // The attempt column plus 1. Treats NULL as a new job and saturates at the type's maximum.
     [[nodiscard]] std::string next_attempt() const;
     [[nodiscard]] std::string set_next_attempt() const;
-    // The SET list of a lease claim: writes the expiry and increments the attempt, except for a
-    // suspected poison job (see Parameter::suspect_threshold).
+    // The SET list of a lease claim: writes the lease, worker and status, and increments the
+    // attempt, except for a suspected poison job (see Parameter::suspect_threshold).
     [[nodiscard]] Sql set_lease() const;
+    [[nodiscard]] Sql set_locked_by() const;
     // The rendered lock key, as a text expression; NULL renders as empty text.
     [[nodiscard]] std::string lock_key() const;
 
@@ -71,7 +95,9 @@ struct TableSql {
     [[nodiscard]] ResultColumn group_column() const;
 
     [[nodiscard]] Statement statement(const Sql& text, std::vector<Output> returned = {}) const {
-        return text.build(dialect, std::move(returned));
+        Statement built = text.build(dialect, std::move(returned));
+        built.token_encoding = table.time(Role::locked_until);
+        return built;
     }
     [[nodiscard]] Statement select(const ResultColumns& columns, const Sql& from) const {
         return statement("SELECT " + expressions(columns) + " FROM " + from, outputs(columns));

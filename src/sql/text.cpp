@@ -30,6 +30,12 @@ std::string enclosed(std::string_view text, char mark) {
 
 std::string literal(std::string_view text) { return enclosed(text, '\''); }
 
+std::string constant(const Value& value) {
+    if (const auto* truth = std::get_if<bool>(&value)) return *truth ? "true" : "false";
+    if (const auto* number = std::get_if<std::int64_t>(&value)) return std::to_string(*number);
+    return literal(std::get<std::string>(value));
+}
+
 std::string quoted(
     std::string_view name, std::size_t max_bytes, std::string_view server, char mark) {
     if (name.empty()) throw Error(ErrorCode::invalid_config, "an SQL identifier is empty");
@@ -75,8 +81,8 @@ std::vector<Output> outputs(const ResultColumns& columns) {
 }
 
 Sql& Sql::operator<<(const Sql& next) {
-    for (const auto& [offset, parameter, shared] : next.placeholders_)
-        placeholders_.push_back({text_.size() + offset, parameter, shared});
+    for (const auto& [offset, parameter, shared, time] : next.placeholders_)
+        placeholders_.push_back({text_.size() + offset, parameter, shared, time});
     text_ += next.text_;
     return *this;
 }
@@ -84,15 +90,23 @@ Sql& Sql::operator<<(const Sql& next) {
 Statement Sql::build(const Dialect& dialect, std::vector<Output> outputs) const {
     std::string text;
     std::vector<Parameter> bound;
+    std::vector<TimeEncoding> times;
     std::size_t copied = 0;
-    for (const auto& [offset, parameter, shared] : placeholders_) {
-        auto found = shared ? std::ranges::find(bound, parameter) : bound.end();
-        if (found == bound.end()) found = bound.insert(found, parameter);
+    for (const auto& [offset, parameter, shared, time] : placeholders_) {
+        std::size_t index = shared ? 0 : bound.size();
+        while (index < bound.size() && (bound[index] != parameter || times[index] != time)) ++index;
+        if (index == bound.size()) {
+            bound.push_back(parameter);
+            times.push_back(time);
+        }
         text.append(text_, copied, offset - copied);
-        text += dialect.placeholder(static_cast<std::size_t>(found - bound.begin()) + 1);
+        text += dialect.placeholder(index + 1);
         copied = offset;
     }
-    return {text.append(text_, copied), std::move(bound), std::move(outputs)};
+    Statement statement(text.append(text_, copied), std::move(bound), std::move(outputs));
+    if (std::ranges::count(times, TimeEncoding{}) < std::ssize(times))
+        statement.time_encodings = std::move(times);
+    return statement;
 }
 
 Sql operator+(Sql left, const Sql& right) {

@@ -3,6 +3,8 @@
 
 #include "sql/dialect.hpp"
 
+#include <rowq/value.hpp>
+
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -13,6 +15,7 @@ namespace rowq::detail::sql {
 
 [[nodiscard]] std::string lower(std::string_view text);   // ASCII letters
 [[nodiscard]] std::string literal(std::string_view text); // 'it''s'
+[[nodiscard]] std::string constant(const Value& value);   // of text, an integer or a boolean
 [[nodiscard]] std::string joined(const std::vector<std::string>& parts, std::string_view between);
 
 // Quotes an identifier with `mark`, as in "na""me". Throws `invalid_config` if the name is empty,
@@ -34,7 +37,10 @@ public:
     Sql(std::string text) : text_(std::move(text)) {}
     Sql(std::string_view text) : text_(text) {}
     // A placeholder. All uses of `parameter` get the same number, unless `shared` is false.
-    Sql(Parameter parameter, bool shared = true) : placeholders_{{0, parameter, shared}} {}
+    Sql(Parameter parameter, bool shared = true) : placeholders_{{0, parameter, shared, {}}} {}
+    // A placeholder for a time. It shares its number only with those of the same encoding.
+    Sql(Parameter parameter, const TimeEncoding& time, bool shared = true)
+        : placeholders_{{0, parameter, shared, time}} {}
 
     Sql& operator<<(const Sql& next); // appends
     [[nodiscard]] bool empty() const noexcept { return text_.empty() && placeholders_.empty(); }
@@ -45,6 +51,7 @@ private:
         std::size_t offset;
         Parameter parameter;
         bool shared;
+        TimeEncoding time;
     };
     std::string text_;
     std::vector<Placeholder> placeholders_;

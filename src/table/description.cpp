@@ -14,20 +14,57 @@ std::string_view to_string(ClaimStrategy strategy) noexcept {
 }
 
 std::string_view to_string(Role role) noexcept {
-    static constexpr std::array<std::string_view, 11> names{
-        "id",           "queue",         "priority", "retry_after", "attempt", "locked_until",
-        "processed_at", "partition_key", "headers",  "payload",     "data"};
+    static constexpr std::array<std::string_view, 17> names{
+        "id",           "queue",         "priority",   "retry_after", "attempt", "locked_until",
+        "processed_at", "partition_key", "headers",    "payload",     "status",  "locked_by",
+        "failed_at",    "last_error",    "created_at", "order_by",    "data"};
     return names.at(static_cast<std::size_t>(role));
 }
 
+std::string_view to_string(Status status) noexcept {
+    static constexpr std::array names{"pending", "running", "done", "dead"};
+    return names.at(static_cast<std::size_t>(status));
+}
+
+namespace {
+
+Value status_value(const std::optional<StatusCode>& code) {
+    if (!code) return Null{};
+    if (code->kind == StatusCode::boolean) return code->number != 0;
+    if (code->kind == StatusCode::integer) return code->number;
+    return std::string(code->text.view());
+}
+
+} // namespace
+
 Table::Table(const Description& description)
-    : name_(description.table.view()), fifo_(description.fifo), isolation_(description.isolation) {
+    : name_(description.table.view()),
+      condition_(description.filter.view()),
+      fifo_(description.fifo),
+      isolation_(description.isolation),
+      null_queue_(description.null_queue.view()),
+      declared_lease_(description.lease),
+      declares_order_(description.order_by.size > 0),
+      first_attempt_(description.first_attempt) {
     for (std::size_t i = 0; i < description.count; ++i) {
         const auto& column = description.columns[i];
-        columns_.push_back({std::string(column.name.view()), column.role, column.generated});
+        columns_.push_back(
+            {std::string(column.name.view()), column.role, column.generated, column.format,
+             column.is_lease_start});
         if (in_row(column.role)) row_columns_.push_back(columns_.back().name);
         if (column.role == Role::queue) filter_column_ = columns_.back().name;
     }
+    std::ranges::transform(description.statuses, statuses_.begin(), status_value);
+    set_lease(declared_lease_.value_or(std::chrono::seconds(30)));
+
+    const std::string_view order = description.order_by.view();
+    if (has(Role::retry_after) && (order.empty() || order == column(Role::retry_after))) {
+        order_role_ = Role::retry_after;
+    } else if (!order.empty() && order != column(Role::id)) {
+        order_role_ = Role::order_by;
+        columns_.push_back({std::string(order), Role::order_by, true});
+    }
+
     std::string_view key = description.lock_key.view();
     while (!key.empty()) {
         const bool is_column = key.front() == '{';
@@ -69,6 +106,34 @@ const std::string& Table::column(Role role) const {
         .at(name_, "");
 }
 
+void Table::set_lease(std::chrono::milliseconds length) noexcept {
+    lease_ = length;
+    for (auto& column : columns_) {
+        if (column.is_lease_start) column.time.offset = length;
+    }
+}
+
+TimeEncoding Table::time(Role role) const noexcept {
+    const auto* found = find(role);
+    return found == nullptr ? TimeEncoding{} : found->time;
+}
+
+void Table::limit_precision(Role role, std::chrono::microseconds step) noexcept {
+    for (auto& column : columns_) {
+        if (column.role == role && !column.time.is_epoch)
+            column.time.step = std::max(column.time.step, step);
+    }
+}
+
+std::vector<Role> Table::finish_markers() const {
+    if (has(Role::status)) return {Role::status};
+    std::vector<Role> markers;
+    for (const Role role : {Role::processed_at, Role::failed_at}) {
+        if (has(role)) markers.push_back(role);
+    }
+    return markers;
+}
+
 void Table::use_custom_fetch() {
     const bool payload = has(Role::payload);
     for (const auto& column : columns_) {
@@ -87,6 +152,13 @@ void Table::order_by_key() {
         if (column.role == Role::partition_key) column.role = Role::queue;
     }
     fifo_ = all_groups_ = ordered_by_key_ = true;
+}
+
+std::vector<std::string> Table::indexed_queue_columns() const {
+    std::vector<std::string> names;
+    if (const auto* queue = queue_column()) names.push_back(*queue);
+    if (has(Role::queue) && null_queue_.empty()) names.push_back(column(Role::queue));
+    return names;
 }
 
 } // namespace rowq::detail

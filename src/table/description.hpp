@@ -1,6 +1,8 @@
 // The internal table description: maps roles to columns and holds a subscription's claim settings.
 #pragma once
 
+#include "table/time_encoding.hpp"
+
 #include <rowq/detail/description.hpp>
 
 #include <cstdint>
@@ -23,10 +25,27 @@ enum class ClaimStrategy : std::uint8_t { row_lock, lease, advisory };
     return role == Role::id || role == Role::partition_key || role == Role::data;
 }
 
+[[nodiscard]] constexpr bool is_time(Role role) noexcept {
+    return role == Role::retry_after || role == Role::locked_until || role == Role::processed_at ||
+           role == Role::failed_at || role == Role::created_at;
+}
+
+inline constexpr std::array all_statuses{
+    Status::pending, Status::running, Status::done, Status::dead};
+[[nodiscard]] std::string_view to_string(Status status) noexcept;
+
 struct TableColumn {
     std::string name;
     Role role = Role::data;
     bool generated = false;
+    TimeFormat format = TimeFormat::timestamp; // as declared
+    bool is_lease_start = false;
+    TimeEncoding time = TimeEncoding::of(format);
+
+    // The name under which the user declared the role.
+    [[nodiscard]] std::string_view role_name() const noexcept {
+        return is_lease_start ? "locked_at" : to_string(role);
+    }
 };
 
 // A piece of a lock key: fixed text, or the name of a column.
@@ -59,6 +78,49 @@ public:
     [[nodiscard]] int max_attempts() const noexcept { return max_attempts_; }
     void set_max_attempts(int limit) noexcept { max_attempts_ = limit; }
 
+    // The value of the attempt column in a new job: 0 or 1.
+    [[nodiscard]] int first_attempt() const noexcept { return first_attempt_; }
+
+    // The lease length: the subscription's, or else the one declared with locked_at, or else 30 s.
+    [[nodiscard]] std::chrono::milliseconds lease() const noexcept { return lease_; }
+    [[nodiscard]] std::optional<std::chrono::milliseconds> declared_lease() const noexcept {
+        return declared_lease_;
+    }
+    void set_lease(std::chrono::milliseconds length) noexcept;
+
+    // How the column with this role stores times. The default encoding if there is no such column.
+    [[nodiscard]] TimeEncoding time(Role role) const noexcept;
+    // Records the precision that the catalog reports, if it is coarser than the declared one.
+    void limit_precision(Role role, std::chrono::microseconds step) noexcept;
+
+    // What the status column contains for `status`; NULL if the description gives no value.
+    [[nodiscard]] const Value& value(Status status) const noexcept {
+        return statuses_[static_cast<std::size_t>(status)];
+    }
+    [[nodiscard]] bool has(Status status) const noexcept {
+        return !std::holds_alternative<Null>(value(status));
+    }
+    // Whether claims write the running status. Without a lease, nothing could undo it after a crash.
+    [[nodiscard]] bool writes_running() const noexcept {
+        return has(Status::running) && has(Role::locked_until);
+    }
+    [[nodiscard]] bool keeps_done_jobs() const noexcept {
+        return has(Role::status) || has(Role::processed_at);
+    }
+    // Whether a job can be marked as dead where it is, without a dead-letter queue or table.
+    [[nodiscard]] bool has_dead_state() const noexcept {
+        return has(Status::dead) || has(Role::failed_at);
+    }
+    // The columns by which an index can skip done and dead jobs. Empty if the table keeps neither.
+    [[nodiscard]] std::vector<Role> finish_markers() const;
+
+    // The role that orders jobs of equal priority: order_by, retry_after or id.
+    [[nodiscard]] Role order_role() const noexcept { return order_role_; }
+    [[nodiscard]] bool declares_order() const noexcept { return declares_order_; }
+
+    // The queue to which rows with a NULL queue belong. Empty if they belong to none.
+    [[nodiscard]] const std::string& null_queue() const noexcept { return null_queue_; }
+
     // Whether a claim can see that a job's previous lease expired, which suggests a crash. FIFO
     // claims cannot, because they clear expired leases first.
     [[nodiscard]] bool has_crash_marker() const noexcept {
@@ -81,6 +143,9 @@ public:
     [[nodiscard]] const std::string* queue_column() const noexcept {
         return ordered_by_key_ && !filter_column_.empty() ? &filter_column_ : nullptr;
     }
+    // The columns with which an index finds a queue or FIFO group.
+    [[nodiscard]] std::vector<std::string> indexed_queue_columns() const;
+
     // True if dead letters move to another queue of this table, false if they move to another
     // table.
     [[nodiscard]] bool moves_dead_letters_to_queue() const noexcept {
@@ -94,7 +159,8 @@ public:
         filter_column_.clear();
     }
 
-    // An additional SQL condition that a row must meet to count as an unfinished job. May be empty.
+    // The SQL condition of the table's `where` and, in a subscription, of CustomSql::where too. May
+    // be empty.
     [[nodiscard]] const std::string& condition() const noexcept { return condition_; }
     void set_condition(std::string condition) { condition_ = std::move(condition); }
 
@@ -133,6 +199,13 @@ private:
     std::vector<KeyPart> lock_key_;
     bool fifo_ = false;
     std::optional<Isolation> isolation_;
+    std::array<Value, 4> statuses_; // indexed by Status
+    std::string null_queue_;
+    std::optional<std::chrono::milliseconds> declared_lease_;
+    std::chrono::milliseconds lease_{};
+    Role order_role_ = Role::id;
+    bool declares_order_ = false;
+    int first_attempt_ = 1;
     int max_attempts_ = 0;
     bool all_groups_ = false;
     bool ordered_by_key_ = false;

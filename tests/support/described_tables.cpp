@@ -185,7 +185,7 @@ std::string ddl_of(Server server, const DescribedTable& described) {
 }
 
 std::string_view to_string(detail::sql::Parameter parameter) noexcept {
-    static constexpr std::array<std::string_view, 31> names{
+    static constexpr std::array<std::string_view, 34> names{
         "queue",
         "subscription queue",
         "channel",
@@ -216,7 +216,10 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
         "lease cutoff",
         "suspect threshold",
         "released lease",
-        "attempt refund"};
+        "attempt refund",
+        "status",
+        "worker",
+        "process id"};
     return names.at(static_cast<std::size_t>(parameter));
 }
 

@@ -55,8 +55,8 @@ TEST(StatementValues, are_written_as_each_database_reads_lists) {
     EXPECT_EQ(postgres.list_of(ids), R"({7,"a\"b"})");
     EXPECT_EQ(sqlite.list_of(ids), R"([7,"a\"b"])");
     const std::vector<Timestamp> tokens{Timestamp{}};
-    EXPECT_EQ(postgres.list_of(ids, tokens), R"({"1970-01-01 00:00:00.000000Z"})");
-    EXPECT_EQ(sqlite.list_of(ids, tokens), R"(["1970-01-01 00:00:00.000000"])");
+    EXPECT_EQ(postgres.list_of(ids, tokens, {}), R"({"1970-01-01 00:00:00.000000Z"})");
+    EXPECT_EQ(sqlite.list_of(ids, tokens, {}), R"(["1970-01-01 00:00:00.000000"])");
 }
 
 TEST(StatementValues, are_refused_for_a_database_that_is_not_known) {

@@ -3,8 +3,10 @@
 #pragma once
 
 #include <rowq/isolation.hpp>
+#include <rowq/time_format.hpp>
 
 #include <array>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -19,11 +21,17 @@ enum class Role : std::uint8_t {
     priority,
     retry_after,
     attempt,
-    locked_until,
+    locked_until, // the lease column, even if it is declared as locked_at
     processed_at,
     partition_key,
     headers,
     payload,
+    status,
+    locked_by,
+    failed_at,
+    last_error,
+    created_at,
+    order_by, // may be a column that has another role too
     data,
 };
 
@@ -47,13 +55,31 @@ struct Column {
     FixedText<128> name;
     Role role = Role::data;
     bool generated = false;
+    TimeFormat format = TimeFormat::timestamp;
+    bool is_lease_start = false; // declared as locked_at
+};
+
+enum class Status : std::uint8_t { pending, running, done, dead };
+
+// A value of the status column.
+struct StatusCode {
+    enum Kind : std::uint8_t { string, integer, boolean, too_long };
+    Kind kind = string;
+    FixedText<64> text;
+    std::int64_t number = 0;
 };
 
 struct Description {
     static constexpr std::size_t max_columns = 48;
 
-    FixedText<257> table;    // one name, or schema.table
-    FixedText<512> lock_key; // empty: no lock key
+    FixedText<257> table;      // one name, or schema.table
+    FixedText<512> lock_key;   // empty: no lock key
+    FixedText<1024> filter;    // the SQL condition of where(); empty: none
+    FixedText<128> order_by;   // empty: the default order
+    FixedText<128> null_queue; // the queue of rows whose queue is NULL; empty: none
+    std::array<std::optional<StatusCode>, 4> statuses{}; // indexed by Status
+    std::optional<std::chrono::milliseconds> lease = {}; // declared with locked_at
+    int first_attempt = 1;                               // the attempt column's value in a new job
     bool fifo = false;
     std::optional<Isolation> isolation = {};
     std::array<Column, max_columns> columns{};

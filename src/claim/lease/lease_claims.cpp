@@ -5,6 +5,7 @@
 #include "claim/detached_claim.hpp"
 #include "claim/fifo/round_robin_cursor.hpp"
 #include "claim/fifo/unclaimable_heads.hpp"
+#include "claim/lease/expired_job_recovery.hpp"
 #include "claim/lease/lease_renewer.hpp"
 #include "claim/settle/group_commit_settler.hpp"
 #include "claim/settle/settlement.hpp"
@@ -119,7 +120,7 @@ private:
     [[nodiscard]] std::string id_list(const Rows& rows) const;
     [[nodiscard]] ClaimResult to_jobs(std::vector<ClaimedRow> rows, bool full);
     void throw_if_expired(const std::vector<ClaimedRow>& rows);
-    void release(const Content& job, Timestamp token, bool unstarted);
+    bool release(const Content& job, Timestamp token, bool unstarted); // true if the token matched
 
     const Queue& queue_;
     const sql::LeasePlan& plan_;
@@ -131,6 +132,7 @@ private:
     std::optional<UnclaimableHeads> unclaimable_heads_;
     UnclaimableRows unclaimable_rows_; // guarded by claim_mutex_
     const ClaimCallbacks callbacks_;
+    ExpiredJobRecovery recovery_{queue_, plan_, claim_limits, callbacks_.error};
     LeaseRenewer::LeaseSet leases_;
     Settler::SettleQueue outcomes_; // declared last: pending outcomes refer to leases_
 };
@@ -306,6 +308,7 @@ void LeaseClaims::release_unread(const std::vector<ClaimedRow>& rows) noexcept t
 // A claim that starts mid-queue and finds too few jobs may have missed earlier rows. So it asks for
 // another claim (`full` or `rescan_at`), or repeats from the head at once if it found nothing.
 ClaimResult LeaseClaims::claim(const ClaimRequest& request) {
+    if (recovery_.poll()) cursor_.request_rescan();
     std::size_t n = request.limit;
     if (unclaimable_heads_) {
         auto rows = queue_.gate->run([&] {
@@ -397,17 +400,17 @@ void LeaseClaims::settle_batch(std::vector<FinishedJob> batch, bool flush_now) {
 void LeaseClaims::release(ClaimedJob& held, bool unstarted) {
     static_cast<LeaseClaim&>(held).pooled_transaction.reset();
     for (const auto token : leases_.begin_settling(static_cast<LeaseClaim&>(held).number))
-        release(held.content, token, unstarted);
+        if (release(held.content, token, unstarted)) return;
 }
 
-void LeaseClaims::release(const Content& job, Timestamp token, bool unstarted) {
+bool LeaseClaims::release(const Content& job, Timestamp token, bool unstarted) {
     const auto& retry = queue_.plan.settlement.retry.front(); // never the custom statement
     const auto calls = unstarted
                            ? release_calls(queue_, job, token)
                            : SettlementCalls{query::bind(retry, {.id = job.id, .token = token})};
     // After a lock timeout, the job is redelivered when its lease expires.
     const db::Limits limits{.lock = std::chrono::seconds(1)};
-    static_cast<void>(queue_.database.write(calls, limits));
+    return !changed_nothing(queue_.database.write(calls, limits));
 }
 
 } // namespace

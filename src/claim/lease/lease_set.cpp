@@ -172,7 +172,7 @@ Inputs LeaseRenewer::LeaseSet::inputs_of(const Round& round) const {
     }
     auto inputs = queue_.inputs();
     inputs.ids = queue_.dialect.list_of(ids);
-    inputs.tokens = queue_.dialect.list_of(ids, old_tokens);
+    inputs.tokens = queue_.dialect.list_of(ids, old_tokens, queue_.table.time(Role::locked_until));
     return inputs;
 }
 

@@ -383,7 +383,12 @@ void Settler::retry_or_fail(Item& item, const Error& error, Round& round) {
     const auto end = *std::max_element(item.tokens.begin(), item.tokens.end());
     const bool locked = error.cause() == ErrorCause::lock_not_available;
     item.outcome_unknown = item.outcome_unknown || error.outcome_unknown();
-    if ((!locked && (!is_unreachable(error) || queue.clock.now() >= end)) ||
+    // If the unconfirmed commit requeued the job, a claim in the same second has the same token.
+    const auto kind = item.settlement.kind;
+    const bool token_may_be_reused = item.outcome_unknown && kind != Outcome::Kind::ack &&
+                                     kind != Outcome::Kind::drop &&
+                                     queue.table.time(Role::locked_until).step >= 1s;
+    if ((!locked && (!is_unreachable(error) || queue.clock.now() >= end)) || token_may_be_reused ||
         item.source->abandoned_) {
         auto details = error.details();
         details.outcome_unknown = item.outcome_unknown; // includes earlier tries

@@ -45,7 +45,8 @@ std::span<const db::Call> SettlementBatch::calls() {
     for (const auto& acks : acks_) {
         auto inputs = acks.queue->inputs();
         inputs.ids = acks.queue->dialect.list_of(acks.ids);
-        inputs.tokens = acks.queue->dialect.list_of(acks.ids, acks.tokens);
+        inputs.tokens = acks.queue->dialect.list_of(
+            acks.ids, acks.tokens, acks.queue->table.time(Role::locked_until));
         for (const auto& step : acks.steps) calls_.push_back(query::bind(step, inputs));
     }
     return calls_;

@@ -30,7 +30,9 @@ void other_engine(Sql& text, const Dialect& dialect, const Table& table) {
 Statement mysql_columns(const Dialect& dialect, const Table& table) {
     Sql text;
     text << "SELECT column_name, column_type, is_nullable = 'YES',"
-            " COALESCE(generation_expression, '') <> '' FROM information_schema.columns";
+            " COALESCE(generation_expression, '') <> '',"
+            " IF(extra LIKE '%auto_increment%', 'identity', CAST(column_default AS char))"
+            " FROM information_schema.columns";
     where_table(text, table);
     text << " ORDER BY ordinal_position";
     return text.build(dialect);
@@ -60,7 +62,9 @@ Statement mysql_unsafe_settings(
             "server refuses writes at READ COMMITTED: SET GLOBAL binlog_format = ROW' FROM DUAL "
             "WHERE @@GLOBAL.log_bin = 1 AND @@SESSION.binlog_format = 'STATEMENT'";
     std::vector<std::string> columns;
-    for (const Role role : {Role::retry_after, Role::locked_until, Role::processed_at}) {
+    for (const Role role :
+         {Role::retry_after, Role::locked_until, Role::processed_at, Role::failed_at,
+          Role::order_by}) {
         if (table.has(role)) columns.push_back(literal(table.column(role)));
     }
     if (columns.empty()) return text.build(dialect);

@@ -49,7 +49,7 @@ Statement lock_due_rows(const TableSql& t, const Sql& range = {}) {
     Sql recheck = conjunction({in_queue(t), is_claimable(t)});
     Sql search = where({range, recheck});
     if (t.table.fifo()) {
-        search = where({in_queue(t), is_unfinished(t), is_not_skipped(t)}) + " ORDER BY " +
+        search = where({in_queue(t), is_pending(t), is_not_skipped(t)}) + " ORDER BY " +
                  t.claim_order() + " LIMIT 1";
         recheck =
             conjunction({recheck, holds_group(t), group_has_no(t, Leases::active_or_expired)});
@@ -68,7 +68,7 @@ Statement lock_due_rows(const TableSql& t, const Sql& range = {}) {
 // Locks due rows after the cursor. Compares column by column, because MySQL and MariaDB use no
 // index for a row comparison. Built even without a suitable index, since one may be added later.
 std::optional<Statement> lock_after_cursor(const TableSql& t) {
-    if (t.table.fifo() || t.nullable(Role::retry_after) || t.nullable(Role::priority)) return {};
+    if (t.table.fifo() || t.nullable(t.table.order_role()) || t.nullable(Role::priority)) return {};
     Sql after;
     for (auto order = t.sort_columns(); !order.empty(); order.pop_back()) {
         const auto& [role, name, cursor] = order.back();
@@ -101,20 +101,21 @@ Statement lock_group(const TableSql& t) {
     return statement;
 }
 
-// Clears expired leases. A locked row keeps its lease, so the claim finds nothing: its holder may
+// Updates expired leases. A locked row keeps its lease, so the claim finds nothing: its holder may
 // be stalled in a renewal. LIMIT makes the server select the rows before it updates any.
-Statement clear_expired_leases(const TableSql& t) {
+Statement update_expired(
+    const TableSql& t, const Sql& assignments, const std::vector<Sql>& conditions) {
     return t.statement(
         "UPDATE (SELECT " + t.id + " AS rowq_id FROM " + t.hinted_if_skewed(t.lease_index()) +
-        where({has_expired_lease(t), holds_group(t)}) + " LIMIT 1000" + skip_locked +
-        ") AS rowq_ended STRAIGHT_JOIN " + rows_by_id(t) + " ON " + t.id + " = rowq_id SET " +
-        t.column(Role::locked_until) + " = NULL");
+        where(conditions) + " LIMIT 1000" + skip_locked + ") AS rowq_ended STRAIGHT_JOIN " +
+        rows_by_id(t) + " ON " + t.id + " = rowq_id SET " + assignments);
 }
 
 std::vector<Statement> claim_setup(const TableSql& t) {
     std::vector<Statement> setup;
     if (t.table.fifo() && !t.table.all_groups()) setup.push_back(lock_group(t));
-    if (t.table.fifo() && t.uses(ClaimStrategy::lease)) setup.push_back(clear_expired_leases(t));
+    if (t.table.fifo() && t.uses(ClaimStrategy::lease))
+        setup.push_back(update_expired(t, clear_lease(t), {has_expired_lease(t), holds_group(t)}));
     return setup;
 }
 
@@ -130,9 +131,9 @@ Sql group_page(const TableSql& t) {
     rows << " FROM " << t.hinted(t.claim_index().index) << where({after, in_subscription_queue(t)});
     // Finished rows distort the statistics, and the server then reads each group to its end instead
     // of skipping to the next. So a page is a limited number of unfinished rows, not of groups.
-    const bool by_rows = t.has(Role::processed_at) && t.claim_index().skips_finished;
+    const bool by_rows = !t.table.finish_markers().empty() && t.claim_index().skips_finished;
     if (by_rows)
-        rows = "* FROM (SELECT " + rows + " AND " + is_unfinished(t) + " AND " + group +
+        rows = "* FROM (SELECT " + rows + " AND " + is_pending(t) + " AND " + group +
                " IS NOT NULL ORDER BY " + group + " LIMIT 200) AS rowq_page";
     const bool many = t.uses(ClaimStrategy::lease); // a row lock claim takes one group
     return "(SELECT DISTINCT " + rows + " ORDER BY " + (by_rows ? scanned_group : group) +
@@ -142,15 +143,15 @@ Sql group_page(const TableSql& t) {
 // Condition: the FIFO group being scanned has no lease of the given kind. For speed it reads only
 // the group's latest lease from the index, unless that lease could belong to a finished row.
 Sql scanned_group_has_no(const TableSql& t, Leases leases) {
-    if (!t.uses(ClaimStrategy::lease) || !t.table.condition().empty() ||
-        (t.has(Role::processed_at) && !t.lease_index().skips_finished))
+    if (!t.uses(ClaimStrategy::lease) || !t.table.condition().empty() || t.table.writes_running() ||
+        (!t.table.finish_markers().empty() && !t.lease_index().skips_finished))
         return group_has_no(t, leases, scanned_group);
     const std::string lease = t.column(Role::locked_until);
     const Sql latest = "(SELECT " + lease + " FROM " + t.hinted_if_skewed(t.lease_index()) +
-                       where({in_queue(t, scanned_group), is_unfinished(t)}) + " ORDER BY " +
+                       where({in_queue(t, scanned_group), is_pending(t)}) + " ORDER BY " +
                        t.column(Role::queue) + " DESC, " + lease + " DESC LIMIT 1)";
     if (leases == Leases::active_or_expired) return latest + " IS NULL";
-    return "COALESCE(" + latest + " <= " + Parameter::lease_cutoff + ", true)";
+    return "COALESCE(" + latest + " <= " + t.lease_time(Parameter::lease_cutoff) + ", true)";
 }
 
 // Locks the first unfinished job of each listed FIFO group. Bind Parameter::queue to the same page
@@ -194,7 +195,7 @@ Statement select_tokens(const TableSql& t, const Sql& clauses) {
 LeasePlan lease_plan(const TableSql& t) {
     const Sql listed = where_listed(t);
     const Sql update = "UPDATE " + rows_by_id(t) + " SET ";
-    const Sql expiry = t.column(Role::locked_until) + " = " + Parameter::expiry;
+    const Sql expiry = t.column(Role::locked_until) + " = " + t.lease_time(Parameter::expiry);
     const LeasePlan::SelectUpdateRead method{
         {claim_setup(t), t.statement(update + t.set_lease() + listed)},
         t.select(t.job_columns(true), rows_by_id(t) + listed + " AND " + expiry),
@@ -205,6 +206,9 @@ LeasePlan lease_plan(const TableSql& t) {
         .read_tokens = select_tokens(t, listed)};
     LeasePlan plan{method, CandidateScan{lock_due_rows(t), lock_after_cursor(t)}, {}, renewal};
     if (t.table.all_groups()) plan.groups = group_scan(t);
+    if (t.table.writes_running())
+        plan.requeue_expired =
+            update_expired(t, set_requeued(t), {in_subscription(t), is_abandoned(t)});
     return plan;
 }
 
@@ -213,8 +217,8 @@ LeasePlan lease_plan(const TableSql& t) {
 SettlementPlan::ByList settle_by_list(const TableSql& t) {
     const Sql held = where_listed(t) + " AND (" + t.id + ", " + t.column(Role::locked_until) +
                      ") IN (" + Parameter::tokens + t.list_suffix(Role::id) + "(...))";
-    const Sql ack = t.has(Role::processed_at)
-                        ? "UPDATE " + rows_by_id(t) + " SET " + set_processed(t)
+    const Sql ack = t.table.keeps_done_jobs()
+                        ? "UPDATE " + rows_by_id(t) + " SET " + set_finished(t, Status::done)
                         : "DELETE " + t.name + " FROM " + rows_by_id(t);
     return {
         .ack = {select_tokens(t, held + " FOR UPDATE"), t.statement(ack + held)},
@@ -236,13 +240,20 @@ ClaimPlan claim_plan(const TableSql& t, bool row_lock_cursor) {
     return plan;
 }
 
-Sql due_queues(const TableSql& t) {
-    const std::string rows = t.hinted_if_skewed(t.claim_index());
+Sql queues_with(const TableSql& t, const IndexChoice& index, const Sql& condition) {
+    const std::string rows = t.hinted_if_skewed(index);
     if (t.table.filter_column().empty())
-        return "SELECT 0 FROM " + rows + where({in_subscription(t), is_claimable(t)}) + " LIMIT 1";
-    const std::string queue = t.dialect.quote(t.table.filter_column());
+        return "SELECT 0 FROM " + rows + where({in_subscription(t), condition}) + " LIMIT 1";
+    const std::string queue = t.queue_name(t.table.filter_column());
     return "SELECT DISTINCT FIELD(" + queue + ", " + Parameter::ids + "...) - 1 FROM " + rows +
-           where({queue + " IN (" + Parameter::ids + "...)", is_due(t)});
+           where({queue + " IN (" + Parameter::ids + "...)", condition});
+}
+
+Sql due_queues(const TableSql& t) {
+    Sql due = queues_with(
+        t, t.claim_index(), t.table.filter_column().empty() ? is_claimable(t) : is_due(t));
+    if (!t.table.writes_running()) return due;
+    return "(" + due + ") UNION (" + queues_with(t, t.lease_index(), is_abandoned(t)) + ")";
 }
 
 }} // namespace ::mysql

@@ -3,6 +3,7 @@
 #include "base/value_conversions.hpp"
 #include "db/mysql_literal.hpp"
 #include "sql/column_type_checks.hpp"
+#include "sql/column_types.hpp"
 #include "sql/create_table.hpp"
 #include "sql/mysql/catalog.hpp"
 #include "sql/mysql/claim_plan.hpp"
@@ -29,6 +30,9 @@ public:
         return {.ordered_after_null = true, .hints = true};
     }
     Version min_server_version() const noexcept override { return oldest_; }
+    int time_precision(const CatalogColumn& column) const override {
+        return declared_length(column).value_or(0);
+    }
     std::string placeholder(std::size_t number) const override {
         return "?" + std::to_string(number);
     }
@@ -77,7 +81,9 @@ public:
     std::pair<std::string, std::string> list_elements(std::string_view type) const override {
         return {"", std::string(list_suffix(type)) + "..."};
     }
-    std::string list_of(std::span<const Id> ids, std::span<const Timestamp> tokens) const override;
+    std::string list_of(
+        std::span<const Id> ids, std::span<const Timestamp> tokens,
+        const TimeEncoding& encoding) const override;
     std::optional<Statement> read_only() const override {
         // read_only is an enumeration in newer versions of MariaDB.
         return Statement(
@@ -125,13 +131,16 @@ std::string Mysql::list_of(std::span<const Id> ids) const {
 }
 
 // Formats (id, token) pairs: (7,'2026-01-01 00:00:00.000000'),..
-std::string Mysql::list_of(std::span<const Id> ids, std::span<const Timestamp> tokens) const {
-    std::string list;
+std::string Mysql::list_of(
+    std::span<const Id> ids, std::span<const Timestamp> tokens,
+    const TimeEncoding& encoding) const {
+    const char* const mark = encoding.is_epoch ? "" : "'";
+    std::string list, token;
     for (std::size_t i = 0; i < ids.size(); ++i) {
         list += list.empty() ? "(" : ",(";
         append_id(list, ids[i]);
-        const auto token = timestamp_text(tokens[i]);
-        list.append(",'").append(token.data(), token.size()).append("')");
+        if (i == 0 || tokens[i] != tokens[i - 1]) token = encoding.encode_as_text(tokens[i]);
+        list.append(",").append(mark).append(token).append(mark).append(")");
     }
     return list.empty() ? "(NULL,NULL)" : list;
 }

@@ -4,17 +4,24 @@
 
 namespace rowq::detail::sql {
 
-// Reports a domain as its base type. Returns no rows if the table does not exist.
+// Reports a domain as its base type, and an enum as MySQL does.
+// Returns no rows if the table does not exist.
 Statement postgres_columns(const Dialect& dialect, const Table& table) {
     Sql text;
-    text << "SELECT CAST(a.attname AS text), CASE WHEN t.typtype = 'd'"
-            " THEN format_type(t.typbasetype, t.typtypmod)"
-            " ELSE format_type(a.atttypid, a.atttypmod) END,"
-            " NOT (a.attnotnull OR t.typnotnull), a.attgenerated <> ''"
-            " FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid"
-            " WHERE a.attrelid = to_regclass("
-         << literal(dialect.quote_table(table.name()))
-         << ") AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum";
+    text
+        << "SELECT CAST(a.attname AS text), CASE WHEN t.typtype = 'd'"
+           " THEN format_type(t.typbasetype, t.typtypmod)"
+           " WHEN t.typtype = 'e' THEN (SELECT 'enum(' || string_agg(quote_literal(enumlabel), ','"
+           " ORDER BY enumsortorder) || ')' FROM pg_enum WHERE enumtypid = t.oid)"
+           " ELSE format_type(a.atttypid, a.atttypmod) END,"
+           " NOT (a.attnotnull OR t.typnotnull), a.attgenerated <> '',"
+           " CASE WHEN a.attidentity <> '' THEN 'identity' ELSE COALESCE((SELECT pg_get_expr(adbin, 0)"
+           " FROM pg_attrdef WHERE adrelid = a.attrelid AND adnum = a.attnum"
+           " AND a.attgenerated = ''), t.typdefault) END"
+           " FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid"
+           " WHERE a.attrelid = to_regclass("
+        << literal(dialect.quote_table(table.name()))
+        << ") AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum";
     return text.build(dialect);
 }
 

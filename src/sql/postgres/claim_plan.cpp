@@ -43,7 +43,8 @@ using SelectDue = Sql (*)(const TableSql&, const Sql& columns, const Sql& lockin
 // Calls `claim` to build a claim from the queue's head and, if possible, one from a cursor.
 ClaimQuery claim_query(const TableSql& t, const std::function<Statement(SelectDue)>& claim) {
     if (t.table.fifo()) return {postgres_fifo_setup(t), claim(postgres_due_heads)};
-    if (t.nullable(Role::priority) || t.table.keyed()) return {{}, claim(postgres_due_rows)};
+    if (t.nullable(Role::priority) || t.nullable(Role::order_by) || t.table.keyed())
+        return {{}, claim(postgres_due_rows)};
     return {{}, claim(postgres_due_rows), claim(postgres_due_rows_after)};
 }
 
@@ -95,6 +96,9 @@ LeasePlan lease_plan(const TableSql& t) {
     LeasePlan plan{
         LeasePlan::UpdateReturning{claim}, {}, {}, LeasePlan::RenewReturning{postgres_renew(t)}};
     if (t.table.all_groups()) plan.groups = postgres_group_scan(t);
+    if (t.table.writes_running())
+        plan.requeue_expired = postgres_update_unlocked(
+            t, set_requeued(t), conjunction({in_subscription(t), is_abandoned(t)}));
     if (!t.table.fifo()) {
         const auto sort_keys = lock_due_rows(t, t.with_sort_key({{t.id, Output::id}}));
         plan.candidates = CandidateScan{sort_keys.from_head, sort_keys.after_cursor};

@@ -1,5 +1,6 @@
 // The PostgreSQL dialect. Needs version 12 for MATERIALIZED (and 11 for hashtextextended).
 #include "sql/column_type_checks.hpp"
+#include "sql/column_types.hpp"
 #include "sql/create_table.hpp"
 #include "sql/postgres/catalog.hpp"
 #include "sql/postgres/claim_plan.hpp"
@@ -38,6 +39,9 @@ public:
     // statistics but is full of dead tuples.
     std::string_view token_equals() const noexcept override { return " IS NOT DISTINCT FROM "; }
     std::string_view locked_row_condition() const noexcept override { return postgres_saved_ctid; }
+    int time_precision(const CatalogColumn& column) const override {
+        return declared_length(column).value_or(6);
+    }
     std::string placeholder(std::size_t number) const override {
         return "$" + std::to_string(number);
     }
@@ -64,8 +68,10 @@ public:
         return postgres_indexes(*this, table);
     }
     std::string list_of(std::span<const Id> ids) const override { return postgres_list(ids); }
-    std::string list_of(std::span<const Id>, std::span<const Timestamp> tokens) const override {
-        return postgres_list(tokens);
+    std::string list_of(
+        std::span<const Id>, std::span<const Timestamp> tokens,
+        const TimeEncoding& encoding) const override {
+        return postgres_list(tokens, encoding);
     }
     std::optional<Statement> read_only() const override {
         return Statement("SELECT 1 WHERE current_setting('transaction_read_only') = 'on'");

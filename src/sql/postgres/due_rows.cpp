@@ -37,8 +37,8 @@ Sql select_due_ranges(
 Sql with_priorities(const TableSql& t) {
     const std::string priority = t.column(Role::priority);
     const auto first = [&](const Sql& condition) {
-        return " FROM " + t.name + where({condition, in_queue(t), is_unfinished(t)}) +
-               " ORDER BY " + priority + " LIMIT 1)";
+        return " FROM " + t.name + where({condition, in_queue(t), is_pending(t)}) + " ORDER BY " +
+               priority + " LIMIT 1)";
     };
     return "WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT " + priority +
            ", 1" + first("") + " UNION ALL SELECT (SELECT " + priority +
@@ -54,9 +54,9 @@ std::vector<DueRange> ranges_after_nullable_cursor(const TableSql& t) {
         return "CAST(" + parameter + " AS " +
                postgres_widest_type(t.catalog.find(t.table.column(role))) + ")";
     };
-    const Sql time = cast(Parameter::cursor_retry_after, Role::retry_after);
+    const Sql time = cast(Parameter::cursor_order, Role::retry_after);
     const Sql later = "(" + t.column(Role::retry_after) + ", " + t.id + ") > (" +
-                      Parameter::cursor_retry_after + ", " + Parameter::cursor_id + ")";
+                      Parameter::cursor_order + ", " + Parameter::cursor_id + ")";
     const Sql among_nulls = t.id + " > CASE WHEN " + time + " IS NULL THEN " +
                             cast(Parameter::cursor_id, Role::id) + " END";
     std::vector<DueRange> ranges{
@@ -79,7 +79,7 @@ Sql postgres_due_rows(const TableSql& t, const Sql& columns, const Sql& locking)
     const auto select = [&](const Sql& condition, DueTime time) {
         return select_due_ranges(t, columns, locking, {{condition, time}});
     };
-    const bool nullable = t.nullable(Role::retry_after);
+    const bool nullable = t.sorts_by_due_time() && t.nullable(Role::retry_after);
     if (!t.scans_by_priority()) {
         if (!nullable || t.has(Role::priority)) return select("", DueTime::past_or_null);
         return "SELECT * FROM (" + select("", DueTime::past) +
@@ -100,12 +100,12 @@ Sql postgres_due_rows(const TableSql& t, const Sql& columns, const Sql& locking)
 }
 
 Sql postgres_due_rows_after(const TableSql& t, const Sql& columns, const Sql& locking) {
-    if (t.nullable(Role::retry_after))
+    if (t.sorts_by_due_time() && t.nullable(Role::retry_after))
         return select_due_ranges(t, columns, locking, ranges_after_nullable_cursor(t));
     std::vector<Sql> cursor;
     for (const auto& column : t.sort_columns()) cursor.emplace_back(column.cursor);
     const Sql after = "(" + t.claim_order() + ") > (" + separated(cursor, ", ") + ")";
-    return select_due_ranges(t, columns, locking, {{after, DueTime::past}});
+    return select_due_ranges(t, columns, locking, {{after}});
 }
 
 } // namespace rowq::detail::sql

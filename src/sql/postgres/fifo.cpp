@@ -5,6 +5,8 @@
 
 #include "sql/fifo.hpp"
 #include "sql/postgres/lists.hpp"
+#include "sql/postgres/settle_and_renew.hpp"
+#include "sql/settlement.hpp"
 
 namespace rowq::detail::sql {
 
@@ -53,9 +55,7 @@ std::vector<Statement> postgres_fifo_setup(const TableSql& t) {
     const Sql expired = t.table.all_groups() ? has_expired_lease(t, "ANY(" + locked_groups(t) + ")")
                                              : conjunction({has_expired_lease(t), group_is_locked});
     // Locked rows are skipped, because their holder is settling or renewing them.
-    setup.push_back(t.statement(
-        "UPDATE " + t.name + " SET " + t.column(Role::locked_until) + " = NULL WHERE " + t.id +
-        " IN (SELECT " + t.id + " FROM " + t.name + " WHERE " + expired + skip_locked + ")"));
+    setup.push_back(postgres_update_unlocked(t, clear_lease(t), expired));
     return setup;
 }
 

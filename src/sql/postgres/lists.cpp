@@ -28,14 +28,14 @@ std::string postgres_list(std::span<const Id> ids) {
     return list + '}';
 }
 
-std::string postgres_list(std::span<const Timestamp> tokens) {
+std::string postgres_list(std::span<const Timestamp> tokens, const TimeEncoding& encoding) {
     // Jobs from one claim share a token, so the formatted text is reused.
     std::string list = "{", element;
     std::optional<Timestamp> last;
     for (const Timestamp token : tokens) {
         if (token != last) {
-            const auto text = timestamp_text(token);
-            element.assign("\"").append(text.begin(), text.end()).append("Z\"");
+            element = encoding.encode_as_text(token);
+            if (!encoding.is_epoch) element = fmt::format("\"{}Z\"", element);
             last = token;
         }
         if (list.size() > 1) list += ',';

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "sql/catalog.hpp"
+#include "table/time_encoding.hpp"
 
 #include <rowq/value.hpp>
 
@@ -11,7 +12,8 @@
 namespace rowq::detail::sql {
 
 [[nodiscard]] std::string postgres_list(std::span<const Id> ids);
-[[nodiscard]] std::string postgres_list(std::span<const Timestamp> tokens);
+[[nodiscard]] std::string postgres_list(
+    std::span<const Timestamp> tokens, const TimeEncoding& encoding);
 
 // Returns an array element type that holds every value of the column, even if the column is widened
 // later. Returns "text" if `column` is null.

@@ -39,12 +39,13 @@ std::vector<std::string> privileges_on_queue(
         updates = true;
     };
     for (const Role role :
-         {Role::retry_after, Role::attempt, Role::locked_until, Role::processed_at})
+         {Role::retry_after, Role::attempt, Role::locked_until, Role::processed_at, Role::status,
+          Role::locked_by, Role::failed_at, Role::last_error})
         update(role);
     if (!dead_letter.empty()) update(Role::queue);
     if (!updates) needed.add("UPDATE"); // required by FOR UPDATE
     const bool moves = !dead_letter.empty() && !table.has(Role::queue);
-    if (moves || !table.has(Role::processed_at)) needed.add("DELETE");
+    if (moves || !table.keeps_done_jobs()) needed.add("DELETE");
     return std::move(needed.rows);
 }
 

@@ -29,8 +29,8 @@ Sql has_listed_lease(const TableSql& t) {
 
 SettlementPlan::ByList settle_by_list(const TableSql& t) {
     const ResultColumns lease{{t.id, Output::id}, {t.column(Role::locked_until), Output::token}};
-    const Sql change = t.has(Role::processed_at)
-                           ? "UPDATE " + t.name + " SET " + set_processed(t) + " FROM "
+    const Sql change = t.table.keeps_done_jobs()
+                           ? "UPDATE " + t.name + " SET " + set_finished(t, Status::done) + " FROM "
                            : "DELETE FROM " + t.name + " USING ";
     const Sql ack =
         "WITH rowq_done AS (" + change + listed_leases(t) + " WHERE " + has_listed_lease(t) +
@@ -78,9 +78,9 @@ Statement postgres_renew(const TableSql& t) {
     return t.statement(
         "WITH rowq_free AS MATERIALIZED (" + held +
             " FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE " + t.name + " SET " +
-            lease + " = " + Parameter::expiry + " FROM " + postgres_lookup_list("rowq_free") +
-            " WHERE " + t.id + postgres_is_listed + " RETURNING rowq_id, " + lease +
-            ") TABLE rowq_renewed UNION ALL " + held +
+            lease + " = " + t.lease_time(Parameter::expiry) + " FROM " +
+            postgres_lookup_list("rowq_free") + " WHERE " + t.id + postgres_is_listed +
+            " RETURNING rowq_id, " + lease + ") TABLE rowq_renewed UNION ALL " + held +
             " WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM rowq_renewed))",
         {Output::id, Output::token});
 }
@@ -91,6 +91,13 @@ SettlementPlan postgres_settlement_plan(const TableSql& t) {
     if (!t.dead_letter.empty() && !t.table.moves_dead_letters_to_queue())
         plan.dead_letter = {move_to_dead_letter_table(t)};
     return plan;
+}
+
+Statement postgres_update_unlocked(
+    const TableSql& t, const Sql& assignments, const Sql& condition) {
+    return t.statement(
+        "UPDATE " + t.name + " SET " + assignments + " WHERE " + t.id + " = ANY(ARRAY(SELECT " +
+        t.id + " FROM " + t.name + " WHERE " + condition + skip_locked + "))");
 }
 
 } // namespace rowq::detail::sql

@@ -17,4 +17,8 @@ namespace rowq::detail::sql {
 [[nodiscard]] Sql postgres_lookup_list(const Sql& rows);
 inline constexpr const char* postgres_is_listed = " BETWEEN rowq_id AND rowq_id";
 
+// Updates the rows that meet `condition` and that no other session has locked.
+[[nodiscard]] Statement postgres_update_unlocked(
+    const TableSql& t, const Sql& assignments, const Sql& condition);
+
 } // namespace rowq::detail::sql

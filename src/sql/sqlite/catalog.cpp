@@ -24,7 +24,8 @@ std::string is_rowid(const Table& table) {
 Statement sqlite_columns(const Dialect& dialect, const Table& table) {
     Sql text;
     text << "SELECT name, type, \"notnull\" = 0 AND NOT " << is_rowid(table)
-         << ", hidden IN (2, 3) FROM " << pragma("pragma_table_xinfo", table)
+         << ", hidden IN (2, 3), CASE WHEN " << is_rowid(table)
+         << " THEN 'identity' ELSE dflt_value END FROM " << pragma("pragma_table_xinfo", table)
          << " WHERE hidden <> 1 ORDER BY cid";
     return text.build(dialect);
 }

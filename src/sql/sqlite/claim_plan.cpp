@@ -35,7 +35,7 @@ Sql select_range(const TableSql& t, std::size_t equal, bool after, DueTime time)
     for (std::size_t i = 0; i < equal; ++i)
         range.push_back(order[i].name + " IS " + order[i].cursor);
     const auto& [role, name, cursor] = order[equal];
-    const bool not_null = role == Role::id || (role == Role::retry_after && !t.nullable(role));
+    const bool not_null = role == Role::id || (role != Role::priority && !t.nullable(role));
     if (after) range.push_back(name + (not_null ? " > " + cursor : after_nullable(cursor)));
     return "SELECT " + expressions(candidate_columns(t)) + " FROM " + t.name +
            where({conjunction(range), in_queue(t), is_claimable(t, time, t.valid_id)}) +
@@ -53,6 +53,7 @@ CandidateScan candidates(const TableSql& t) {
         return {t.select(candidate_columns(t), t.name + where({is_claimable_head(t)}))};
     const auto order = t.sort_columns();
     const auto due_time = [&](std::size_t equal) {
+        if (!t.sorts_by_due_time()) return DueTime::past_or_null;
         if (order[equal].role == Role::id) return DueTime::any;
         return order[equal].role == Role::priority ? DueTime::past_or_null : DueTime::past;
     };
@@ -66,8 +67,8 @@ CandidateScan candidates(const TableSql& t) {
     CandidateScan scan{union_of(t, from_head), union_of(t, after_cursor)};
     if (fixed == 0) return scan;
     const std::string priority = t.column(Role::priority);
-    const Sql later = where(
-        {priority + after_nullable(Parameter::cursor_priority), in_queue(t), is_unfinished(t)});
+    const Sql later =
+        where({priority + after_nullable(Parameter::cursor_priority), in_queue(t), is_pending(t)});
     scan.next_priority = t.select(
         {{priority, Output::priority}}, t.name + later + " ORDER BY " + priority + " LIMIT 1");
     return scan;
@@ -114,7 +115,7 @@ Statement renew(const TableSql& t) {
         "WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(" + Parameter::ids +
             ")), rowq_tokens AS MATERIALIZED (SELECT key, value FROM json_each(" +
             Parameter::tokens + ")) UPDATE " + t.name + " SET " + lease + " = " +
-            Parameter::expiry + " WHERE (" + t.id + ", " + lease +
+            t.lease_time(Parameter::expiry) + " WHERE (" + t.id + ", " + lease +
             ") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t" +
             " ON t.key = i.key) RETURNING " + t.id + ", " + lease,
         {Output::id, Output::token});
@@ -125,9 +126,13 @@ ClaimPlan claim_plan(const TableSql& t) {
         LeasePlan::SelectUpdate method{{}, update_listed(t, t.set_lease())};
         if (t.table.fifo())
             method.setup.push_back(t.statement(
-                "UPDATE " + t.name + " SET " + t.column(Role::locked_until) + " = NULL" +
-                where({has_expired_lease(t)})));
-        return LeasePlan{method, candidates(t), group_scan(t), LeasePlan::RenewReturning{renew(t)}};
+                "UPDATE " + t.name + " SET " + clear_lease(t) + where({has_expired_lease(t)})));
+        LeasePlan plan{method, candidates(t), group_scan(t), LeasePlan::RenewReturning{renew(t)}};
+        if (t.table.writes_running())
+            plan.requeue_expired = t.statement(
+                "UPDATE " + t.name + " SET " + set_requeued(t) +
+                where({in_subscription(t), is_abandoned(t)}));
+        return plan;
     }
     FileLockPlan plan{candidates(t), group_scan(t), recheck(t), std::nullopt};
     if (t.uses(ClaimStrategy::advisory) && t.has(Role::attempt))

@@ -59,8 +59,10 @@ public:
         return sqlite_indexes(*this, table);
     }
     std::string list_of(std::span<const Id> ids) const override { return sqlite_list(ids); }
-    std::string list_of(std::span<const Id>, std::span<const Timestamp> tokens) const override {
-        return sqlite_list(tokens);
+    std::string list_of(
+        std::span<const Id>, std::span<const Timestamp> tokens,
+        const TimeEncoding& encoding) const override {
+        return sqlite_list(tokens, encoding);
     }
     std::vector<std::string> type_problems(
         const Table& table, const Catalog& catalog) const override {

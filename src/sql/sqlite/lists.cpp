@@ -14,10 +14,15 @@ std::string sqlite_list(std::span<const Id> ids) {
     return nlohmann::json(std::move(list)).dump();
 }
 
-std::string sqlite_list(std::span<const Timestamp> tokens) {
+std::string sqlite_list(std::span<const Timestamp> tokens, const TimeEncoding& encoding) {
     nlohmann::json::array_t list;
     list.reserve(tokens.size());
-    for (const auto token : tokens) list.emplace_back(format_timestamp(token));
+    for (const auto token : tokens) {
+        if (encoding.is_epoch)
+            list.emplace_back(std::get<std::int64_t>(encoding.encode(token)));
+        else
+            list.emplace_back(encoding.encode_as_text(token));
+    }
     return nlohmann::json(std::move(list)).dump();
 }
 

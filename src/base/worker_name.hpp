@@ -1,0 +1,20 @@
+// Identifies this process to operators.
+#pragma once
+
+#include <unistd.h>
+
+#include <array>
+#include <string>
+
+namespace rowq::detail {
+
+// Returns "host:pid".
+[[nodiscard]] inline std::string worker_name() {
+    static const std::string host = [] {
+        std::array<char, 256> name{};
+        return std::string(gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "");
+    }();
+    return host + ':' + std::to_string(getpid());
+}
+
+} // namespace rowq::detail

@@ -1,0 +1,28 @@
+// Interprets the type names that the catalog of any supported database reports.
+#pragma once
+
+#include "sql/catalog.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace rowq::detail::sql {
+
+// Removes the length or precision: "character varying(36)" becomes "character varying".
+[[nodiscard]] std::string without_length(std::string_view type);
+
+// The first number in parentheses: 36 for "varchar(36)", 3 for "timestamp(3) with time zone".
+[[nodiscard]] std::optional<int> declared_length(const CatalogColumn& column);
+
+[[nodiscard]] bool is_integer(const CatalogColumn& column);
+[[nodiscard]] bool is_text(const CatalogColumn& column);
+
+// The values that an enum column accepts. Empty for other types.
+[[nodiscard]] std::vector<std::string> enum_labels(const CatalogColumn& column);
+
+// The value at which an attempt counter in this column stops growing.
+[[nodiscard]] std::int32_t max_counter(const CatalogColumn& column);
+
+} // namespace rowq::detail::sql

@@ -48,9 +48,10 @@ INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `l
     `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`,
     `retry_after`, `attempt`, `locked_until`, `processed_at`, `account`, `cents`, `headers`,
     `payload` FROM `jobs` WHERE `id` = ?1 AND (SELECT count(*) FROM (SELECT column_name,
-    column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '' FROM
-    information_schema.columns WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY
-    ordinal_position) AS rowq_columns) = 12;
+    column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '', IF(extra LIKE
+    '%auto_increment%', 'identity', CAST(column_default AS char)) FROM information_schema.columns
+    WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY ordinal_position) AS
+    rowq_columns) = 12;
 
 -- dead letter: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -110,8 +111,8 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END WHERE `id` = @rowq_id;
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
 -- claim -> lock, id, attempt, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `payload` FROM
@@ -154,8 +155,8 @@ SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attem
     FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 id
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?1;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -323,8 +324,8 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     @rowq_id, @rowq_lock;
 
 -- claim
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END WHERE `id` = @rowq_id;
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
 -- claim -> lock, id, attempt, headers, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `headers`, `payload`
@@ -369,8 +370,8 @@ SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attem
     `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 id
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?1;
 
 -- ack: ?1 now, ?2 id
 UPDATE `jobs` SET `processed_at` = ?1 WHERE `id` = ?2;
@@ -490,8 +491,8 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     @rowq_id, @rowq_lock;
 
 -- claim
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END WHERE `id` = @rowq_id;
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
 -- claim -> lock, id, attempt, partition key, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, CAST(`account` AS
@@ -539,8 +540,8 @@ SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attem
     @rowq_id;
 
 -- claim: ?1 id
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?1;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -620,8 +621,8 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END WHERE `id` = @rowq_id;
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
 -- claim -> lock, id, attempt, headers, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `headers`, `payload`
@@ -664,8 +665,8 @@ SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attem
     `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 id
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?1;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -684,9 +685,10 @@ INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `l
     `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`,
     `retry_after`, `attempt`, `locked_until`, `processed_at`, `account`, `cents`, `headers`,
     `payload` FROM `jobs` WHERE `id` = ?1 AND (SELECT count(*) FROM (SELECT column_name,
-    column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '' FROM
-    information_schema.columns WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY
-    ordinal_position) AS rowq_columns) = 12;
+    column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '', IF(extra LIKE
+    '%auto_increment%', 'identity', CAST(column_default AS char)) FROM information_schema.columns
+    WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY ordinal_position) AS
+    rowq_columns) = 12;
 
 -- dead letter: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -775,8 +777,8 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
 -- claim
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END WHERE `id` = @rowq_id;
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
 -- claim -> lock, id, attempt, data, data, data
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `id`, `account`,
@@ -823,8 +825,8 @@ SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attem
     `account`, `cents` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 id
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?1;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -840,9 +842,10 @@ INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `l
     `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`,
     `retry_after`, `attempt`, `locked_until`, `processed_at`, `account`, `cents`, `headers`,
     `payload` FROM `jobs` WHERE `id` = ?1 AND (SELECT count(*) FROM (SELECT column_name,
-    column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '' FROM
-    information_schema.columns WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY
-    ordinal_position) AS rowq_columns) = 12;
+    column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '', IF(extra LIKE
+    '%auto_increment%', 'identity', CAST(column_default AS char)) FROM information_schema.columns
+    WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY ordinal_position) AS
+    rowq_columns) = 12;
 
 -- dead letter: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;

@@ -51,9 +51,10 @@ INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `l
     `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`,
     `retry_after`, `attempt`, NULL, `processed_at`, `account`, `cents`, `headers`, `payload` FROM
     `jobs` WHERE `id` = ?1 AND `locked_until` = ?2 AND (SELECT count(*) FROM (SELECT column_name,
-    column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '' FROM
-    information_schema.columns WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY
-    ordinal_position) AS rowq_columns) = 12;
+    column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '', IF(extra LIKE
+    '%auto_increment%', 'identity', CAST(column_default AS char)) FROM information_schema.columns
+    WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY ordinal_position) AS
+    rowq_columns) = 12;
 
 -- dead letter: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -106,26 +107,26 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 ---- lease_usual
 
 -- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, retry_after, crashed attempt
-SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM (SELECT
-    `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
-    `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT
-    IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?1 AND
-    `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) ORDER BY rowq_1, rowq_2
-    LIMIT ?5 FOR UPDATE SKIP LOCKED;
+SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN COALESCE(`attempt`, 1) END
+    FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE
+    `queue` = ?1 AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND
+    COALESCE(`id` NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE
+    `queue` = ?1 AND `retry_after` <= ?2 AND (`locked_until` IS NULL OR `locked_until` <= ?3) ORDER
+    BY rowq_1, rowq_2 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, retry_after, crashed attempt
-SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM (SELECT
-    `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE (`retry_after` >
-    ?1 OR `retry_after` = ?1 AND `id` > ?2) AND `queue` = ?3 AND `retry_after` <= ?4 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true)) AS
-    rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?3 AND `retry_after` <= ?4 AND
+SELECT `id`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN COALESCE(`attempt`, 1) END
+    FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE
+    (`retry_after` > ?1 OR `retry_after` = ?1 AND `id` > ?2) AND `queue` = ?3 AND `retry_after` <=
+    ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true))
+    AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE `queue` = ?3 AND `retry_after` <= ?4 AND
     (`locked_until` IS NULL OR `locked_until` <= ?5) ORDER BY rowq_1, rowq_2 LIMIT ?7 FOR UPDATE
     SKIP LOCKED;
 
 -- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
-UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND `attempt` + 0 >= ?1 THEN
-    `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE(`attempt`, 1)
-    + 1 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
+UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 >=
+    ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
+    > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
 -- claim: ?1 ids, ?2 expiry -> id, attempt, payload
 SELECT `id`, `attempt` - 1, `payload` FROM `jobs` WHERE `id` IN (?1...) AND `locked_until` = ?2;
@@ -329,8 +330,8 @@ UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at`
     STRAIGHT_JOIN `jobs` ON `id` = rowq_id SET `locked_until` = NULL;
 
 -- claim: ?1 expiry, ?2 ids
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END, `locked_until` = ?1 WHERE `id` IN (?2...);
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
 -- claim: ?1 ids, ?2 expiry -> id, attempt, headers, payload
 SELECT `id`, `attempt` - 1, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
@@ -443,8 +444,8 @@ UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at`
     `id` = rowq_id SET `locked_until` = NULL;
 
 -- claim: ?1 expiry, ?2 ids
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END, `locked_until` = ?1 WHERE `id` IN (?2...);
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
 -- claim: ?1 ids, ?2 expiry -> id, attempt, headers, queue, payload
 SELECT `id`, `attempt` - 1, `headers`, `queue`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
@@ -570,28 +571,28 @@ CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `prior
 ---- lease_full
 
 -- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after, crashed attempt
-SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM
-    (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
-    (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND
-    (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true)) AS
-    rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
-    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) ORDER BY rowq_1,
-    rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
+    COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
+    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
+    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id`
+    NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND
+    `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
+    ?3) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 limit -> id, priority, retry_after, crashed attempt
-SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM
-    (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
-    (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` =
-    ?2 AND `id` > ?3)) AND `queue` = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND
-    (`locked_until` IS NULL OR `locked_until` <= ?6) AND COALESCE(`id` NOT IN (?7...), true)) AS
-    rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?4 AND `retry_after` <= ?5 AND
-    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?6) ORDER BY rowq_1,
-    rowq_2, rowq_3 LIMIT ?8 FOR UPDATE SKIP LOCKED;
+SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
+    COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
+    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
+    (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` = ?4 AND `retry_after` <=
+    ?5 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?6) AND
+    COALESCE(`id` NOT IN (?7...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
+    `queue` = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR
+    `locked_until` <= ?6) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?8 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
-UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND `attempt` + 0 >= ?1 THEN
-    `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE(`attempt`, 1)
-    + 1 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
+UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 >=
+    ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
+    > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
 -- claim: ?1 ids, ?2 expiry -> id, attempt, headers, payload
 SELECT `id`, `attempt` - 1, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
@@ -723,30 +724,31 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 ---- lease_keyed
 
 -- claim: ?1 queue, ?2 partition keys, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, priority, retry_after, crashed attempt
-SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM
-    (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
-    (`claim`) WHERE `queue` = ?1 AND COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND
-    `retry_after` <= ?3 AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT
-    IN (?5...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND
-    COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after` <= ?3 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) ORDER
-    BY rowq_1, rowq_2, rowq_3 LIMIT ?6 FOR UPDATE SKIP LOCKED;
+SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
+    COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
+    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND COALESCE(CAST(`account` AS char)
+    NOT IN (?2...), true) AND `retry_after` <= ?3 AND (`locked_until` IS NULL OR `locked_until` <=
+    ?4) AND COALESCE(`id` NOT IN (?5...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3
+    WHERE `queue` = ?1 AND COALESCE(CAST(`account` AS char) NOT IN (?2...), true) AND `retry_after`
+    <= ?3 AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...),
+    true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?6 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 partition keys, ?6 now, ?7 lease cutoff, ?8 excluded ids, ?9 limit -> id, priority, retry_after, crashed attempt
-SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM
-    (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
-    (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` =
-    ?2 AND `id` > ?3)) AND `queue` = ?4 AND COALESCE(CAST(`account` AS char) NOT IN (?5...), true)
-    AND `retry_after` <= ?6 AND (`locked_until` IS NULL OR `locked_until` <= ?7) AND COALESCE(`id`
-    NOT IN (?8...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?4 AND
+SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
+    COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
+    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
+    (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `queue` = ?4 AND
     COALESCE(CAST(`account` AS char) NOT IN (?5...), true) AND `retry_after` <= ?6 AND
-    (`locked_until` IS NULL OR `locked_until` <= ?7) AND COALESCE(`id` NOT IN (?8...), true) ORDER
-    BY rowq_1, rowq_2, rowq_3 LIMIT ?9 FOR UPDATE SKIP LOCKED;
+    (`locked_until` IS NULL OR `locked_until` <= ?7) AND COALESCE(`id` NOT IN (?8...), true)) AS
+    rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?4 AND COALESCE(CAST(`account` AS
+    char) NOT IN (?5...), true) AND `retry_after` <= ?6 AND (`locked_until` IS NULL OR
+    `locked_until` <= ?7) AND COALESCE(`id` NOT IN (?8...), true) ORDER BY rowq_1, rowq_2, rowq_3
+    LIMIT ?9 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
-UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND `attempt` + 0 >= ?1 THEN
-    `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE(`attempt`, 1)
-    + 1 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
+UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 >=
+    ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
+    > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
 -- claim: ?1 ids, ?2 expiry -> id, attempt, partition key, payload
 SELECT `id`, `attempt` - 1, CAST(`account` AS char), `payload` FROM `jobs` WHERE `id` IN (?1...) AND
@@ -852,8 +854,8 @@ UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `account` = ?2
     `jobs` ON `id` = rowq_id SET `locked_until` = NULL;
 
 -- claim: ?1 expiry, ?2 ids
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END, `locked_until` = ?1 WHERE `id` IN (?2...);
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
 -- claim: ?1 ids, ?2 expiry -> id, attempt, partition key, payload
 SELECT `id`, `attempt` - 1, `account`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
@@ -948,26 +950,26 @@ CREATE INDEX `jobs_by_key_all_pending` ON `jobs` (`queue`, `processed_at`, `acco
 ---- lease_one_queue
 
 -- claim: ?1 now, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, priority, retry_after, crashed attempt
-SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM
-    (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
-    (`claim`) WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2) AND
-    COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
-    `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2) ORDER BY rowq_1,
-    rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
+    COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
+    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL
+    OR `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN
+    `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?1 AND (`locked_until` IS NULL OR `locked_until`
+    <= ?2) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, priority, retry_after, crashed attempt
-SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM
-    (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
-    (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND (`retry_after` > ?2 OR `retry_after` =
-    ?2 AND `id` > ?3)) AND `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?5)
-    AND COALESCE(`id` NOT IN (?6...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
-    `retry_after` <= ?4 AND (`locked_until` IS NULL OR `locked_until` <= ?5) ORDER BY rowq_1,
-    rowq_2, rowq_3 LIMIT ?7 FOR UPDATE SKIP LOCKED;
+SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
+    COALESCE(`attempt`, 1) END FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS
+    rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE (`priority` > ?1 OR `priority` = ?1 AND
+    (`retry_after` > ?2 OR `retry_after` = ?2 AND `id` > ?3)) AND `retry_after` <= ?4 AND
+    (`locked_until` IS NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true)) AS
+    rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?4 AND (`locked_until` IS
+    NULL OR `locked_until` <= ?5) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?7 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
-UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND `attempt` + 0 >= ?1 THEN
-    `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE(`attempt`, 1)
-    + 1 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
+UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 >=
+    ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
+    > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
 -- claim: ?1 ids, ?2 expiry -> id, attempt, headers, payload
 SELECT `id`, `attempt` - 1, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
@@ -1005,9 +1007,10 @@ INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `l
     `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`,
     `retry_after`, `attempt`, NULL, `processed_at`, `account`, `cents`, `headers`, `payload` FROM
     `jobs` WHERE `id` = ?1 AND `locked_until` = ?2 AND (SELECT count(*) FROM (SELECT column_name,
-    column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '' FROM
-    information_schema.columns WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY
-    ordinal_position) AS rowq_columns) = 12;
+    column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '', IF(extra LIKE
+    '%auto_increment%', 'identity', CAST(column_default AS char)) FROM information_schema.columns
+    WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY ordinal_position) AS
+    rowq_columns) = 12;
 
 -- dead letter: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -1089,23 +1092,24 @@ CREATE INDEX `jobs_claim` ON `jobs` (`priority`, `retry_after`, `id`);
 ---- lease_rows
 
 -- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, crashed attempt
-SELECT `id`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM (SELECT `id` AS rowq_1
-    FROM `jobs` FORCE INDEX (`claim`) WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND
-    COALESCE(`id` NOT IN (?2...), true)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX (`claim`) ON
-    `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) ORDER BY rowq_1 LIMIT ?3
-    FOR UPDATE SKIP LOCKED;
+SELECT `id`, CASE WHEN `locked_until` IS NOT NULL THEN COALESCE(`attempt`, 1) END FROM (SELECT `id`
+    AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE (`locked_until` IS NULL OR `locked_until` <=
+    ?1) AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX
+    (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) ORDER BY
+    rowq_1 LIMIT ?3 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, crashed attempt
-SELECT `id`, CASE WHEN `locked_until` IS NOT NULL THEN `attempt` END FROM (SELECT `id` AS rowq_1
-    FROM `jobs` FORCE INDEX (`claim`) WHERE `id` > ?1 AND (`locked_until` IS NULL OR `locked_until`
-    <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` FORCE INDEX
-    (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?2) ORDER BY
-    rowq_1 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+SELECT `id`, CASE WHEN `locked_until` IS NOT NULL THEN COALESCE(`attempt`, 1) END FROM (SELECT `id`
+    AS rowq_1 FROM `jobs` FORCE INDEX (`claim`) WHERE `id` > ?1 AND (`locked_until` IS NULL OR
+    `locked_until` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs`
+    FORCE INDEX (`claim`) ON `id` = rowq_1 WHERE (`locked_until` IS NULL OR `locked_until` <= ?2)
+    ORDER BY rowq_1 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
 UPDATE `jobs` FORCE INDEX (`claim`) SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND
-    `attempt` + 0 >= ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE(`attempt`, 1) + 1 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
+    COALESCE(`attempt`, 1) + 0 >= ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN
+    2147483647 WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE
+    `id` IN (?3...);
 
 -- claim: ?1 ids, ?2 expiry -> id, attempt, data, data, data
 SELECT `id`, `attempt` - 1, `id`, `account`, `cents` FROM `jobs` FORCE INDEX (`claim`) WHERE `id` IN
@@ -1145,9 +1149,10 @@ INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `l
     `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`,
     `retry_after`, `attempt`, NULL, `processed_at`, `account`, `cents`, `headers`, `payload` FROM
     `jobs` WHERE `id` = ?1 AND `locked_until` = ?2 AND (SELECT count(*) FROM (SELECT column_name,
-    column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '' FROM
-    information_schema.columns WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY
-    ordinal_position) AS rowq_columns) = 12;
+    column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '', IF(extra LIKE
+    '%auto_increment%', 'identity', CAST(column_default AS char)) FROM information_schema.columns
+    WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY ordinal_position) AS
+    rowq_columns) = 12;
 
 -- dead letter: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;

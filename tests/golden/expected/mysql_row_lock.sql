@@ -13,9 +13,10 @@ INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `l
     `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`,
     `retry_after`, `attempt`, `locked_until`, `processed_at`, `account`, `cents`, `headers`,
     `payload` FROM `jobs` WHERE `id` = ?1 AND (SELECT count(*) FROM (SELECT column_name,
-    column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '' FROM
-    information_schema.columns WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY
-    ordinal_position) AS rowq_columns) = 12;
+    column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '', IF(extra LIKE
+    '%auto_increment%', 'identity', CAST(column_default AS char)) FROM information_schema.columns
+    WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY ordinal_position) AS
+    rowq_columns) = 12;
 
 -- dead letter: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -62,16 +63,16 @@ SELECT `id`, COALESCE(`attempt`, 1), `payload`, `retry_after` FROM (SELECT `retr
 DELETE FROM `jobs` WHERE `id` = ?1;
 
 -- retry: ?1 id
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?1;
 
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
+    2147483647 WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
+    WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
 
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
@@ -184,16 +185,16 @@ SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_af
 UPDATE `jobs` SET `processed_at` = ?1 WHERE `id` = ?2;
 
 -- retry: ?1 id
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?1;
 
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
+    2147483647 WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
+    WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
 
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
@@ -267,16 +268,16 @@ SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE 
 UPDATE `jobs` SET `processed_at` = ?1 WHERE `id` = ?2;
 
 -- retry: ?1 id
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?1;
 
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
+    2147483647 WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
+    WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
 
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
@@ -340,16 +341,16 @@ SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_af
 DELETE FROM `jobs` WHERE `id` = ?1;
 
 -- retry: ?1 id
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?1;
 
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
+    2147483647 WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
+    WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
 
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
@@ -403,16 +404,16 @@ SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_af
 UPDATE `jobs` SET `processed_at` = ?1 WHERE `id` = ?2;
 
 -- retry: ?1 id
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?1;
 
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
+    2147483647 WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
+    WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
 
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
@@ -505,16 +506,16 @@ SELECT `id`, COALESCE(`attempt`, 1), CAST(`account` AS char), `payload`, `priori
 DELETE FROM `jobs` WHERE `id` = ?1;
 
 -- retry: ?1 id
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?1;
 
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
+    2147483647 WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
+    WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
 
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
@@ -584,16 +585,16 @@ SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq
 UPDATE `jobs` SET `processed_at` = ?1 WHERE `id` = ?2;
 
 -- retry: ?1 id
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?1;
 
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
+    2147483647 WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
+    WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
 
 -- inspecting a row: ?1 id -> id
 SELECT `id` FROM `jobs` WHERE `id` = ?1;
@@ -623,21 +624,23 @@ SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_af
 DELETE FROM `jobs` WHERE `id` = ?1;
 
 -- retry: ?1 id
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?1;
 
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?2;
+    2147483647 WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
 
 -- dead letter: ?1 id
 INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `locked_until`,
     `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`,
-    `retry_after`, CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE(`attempt`, 1)
-    + 1 END, `locked_until`, `processed_at`, `account`, `cents`, `headers`, `payload` FROM `jobs`
-    WHERE `id` = ?1 AND (SELECT count(*) FROM (SELECT column_name, column_type, is_nullable = 'YES',
-    COALESCE(generation_expression, '') <> '' FROM information_schema.columns WHERE table_name =
-    'jobs' AND table_schema = DATABASE() ORDER BY ordinal_position) AS rowq_columns) = 12;
+    `retry_after`, CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0 > 0 THEN
+    `attempt` + 1 ELSE 2 END, `locked_until`, `processed_at`, `account`, `cents`, `headers`,
+    `payload` FROM `jobs` WHERE `id` = ?1 AND (SELECT count(*) FROM (SELECT column_name,
+    column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '', IF(extra LIKE
+    '%auto_increment%', 'identity', CAST(column_default AS char)) FROM information_schema.columns
+    WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY ordinal_position) AS
+    rowq_columns) = 12;
 
 -- dead letter: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -711,21 +714,23 @@ SELECT `id`, COALESCE(`attempt`, 1), `id`, `account`, `cents` FROM (SELECT `id` 
 DELETE FROM `jobs` WHERE `id` = ?1;
 
 -- retry: ?1 id
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?1;
 
 -- retry_after: ?1 id
-UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE(`attempt`, 1) + 1 END WHERE `id` = ?1;
+UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
+    0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?1;
 
 -- dead letter: ?1 id
 INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `locked_until`,
     `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`,
-    `retry_after`, CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE(`attempt`, 1)
-    + 1 END, `locked_until`, `processed_at`, `account`, `cents`, `headers`, `payload` FROM `jobs`
-    WHERE `id` = ?1 AND (SELECT count(*) FROM (SELECT column_name, column_type, is_nullable = 'YES',
-    COALESCE(generation_expression, '') <> '' FROM information_schema.columns WHERE table_name =
-    'jobs' AND table_schema = DATABASE() ORDER BY ordinal_position) AS rowq_columns) = 12;
+    `retry_after`, CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0 > 0 THEN
+    `attempt` + 1 ELSE 2 END, `locked_until`, `processed_at`, `account`, `cents`, `headers`,
+    `payload` FROM `jobs` WHERE `id` = ?1 AND (SELECT count(*) FROM (SELECT column_name,
+    column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '', IF(extra LIKE
+    '%auto_increment%', 'identity', CAST(column_default AS char)) FROM information_schema.columns
+    WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY ordinal_position) AS
+    rowq_columns) = 12;
 
 -- dead letter: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;

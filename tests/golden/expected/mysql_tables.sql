@@ -39,7 +39,8 @@ CREATE TABLE IF NOT EXISTS `rowq_jobs` (
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- the columns of jobs
-SELECT column_name, column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '' FROM
+SELECT column_name, column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '',
+    IF(extra LIKE '%auto_increment%', 'identity', CAST(column_default AS char)) FROM
     information_schema.columns WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY
     ordinal_position;
 
@@ -50,7 +51,8 @@ SELECT index_name, seq_in_index, CASE WHEN sub_part IS NULL THEN column_name END
     DATABASE() AND index_type = 'BTREE' ORDER BY index_name, seq_in_index;
 
 -- the columns of main.It's "mine"
-SELECT column_name, column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '' FROM
+SELECT column_name, column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '',
+    IF(extra LIKE '%auto_increment%', 'identity', CAST(column_default AS char)) FROM
     information_schema.columns WHERE table_name = 'It''s "mine"' AND table_schema = 'main' ORDER BY
     ordinal_position;
 

@@ -11,27 +11,30 @@ SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "lock
 -- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 expiry -> id, token, payload
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("locked_until" IS NULL OR
     "locked_until" <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP
-    LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $4 WHERE "id" = ANY(ARRAY(SELECT
-    rowq_id FROM rowq_due)) RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "id" AS o0)
-    SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
+    LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $4 FROM (SELECT * FROM rowq_due,
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
+    AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "id" AS o0) SELECT c0,
+    c1, c2 FROM rowq_taken ORDER BY o0;
 
 -- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, token, payload
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("id") > ($1) AND
     ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY
-    "id" LIMIT $4 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $5
-    WHERE "id" = ANY(ARRAY(SELECT rowq_id FROM rowq_due)) RETURNING "id" AS c0, "locked_until" AS
-    c1, "payload" AS c2, "id" AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
+    "id" LIMIT $4 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $5 FROM
+    (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
+    WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS
+    c2, "id" AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
 -- ack: $1 ids, $2 tokens -> id, token
-WITH rowq_done AS (DELETE FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) AND (("id",
-    "locked_until") IN (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time
-    zone[])))) IS TRUE RETURNING "id") SELECT "id", "locked_until" FROM "jobs" WHERE NOT (SELECT
-    count(*) FROM rowq_done) = cardinality(CAST($1 AS bigint[])) AND "id" = ANY(ARRAY(TABLE
-    rowq_done)) UNION ALL SELECT NULL, NULL WHERE (SELECT count(*) FROM rowq_done) =
-    cardinality(CAST($1 AS bigint[]));
+WITH rowq_done AS (DELETE FROM "jobs" USING (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS
+    timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1, (SELECT 1))
+    AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id AND "locked_until" IS
+    NOT DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) =
+    cardinality(CAST($1 AS bigint[])) AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM
+    rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all
+    WHERE rowq_is;
 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
@@ -57,25 +60,34 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT 
     "cents", "headers", "payload") OVERRIDING SYSTEM VALUE SELECT "id", "queue", "priority",
     "retry_after", "attempt", NULL, "processed_at", "account", "cents", "headers", "payload" FROM
     rowq_gone RETURNING 1) SELECT CASE WHEN NOT (SELECT count(*) FROM (SELECT CAST(a.attname AS
-    text), CASE WHEN t.typtype = 'd' THEN format_type(t.typbasetype, t.typtypmod) ELSE
-    format_type(a.atttypid, a.atttypmod) END, NOT (a.attnotnull OR t.typnotnull), a.attgenerated <>
-    '' FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid WHERE a.attrelid =
-    to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum) AS
-    rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its columns during the move')
-    AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"',
-    ' did not store the moved row; check its triggers and rules') AS integer) END FROM rowq_gone;
+    text), CASE WHEN t.typtype = 'd' THEN format_type(t.typbasetype, t.typtypmod) WHEN t.typtype =
+    'e' THEN (SELECT 'enum(' || string_agg(quote_literal(enumlabel), ',' ORDER BY enumsortorder) ||
+    ')' FROM pg_enum WHERE enumtypid = t.oid) ELSE format_type(a.atttypid, a.atttypmod) END, NOT
+    (a.attnotnull OR t.typnotnull), a.attgenerated <> '', CASE WHEN a.attidentity <> '' THEN
+    'identity' ELSE COALESCE((SELECT pg_get_expr(adbin, 0) FROM pg_attrdef WHERE adrelid =
+    a.attrelid AND adnum = a.attnum AND a.attgenerated = ''), t.typdefault) END FROM pg_attribute a
+    JOIN pg_type t ON t.oid = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0
+    AND NOT a.attisdropped ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ',
+    '"jobs"', ' changed its columns during the move') AS integer) WHEN NOT EXISTS (SELECT 1 FROM
+    rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"', ' did not store the moved row; check its
+    triggers and rules') AS integer) END FROM rowq_gone;
 
 -- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
--- renew: $1 expiry, $2 ids, $3 tokens -> id, token
-WITH rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM
-    "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM
-    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE FOR UPDATE SKIP
-    LOCKED)) RETURNING "id", "locked_until") TABLE rowq_renewed UNION ALL SELECT "id",
-    "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN
-    (SELECT * FROM unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE
-    AND "id" NOT IN (SELECT "id" FROM rowq_renewed);
+-- renew: $1 ids, $2 tokens, $3 expiry -> id, token
+WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT *
+    FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
+    rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN
+    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row
+    SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT * FROM
+    rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
+    rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL SELECT
+    rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
+    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
+    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
+    "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM
+    rowq_renewed));
 
 -- polling for due jobs: $1 ids, $2 lease cutoff, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -125,41 +137,41 @@ SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AN
 
 -- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, payload, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
-    "attempt" END AS rowq_crashed FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
-    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
-    "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED), rowq_crashes AS MATERIALIZED (SELECT *
-    FROM rowq_due WHERE rowq_crashed IS NOT NULL), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
-    WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= $6 THEN "attempt" ELSE CASE WHEN "attempt"
-    + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END END, "locked_until" = $7
-    WHERE "id" = ANY(ARRAY(SELECT rowq_id FROM rowq_due)) RETURNING "id" AS c0, "attempt" - 1 AS c1,
-    "locked_until" AS c2, "payload" AS c3, "retry_after" AS c4, (SELECT rowq_crashed FROM
-    rowq_crashes WHERE rowq_id = "id" LIMIT 1) AS c5, "retry_after" AS o0, "id" AS o1) SELECT c0,
-    c1, c2, c3, c4, c5 FROM rowq_taken ORDER BY o0, o1;
+    COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE "queue" = $1 AND "retry_after" <=
+    $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
+    ORDER BY "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET
+    "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >= $6 THEN
+    "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN
+    "attempt" + 1 ELSE 2 END END, "locked_until" = $7 FROM (SELECT * FROM rowq_due,
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
+    AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "payload" AS c3,
+    "retry_after" AS c4, rowq_crashed AS c5, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3,
+    c4, c5 FROM rowq_taken ORDER BY o0, o1;
 
 -- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, payload, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
-    "attempt" END AS rowq_crashed FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" =
-    $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
-    COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED),
-    rowq_crashes AS MATERIALIZED (SELECT * FROM rowq_due WHERE rowq_crashed IS NOT NULL), rowq_taken
-    AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= $8
-    THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END END, "locked_until" = $9 WHERE "id" = ANY(ARRAY(SELECT rowq_id
-    FROM rowq_due)) RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "payload" AS
-    c3, "retry_after" AS c4, (SELECT rowq_crashed FROM rowq_crashes WHERE rowq_id = "id" LIMIT 1) AS
-    c5, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4, c5 FROM rowq_taken ORDER BY o0,
-    o1;
+    COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("retry_after", "id") > ($1, $2)
+    AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5)
+    AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP
+    LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND
+    COALESCE("attempt", 1) + 0 >= $8 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = $9 FROM
+    (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
+    WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
+    AS c2, "payload" AS c3, "retry_after" AS c4, rowq_crashed AS c5, "retry_after" AS o0, "id" AS
+    o1) SELECT c0, c1, c2, c3, c4, c5 FROM rowq_taken ORDER BY o0, o1;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
 -- ack: $1 ids, $2 tokens -> id, token
-WITH rowq_done AS (DELETE FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) AND (("id",
-    "locked_until") IN (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time
-    zone[])))) IS TRUE RETURNING "id") SELECT "id", "locked_until" FROM "jobs" WHERE NOT (SELECT
-    count(*) FROM rowq_done) = cardinality(CAST($1 AS bigint[])) AND "id" = ANY(ARRAY(TABLE
-    rowq_done)) UNION ALL SELECT NULL, NULL WHERE (SELECT count(*) FROM rowq_done) =
-    cardinality(CAST($1 AS bigint[]));
+WITH rowq_done AS (DELETE FROM "jobs" USING (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS
+    timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1, (SELECT 1))
+    AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id AND "locked_until" IS
+    NOT DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) =
+    cardinality(CAST($1 AS bigint[])) AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM
+    rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all
+    WHERE rowq_is;
 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
@@ -187,14 +199,19 @@ UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locke
 -- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
--- renew: $1 expiry, $2 ids, $3 tokens -> id, token
-WITH rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM
-    "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM
-    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE FOR UPDATE SKIP
-    LOCKED)) RETURNING "id", "locked_until") TABLE rowq_renewed UNION ALL SELECT "id",
-    "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN
-    (SELECT * FROM unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE
-    AND "id" NOT IN (SELECT "id" FROM rowq_renewed);
+-- renew: $1 ids, $2 tokens, $3 expiry -> id, token
+WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT *
+    FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
+    rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN
+    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row
+    SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT * FROM
+    rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
+    rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL SELECT
+    rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
+    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
+    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
+    "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM
+    rowq_renewed));
 
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -267,8 +284,9 @@ WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs"
     UNION ALL SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1 AND "retry_after"
     IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
     ORDER BY "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_second LIMIT $5),
-    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $6 WHERE "id" = ANY(ARRAY(SELECT rowq_id FROM
-    rowq_due)) RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "retry_after" AS c3,
+    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $6 FROM (SELECT * FROM rowq_due,
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
+    AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "retry_after" AS c3,
     "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3 FROM rowq_taken ORDER BY o0, o1;
 
 -- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, token, payload, retry_after
@@ -283,20 +301,22 @@ WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs"
     "jobs" WHERE CAST($1 AS timestamp with time zone) IS NOT NULL AND "queue" = $3 AND "retry_after"
     IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true)
     ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $7),
-    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $8 WHERE "id" = ANY(ARRAY(SELECT rowq_id FROM
-    rowq_due)) RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "retry_after" AS c3,
+    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $8 FROM (SELECT * FROM rowq_due,
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
+    AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "retry_after" AS c3,
     "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3 FROM rowq_taken ORDER BY o0, o1;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
 -- ack: $1 ids, $2 tokens -> id, token
-WITH rowq_done AS (DELETE FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) AND (("id",
-    "locked_until") IN (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time
-    zone[])))) IS TRUE RETURNING "id") SELECT "id", "locked_until" FROM "jobs" WHERE NOT (SELECT
-    count(*) FROM rowq_done) = cardinality(CAST($1 AS bigint[])) AND "id" = ANY(ARRAY(TABLE
-    rowq_done)) UNION ALL SELECT NULL, NULL WHERE (SELECT count(*) FROM rowq_done) =
-    cardinality(CAST($1 AS bigint[]));
+WITH rowq_done AS (DELETE FROM "jobs" USING (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS
+    timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1, (SELECT 1))
+    AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id AND "locked_until" IS
+    NOT DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) =
+    cardinality(CAST($1 AS bigint[])) AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM
+    rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all
+    WHERE rowq_is;
 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
@@ -322,14 +342,19 @@ UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locke
 -- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
--- renew: $1 expiry, $2 ids, $3 tokens -> id, token
-WITH rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM
-    "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM
-    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE FOR UPDATE SKIP
-    LOCKED)) RETURNING "id", "locked_until") TABLE rowq_renewed UNION ALL SELECT "id",
-    "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN
-    (SELECT * FROM unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE
-    AND "id" NOT IN (SELECT "id" FROM rowq_renewed);
+-- renew: $1 ids, $2 tokens, $3 expiry -> id, token
+WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT *
+    FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
+    rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN
+    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row
+    SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT * FROM
+    rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
+    rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL SELECT
+    rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
+    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
+    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
+    "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM
+    rowq_renewed));
 
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -379,9 +404,9 @@ SELECT set_config('rowq.group_taken', CAST(pg_try_advisory_xact_lock(hashtextext
     text), CAST(CAST('"jobs"' AS regclass) AS bigint))) AS text), true);
 
 -- claim: $1 queue, $2 lease cutoff
-UPDATE "jobs" SET "locked_until" = NULL WHERE "id" IN (SELECT "id" FROM "jobs" WHERE "queue" = $1
-    AND "processed_at" IS NULL AND "locked_until" <= $2 AND current_setting('rowq.group_taken') =
-    'true' FOR UPDATE SKIP LOCKED);
+UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM "jobs" WHERE "queue"
+    = $1 AND "processed_at" IS NULL AND "locked_until" <= $2 AND current_setting('rowq.group_taken')
+    = 'true' FOR UPDATE SKIP LOCKED));
 
 -- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" = (SELECT "id" FROM
@@ -390,9 +415,10 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" = (
     IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT EXISTS (SELECT 1
     FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL AND "locked_until" IS NOT NULL) AND
     current_setting('rowq.group_taken') = 'true' FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE
-    "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END, "locked_until" = $5 WHERE "id" = ANY(ARRAY(SELECT rowq_id FROM
-    rowq_due)) RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3,
+    "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0
+    > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $5 FROM (SELECT * FROM rowq_due,
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
+    AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3,
     "payload" AS c4, "priority" AS c5, "retry_after" AS c6, "priority" AS o0, "retry_after" AS o1,
     "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
 
@@ -401,12 +427,13 @@ UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND
     NOT DISTINCT FROM $3;
 
 -- ack: $1 now, $2 ids, $3 tokens -> id, token
-WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" =
-    ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM unnest(CAST($2 AS
-    bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE RETURNING "id") SELECT "id",
-    "locked_until" FROM "jobs" WHERE NOT (SELECT count(*) FROM rowq_done) = cardinality(CAST($2 AS
-    bigint[])) AND "id" = ANY(ARRAY(TABLE rowq_done)) UNION ALL SELECT NULL, NULL WHERE (SELECT
-    count(*) FROM rowq_done) = cardinality(CAST($2 AS bigint[]));
+WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL FROM (SELECT * FROM
+    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
+    rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id"
+    BETWEEN rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token RETURNING
+    rowq_id, rowq_token), rowq_all AS (SELECT count(*) = cardinality(CAST($2 AS bigint[])) AS
+    rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM rowq_done WHERE NOT (SELECT rowq_is FROM
+    rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is;
 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
@@ -434,14 +461,19 @@ UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locke
 -- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
--- renew: $1 expiry, $2 ids, $3 tokens -> id, token
-WITH rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM
-    "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM
-    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE FOR UPDATE SKIP
-    LOCKED)) RETURNING "id", "locked_until") TABLE rowq_renewed UNION ALL SELECT "id",
-    "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN
-    (SELECT * FROM unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE
-    AND "id" NOT IN (SELECT "id" FROM rowq_renewed);
+-- renew: $1 ids, $2 tokens, $3 expiry -> id, token
+WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT *
+    FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
+    rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN
+    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row
+    SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT * FROM
+    rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
+    rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL SELECT
+    rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
+    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
+    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
+    "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM
+    rowq_renewed));
 
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -493,9 +525,9 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 ---- lease_fifo_all
 
 -- claim: $1 lease cutoff
-UPDATE "jobs" SET "locked_until" = NULL WHERE "id" IN (SELECT "id" FROM "jobs" WHERE "queue" =
-    ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND "processed_at" IS NULL
-    AND "locked_until" <= $1 FOR UPDATE SKIP LOCKED);
+UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM "jobs" WHERE "queue"
+    = ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND "processed_at" IS
+    NULL AND "locked_until" <= $1 FOR UPDATE SKIP LOCKED));
 
 -- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 expiry -> id, attempt, token, headers, queue, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
@@ -507,11 +539,12 @@ WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     ALL($3), true) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND
     "processed_at" IS NULL AND "locked_until" IS NOT NULL) FOR UPDATE SKIP LOCKED) AS rowq_head),
     rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END, "locked_until" = $4 WHERE "id" =
-    ANY(ARRAY(SELECT rowq_id FROM rowq_due)) RETURNING "id" AS c0, "attempt" - 1 AS c1,
-    "locked_until" AS c2, "headers" AS c3, "queue" AS c4, "payload" AS c5, "priority" AS c6,
-    "retry_after" AS c7, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
-    c4, c5, c6, c7 FROM rowq_taken ORDER BY o0, o1, o2;
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $4 FROM
+    (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
+    WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
+    AS c2, "headers" AS c3, "queue" AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7,
+    "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM
+    rowq_taken ORDER BY o0, o1, o2;
 
 -- claim: $1 destination, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
@@ -547,12 +580,13 @@ UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND
     NOT DISTINCT FROM $3;
 
 -- ack: $1 now, $2 ids, $3 tokens -> id, token
-WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" =
-    ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM unnest(CAST($2 AS
-    bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE RETURNING "id") SELECT "id",
-    "locked_until" FROM "jobs" WHERE NOT (SELECT count(*) FROM rowq_done) = cardinality(CAST($2 AS
-    bigint[])) AND "id" = ANY(ARRAY(TABLE rowq_done)) UNION ALL SELECT NULL, NULL WHERE (SELECT
-    count(*) FROM rowq_done) = cardinality(CAST($2 AS bigint[]));
+WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL FROM (SELECT * FROM
+    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
+    rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id"
+    BETWEEN rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token RETURNING
+    rowq_id, rowq_token), rowq_all AS (SELECT count(*) = cardinality(CAST($2 AS bigint[])) AS
+    rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM rowq_done WHERE NOT (SELECT rowq_is FROM
+    rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is;
 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
@@ -580,14 +614,19 @@ UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locke
 -- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
--- renew: $1 expiry, $2 ids, $3 tokens -> id, token
-WITH rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM
-    "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM
-    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE FOR UPDATE SKIP
-    LOCKED)) RETURNING "id", "locked_until") TABLE rowq_renewed UNION ALL SELECT "id",
-    "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN
-    (SELECT * FROM unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE
-    AND "id" NOT IN (SELECT "id" FROM rowq_renewed);
+-- renew: $1 ids, $2 tokens, $3 expiry -> id, token
+WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT *
+    FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
+    rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN
+    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row
+    SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT * FROM
+    rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
+    rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL SELECT
+    rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
+    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
+    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
+    "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM
+    rowq_renewed));
 
 -- polling for due jobs: $1 ids, $2 destination, $3 now, $4 lease cutoff, $5 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -667,36 +706,37 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     rowq_priority AND "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1),
     rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100)
     SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS
-    rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END AS rowq_crashed FROM "jobs"
-    WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS
-    NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
-    ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_row) AS
-    rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL
-    THEN "attempt" END AS rowq_crashed FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM
-    rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND
+    rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END AS rowq_crashed
+    FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
     ALL($4), true) ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS
-    rowq_rest LIMIT $5), rowq_crashes AS MATERIALIZED (SELECT * FROM rowq_due WHERE rowq_crashed IS
-    NOT NULL), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND
-    "attempt" + 0 >= $6 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE("attempt", 1) + 1 END END, "locked_until" = $7 WHERE "id" = ANY(ARRAY(SELECT
-    rowq_id FROM rowq_due)) RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2,
-    "headers" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, (SELECT rowq_crashed
-    FROM rowq_crashes WHERE rowq_id = "id" LIMIT 1) AS c7, "priority" AS o0, "retry_after" AS o1,
-    "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY o0, o1, o2;
+    rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, CASE WHEN
+    "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE
+    "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" =
+    $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
+    "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY "priority", "retry_after",
+    "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5), rowq_taken AS (UPDATE "jobs" SET
+    "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >= $6 THEN
+    "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN
+    "attempt" + 1 ELSE 2 END END, "locked_until" = $7 FROM (SELECT * FROM rowq_due,
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
+    AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3,
+    "payload" AS c4, "priority" AS c5, "retry_after" AS c6, rowq_crashed AS c7, "priority" AS o0,
+    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY
+    o0, o1, o2;
 
 -- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 suspect threshold, $10 expiry -> id, attempt, token, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
-    "attempt" END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3)
-    AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND ("locked_until" IS NULL
-    OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) ORDER BY "priority", "retry_after",
-    "id" LIMIT $8 FOR UPDATE SKIP LOCKED), rowq_crashes AS MATERIALIZED (SELECT * FROM rowq_due
-    WHERE rowq_crashed IS NOT NULL), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN
-    "locked_until" IS NOT NULL AND "attempt" + 0 >= $9 THEN "attempt" ELSE CASE WHEN "attempt" + 0
-    >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END END, "locked_until" = $10
-    WHERE "id" = ANY(ARRAY(SELECT rowq_id FROM rowq_due)) RETURNING "id" AS c0, "attempt" - 1 AS c1,
-    "locked_until" AS c2, "headers" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6,
-    (SELECT rowq_crashed FROM rowq_crashes WHERE rowq_id = "id" LIMIT 1) AS c7, "priority" AS o0,
+    COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") >
+    ($1, $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $8 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs"
+    SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >= $9 THEN
+    "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN
+    "attempt" + 1 ELSE 2 END END, "locked_until" = $10 FROM (SELECT * FROM rowq_due,
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
+    AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3,
+    "payload" AS c4, "priority" AS c5, "retry_after" AS c6, rowq_crashed AS c7, "priority" AS o0,
     "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY
     o0, o1, o2;
 
@@ -705,12 +745,13 @@ UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND
     NOT DISTINCT FROM $3;
 
 -- ack: $1 now, $2 ids, $3 tokens -> id, token
-WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" =
-    ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM unnest(CAST($2 AS
-    bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE RETURNING "id") SELECT "id",
-    "locked_until" FROM "jobs" WHERE NOT (SELECT count(*) FROM rowq_done) = cardinality(CAST($2 AS
-    bigint[])) AND "id" = ANY(ARRAY(TABLE rowq_done)) UNION ALL SELECT NULL, NULL WHERE (SELECT
-    count(*) FROM rowq_done) = cardinality(CAST($2 AS bigint[]));
+WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL FROM (SELECT * FROM
+    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
+    rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id"
+    BETWEEN rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token RETURNING
+    rowq_id, rowq_token), rowq_all AS (SELECT count(*) = cardinality(CAST($2 AS bigint[])) AS
+    rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM rowq_done WHERE NOT (SELECT rowq_is FROM
+    rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is;
 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
@@ -738,14 +779,19 @@ UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locke
 -- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
--- renew: $1 expiry, $2 ids, $3 tokens -> id, token
-WITH rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM
-    "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM
-    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE FOR UPDATE SKIP
-    LOCKED)) RETURNING "id", "locked_until") TABLE rowq_renewed UNION ALL SELECT "id",
-    "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN
-    (SELECT * FROM unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE
-    AND "id" NOT IN (SELECT "id" FROM rowq_renewed);
+-- renew: $1 ids, $2 tokens, $3 expiry -> id, token
+WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT *
+    FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
+    rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN
+    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row
+    SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT * FROM
+    rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
+    rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL SELECT
+    rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
+    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
+    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
+    "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM
+    rowq_renewed));
 
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -851,36 +897,37 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     SELECT (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY
     "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND
     rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL
-    (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END AS rowq_crashed
-    FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND COALESCE(CAST("account" AS
+    (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END AS
+    rowq_crashed FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND
+    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
+    ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first
+    UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
+    COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE "priority" > (SELECT rowq_priority
+    FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND COALESCE(CAST("account" AS
     text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND ("locked_until" IS NULL OR
     "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY "priority", "retry_after",
-    "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT
-    "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END AS rowq_crashed FROM
-    "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100)
-    AND "queue" = $1 AND COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND
-    "retry_after" <= $3 AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <>
-    ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS
-    rowq_rest LIMIT $6), rowq_crashes AS MATERIALIZED (SELECT * FROM rowq_due WHERE rowq_crashed IS
-    NOT NULL), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND
-    "attempt" + 0 >= $7 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE("attempt", 1) + 1 END END, "locked_until" = $8 WHERE "id" = ANY(ARRAY(SELECT
-    rowq_id FROM rowq_due)) RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2,
-    CAST("account" AS text) AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, (SELECT
-    rowq_crashed FROM rowq_crashes WHERE rowq_id = "id" LIMIT 1) AS c7, "priority" AS o0,
-    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY
-    o0, o1, o2;
+    "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $6), rowq_taken AS (UPDATE "jobs" SET
+    "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >= $7 THEN
+    "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN
+    "attempt" + 1 ELSE 2 END END, "locked_until" = $8 FROM (SELECT * FROM rowq_due,
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
+    AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, CAST("account" AS
+    text) AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, rowq_crashed AS c7,
+    "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM
+    rowq_taken ORDER BY o0, o1, o2;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
 -- ack: $1 ids, $2 tokens -> id, token
-WITH rowq_done AS (DELETE FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) AND (("id",
-    "locked_until") IN (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time
-    zone[])))) IS TRUE RETURNING "id") SELECT "id", "locked_until" FROM "jobs" WHERE NOT (SELECT
-    count(*) FROM rowq_done) = cardinality(CAST($1 AS bigint[])) AND "id" = ANY(ARRAY(TABLE
-    rowq_done)) UNION ALL SELECT NULL, NULL WHERE (SELECT count(*) FROM rowq_done) =
-    cardinality(CAST($1 AS bigint[]));
+WITH rowq_done AS (DELETE FROM "jobs" USING (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS
+    timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1, (SELECT 1))
+    AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id AND "locked_until" IS
+    NOT DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) =
+    cardinality(CAST($1 AS bigint[])) AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM
+    rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all
+    WHERE rowq_is;
 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
@@ -908,14 +955,19 @@ UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locke
 -- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
--- renew: $1 expiry, $2 ids, $3 tokens -> id, token
-WITH rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM
-    "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM
-    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE FOR UPDATE SKIP
-    LOCKED)) RETURNING "id", "locked_until") TABLE rowq_renewed UNION ALL SELECT "id",
-    "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN
-    (SELECT * FROM unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE
-    AND "id" NOT IN (SELECT "id" FROM rowq_renewed);
+-- renew: $1 ids, $2 tokens, $3 expiry -> id, token
+WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT *
+    FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
+    rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN
+    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row
+    SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT * FROM
+    rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
+    rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL SELECT
+    rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
+    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
+    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
+    "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM
+    rowq_renewed));
 
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -962,9 +1014,9 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 ---- lease_ordered
 
 -- claim: $1 subscription queue, $2 lease cutoff
-UPDATE "jobs" SET "locked_until" = NULL WHERE "id" IN (SELECT "id" FROM "jobs" WHERE "queue" = $1
-    AND "account" = ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND
-    "processed_at" IS NULL AND "locked_until" <= $2 FOR UPDATE SKIP LOCKED);
+UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM "jobs" WHERE "queue"
+    = $1 AND "account" = ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND
+    "processed_at" IS NULL AND "locked_until" <= $2 FOR UPDATE SKIP LOCKED));
 
 -- claim: $1 subscription queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, partition key, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
@@ -976,8 +1028,9 @@ WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT EXISTS (SELECT 1 FROM "jobs"
     WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" IS
     NOT NULL) FOR UPDATE SKIP LOCKED) AS rowq_head), rowq_taken AS (UPDATE "jobs" SET "attempt" =
-    CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END,
-    "locked_until" = $5 WHERE "id" = ANY(ARRAY(SELECT rowq_id FROM rowq_due)) RETURNING "id" AS c0,
+    CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1
+    ELSE 2 END, "locked_until" = $5 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
+    rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
     "attempt" - 1 AS c1, "locked_until" AS c2, "account" AS c3, "payload" AS c4, "priority" AS c5,
     "retry_after" AS c6, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
     c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
@@ -1019,12 +1072,13 @@ UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND
     NOT DISTINCT FROM $3;
 
 -- ack: $1 now, $2 ids, $3 tokens -> id, token
-WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" =
-    ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM unnest(CAST($2 AS
-    bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE RETURNING "id") SELECT "id",
-    "locked_until" FROM "jobs" WHERE NOT (SELECT count(*) FROM rowq_done) = cardinality(CAST($2 AS
-    bigint[])) AND "id" = ANY(ARRAY(TABLE rowq_done)) UNION ALL SELECT NULL, NULL WHERE (SELECT
-    count(*) FROM rowq_done) = cardinality(CAST($2 AS bigint[]));
+WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL FROM (SELECT * FROM
+    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
+    rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id"
+    BETWEEN rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token RETURNING
+    rowq_id, rowq_token), rowq_all AS (SELECT count(*) = cardinality(CAST($2 AS bigint[])) AS
+    rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM rowq_done WHERE NOT (SELECT rowq_is FROM
+    rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is;
 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
@@ -1052,14 +1106,19 @@ UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locke
 -- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
--- renew: $1 expiry, $2 ids, $3 tokens -> id, token
-WITH rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM
-    "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM
-    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE FOR UPDATE SKIP
-    LOCKED)) RETURNING "id", "locked_until") TABLE rowq_renewed UNION ALL SELECT "id",
-    "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN
-    (SELECT * FROM unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE
-    AND "id" NOT IN (SELECT "id" FROM rowq_renewed);
+-- renew: $1 ids, $2 tokens, $3 expiry -> id, token
+WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT *
+    FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
+    rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN
+    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row
+    SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT * FROM
+    rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
+    rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL SELECT
+    rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
+    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
+    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
+    "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM
+    rowq_renewed));
 
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -1103,47 +1162,48 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     "priority" FROM "jobs" WHERE "priority" > rowq_priority ORDER BY "priority" LIMIT 1),
     rowq_number + 1 FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100)
     SELECT * FROM (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id" AS
-    rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END AS rowq_crashed FROM "jobs"
-    WHERE "priority" = rowq_priority AND "retry_after" <= $1 AND ("locked_until" IS NULL OR
-    "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after",
+    rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END AS rowq_crashed
+    FROM "jobs" WHERE "priority" = rowq_priority AND "retry_after" <= $1 AND ("locked_until" IS NULL
+    OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after",
     "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT
-    "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END AS rowq_crashed FROM
-    "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100)
-    AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id"
-    <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS
-    rowq_rest LIMIT $4), rowq_crashes AS MATERIALIZED (SELECT * FROM rowq_due WHERE rowq_crashed IS
-    NOT NULL), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND
-    "attempt" + 0 >= $5 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE("attempt", 1) + 1 END END, "locked_until" = $6 WHERE "id" = ANY(ARRAY(SELECT
-    rowq_id FROM rowq_due)) RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2,
-    "headers" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, (SELECT rowq_crashed
-    FROM rowq_crashes WHERE rowq_id = "id" LIMIT 1) AS c7, "priority" AS o0, "retry_after" AS o1,
-    "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY o0, o1, o2;
+    "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END AS
+    rowq_crashed FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
+    rowq_number = 100) AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $2)
+    AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE
+    SKIP LOCKED) AS rowq_rest LIMIT $4), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN
+    "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >= $5 THEN "attempt" ELSE CASE WHEN
+    "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END
+    END, "locked_until" = $6 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
+    rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
+    "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3, "payload" AS c4, "priority" AS c5,
+    "retry_after" AS c6, rowq_crashed AS c7, "priority" AS o0, "retry_after" AS o1, "id" AS o2)
+    SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
-    "attempt" END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3)
-    AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id"
-    <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED),
-    rowq_crashes AS MATERIALIZED (SELECT * FROM rowq_due WHERE rowq_crashed IS NOT NULL), rowq_taken
-    AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= $8
-    THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END END, "locked_until" = $9 WHERE "id" = ANY(ARRAY(SELECT rowq_id
-    FROM rowq_due)) RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS
-    c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, (SELECT rowq_crashed FROM
-    rowq_crashes WHERE rowq_id = "id" LIMIT 1) AS c7, "priority" AS o0, "retry_after" AS o1, "id" AS
-    o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY o0, o1, o2;
+    COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") >
+    ($1, $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
+    COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR UPDATE
+    SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL
+    AND COALESCE("attempt", 1) + 0 >= $8 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647
+    THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = $9
+    FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
+    WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
+    AS c2, "headers" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, rowq_crashed AS
+    c7, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7
+    FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
 -- ack: $1 ids, $2 tokens -> id, token
-WITH rowq_done AS (DELETE FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) AND (("id",
-    "locked_until") IN (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time
-    zone[])))) IS TRUE RETURNING "id") SELECT "id", "locked_until" FROM "jobs" WHERE NOT (SELECT
-    count(*) FROM rowq_done) = cardinality(CAST($1 AS bigint[])) AND "id" = ANY(ARRAY(TABLE
-    rowq_done)) UNION ALL SELECT NULL, NULL WHERE (SELECT count(*) FROM rowq_done) =
-    cardinality(CAST($1 AS bigint[]));
+WITH rowq_done AS (DELETE FROM "jobs" USING (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS
+    timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1, (SELECT 1))
+    AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id AND "locked_until" IS
+    NOT DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) =
+    cardinality(CAST($1 AS bigint[])) AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM
+    rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all
+    WHERE rowq_is;
 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
@@ -1172,25 +1232,34 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT 
     "cents", "headers", "payload") OVERRIDING SYSTEM VALUE SELECT "id", "queue", "priority",
     "retry_after", "attempt", NULL, "processed_at", "account", "cents", "headers", "payload" FROM
     rowq_gone RETURNING 1) SELECT CASE WHEN NOT (SELECT count(*) FROM (SELECT CAST(a.attname AS
-    text), CASE WHEN t.typtype = 'd' THEN format_type(t.typbasetype, t.typtypmod) ELSE
-    format_type(a.atttypid, a.atttypmod) END, NOT (a.attnotnull OR t.typnotnull), a.attgenerated <>
-    '' FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid WHERE a.attrelid =
-    to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum) AS
-    rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its columns during the move')
-    AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"',
-    ' did not store the moved row; check its triggers and rules') AS integer) END FROM rowq_gone;
+    text), CASE WHEN t.typtype = 'd' THEN format_type(t.typbasetype, t.typtypmod) WHEN t.typtype =
+    'e' THEN (SELECT 'enum(' || string_agg(quote_literal(enumlabel), ',' ORDER BY enumsortorder) ||
+    ')' FROM pg_enum WHERE enumtypid = t.oid) ELSE format_type(a.atttypid, a.atttypmod) END, NOT
+    (a.attnotnull OR t.typnotnull), a.attgenerated <> '', CASE WHEN a.attidentity <> '' THEN
+    'identity' ELSE COALESCE((SELECT pg_get_expr(adbin, 0) FROM pg_attrdef WHERE adrelid =
+    a.attrelid AND adnum = a.attnum AND a.attgenerated = ''), t.typdefault) END FROM pg_attribute a
+    JOIN pg_type t ON t.oid = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0
+    AND NOT a.attisdropped ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ',
+    '"jobs"', ' changed its columns during the move') AS integer) WHEN NOT EXISTS (SELECT 1 FROM
+    rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"', ' did not store the moved row; check its
+    triggers and rules') AS integer) END FROM rowq_gone;
 
 -- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
--- renew: $1 expiry, $2 ids, $3 tokens -> id, token
-WITH rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM
-    "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM
-    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE FOR UPDATE SKIP
-    LOCKED)) RETURNING "id", "locked_until") TABLE rowq_renewed UNION ALL SELECT "id",
-    "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN
-    (SELECT * FROM unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE
-    AND "id" NOT IN (SELECT "id" FROM rowq_renewed);
+-- renew: $1 ids, $2 tokens, $3 expiry -> id, token
+WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT *
+    FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
+    rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN
+    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row
+    SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT * FROM
+    rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
+    rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL SELECT
+    rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
+    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
+    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
+    "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM
+    rowq_renewed));
 
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -1269,38 +1338,39 @@ SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "lock
 
 -- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 suspect threshold, $5 expiry -> id, attempt, token, data, data, data, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
-    "attempt" END AS rowq_crashed FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1)
-    AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP LOCKED), rowq_crashes
-    AS MATERIALIZED (SELECT * FROM rowq_due WHERE rowq_crashed IS NOT NULL), rowq_taken AS (UPDATE
-    "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= $4 THEN
-    "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1)
-    + 1 END END, "locked_until" = $5 WHERE "id" = ANY(ARRAY(SELECT rowq_id FROM rowq_due)) RETURNING
-    "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "id" AS c3, "account" AS c4, "cents" AS
-    c5, (SELECT rowq_crashed FROM rowq_crashes WHERE rowq_id = "id" LIMIT 1) AS c6, "id" AS o0)
-    SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0;
+    COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("locked_until" IS NULL OR
+    "locked_until" <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP
+    LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND
+    COALESCE("attempt", 1) + 0 >= $4 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = $5 FROM
+    (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
+    WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
+    AS c2, "id" AS c3, "account" AS c4, "cents" AS c5, rowq_crashed AS c6, "id" AS o0) SELECT c0,
+    c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0;
 
 -- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, data, data, data, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
-    "attempt" END AS rowq_crashed FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR
-    "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR UPDATE SKIP
-    LOCKED), rowq_crashes AS MATERIALIZED (SELECT * FROM rowq_due WHERE rowq_crashed IS NOT NULL),
-    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt"
-    + 0 >= $5 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END END, "locked_until" = $6 WHERE "id" = ANY(ARRAY(SELECT rowq_id
-    FROM rowq_due)) RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "id" AS c3,
-    "account" AS c4, "cents" AS c5, (SELECT rowq_crashed FROM rowq_crashes WHERE rowq_id = "id"
-    LIMIT 1) AS c6, "id" AS o0) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0;
+    COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("id") > ($1) AND ("locked_until"
+    IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR
+    UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS
+    NOT NULL AND COALESCE("attempt", 1) + 0 >= $5 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >=
+    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END,
+    "locked_until" = $6 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once
+    OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" -
+    1 AS c1, "locked_until" AS c2, "id" AS c3, "account" AS c4, "cents" AS c5, rowq_crashed AS c6,
+    "id" AS o0) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
 
 -- ack: $1 ids, $2 tokens -> id, token
-WITH rowq_done AS (DELETE FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) AND (("id",
-    "locked_until") IN (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time
-    zone[])))) IS TRUE RETURNING "id") SELECT "id", "locked_until" FROM "jobs" WHERE NOT (SELECT
-    count(*) FROM rowq_done) = cardinality(CAST($1 AS bigint[])) AND "id" = ANY(ARRAY(TABLE
-    rowq_done)) UNION ALL SELECT NULL, NULL WHERE (SELECT count(*) FROM rowq_done) =
-    cardinality(CAST($1 AS bigint[]));
+WITH rowq_done AS (DELETE FROM "jobs" USING (SELECT * FROM unnest(CAST($1 AS bigint[]), CAST($2 AS
+    timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1, (SELECT 1))
+    AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id AND "locked_until" IS
+    NOT DISTINCT FROM rowq_token RETURNING rowq_id, rowq_token), rowq_all AS (SELECT count(*) =
+    cardinality(CAST($1 AS bigint[])) AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM
+    rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all
+    WHERE rowq_is;
 
 -- ack: $1 ids -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
@@ -1328,25 +1398,34 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT 
     "cents", "headers", "payload") OVERRIDING SYSTEM VALUE SELECT "id", "queue", "priority",
     "retry_after", "attempt", NULL, "processed_at", "account", "cents", "headers", "payload" FROM
     rowq_gone RETURNING 1) SELECT CASE WHEN NOT (SELECT count(*) FROM (SELECT CAST(a.attname AS
-    text), CASE WHEN t.typtype = 'd' THEN format_type(t.typbasetype, t.typtypmod) ELSE
-    format_type(a.atttypid, a.atttypmod) END, NOT (a.attnotnull OR t.typnotnull), a.attgenerated <>
-    '' FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid WHERE a.attrelid =
-    to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum) AS
-    rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its columns during the move')
-    AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"',
-    ' did not store the moved row; check its triggers and rules') AS integer) END FROM rowq_gone;
+    text), CASE WHEN t.typtype = 'd' THEN format_type(t.typbasetype, t.typtypmod) WHEN t.typtype =
+    'e' THEN (SELECT 'enum(' || string_agg(quote_literal(enumlabel), ',' ORDER BY enumsortorder) ||
+    ')' FROM pg_enum WHERE enumtypid = t.oid) ELSE format_type(a.atttypid, a.atttypmod) END, NOT
+    (a.attnotnull OR t.typnotnull), a.attgenerated <> '', CASE WHEN a.attidentity <> '' THEN
+    'identity' ELSE COALESCE((SELECT pg_get_expr(adbin, 0) FROM pg_attrdef WHERE adrelid =
+    a.attrelid AND adnum = a.attnum AND a.attgenerated = ''), t.typdefault) END FROM pg_attribute a
+    JOIN pg_type t ON t.oid = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0
+    AND NOT a.attisdropped ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ',
+    '"jobs"', ' changed its columns during the move') AS integer) WHEN NOT EXISTS (SELECT 1 FROM
+    rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"', ' did not store the moved row; check its
+    triggers and rules') AS integer) END FROM rowq_gone;
 
 -- inspecting a row: $1 id -> id, token
 SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 
--- renew: $1 expiry, $2 ids, $3 tokens -> id, token
-WITH rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = ANY(ARRAY(SELECT "id" FROM
-    "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN (SELECT * FROM
-    unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE FOR UPDATE SKIP
-    LOCKED)) RETURNING "id", "locked_until") TABLE rowq_renewed UNION ALL SELECT "id",
-    "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($2 AS bigint[])) AND (("id", "locked_until") IN
-    (SELECT * FROM unnest(CAST($2 AS bigint[]), CAST($3 AS timestamp with time zone[])))) IS TRUE
-    AND "id" NOT IN (SELECT "id" FROM rowq_renewed);
+-- renew: $1 ids, $2 tokens, $3 expiry -> id, token
+WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT *
+    FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
+    rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN
+    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row
+    SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT * FROM
+    rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
+    rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL SELECT
+    rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
+    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
+    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
+    "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM
+    rowq_renewed));
 
 -- polling for due jobs: $1 ids, $2 lease cutoff, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -1397,28 +1476,31 @@ SELECT "The ""Id""" FROM "main"."Two ""Words""" WHERE ("The ""Id""") > ($1) AND 
 WITH rowq_due AS MATERIALIZED (SELECT "The ""Id""" AS rowq_id FROM "main"."Two ""Words""" WHERE
     "select" = $1 AND ("lease end" IS NULL OR "lease end" <= $2) AND COALESCE("The ""Id""" <>
     ALL($3), true) ORDER BY "The ""Id""" LIMIT $4 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE
-    "main"."Two ""Words""" SET "lease end" = $5 WHERE "The ""Id""" = ANY(ARRAY(SELECT rowq_id FROM
-    rowq_due)) RETURNING "The ""Id""" AS c0, "lease end" AS c1, "payload" AS c2, "The ""Id""" AS o0)
-    SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
+    "main"."Two ""Words""" SET "lease end" = $5 FROM (SELECT * FROM rowq_due, generate_series(1,
+    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "The ""Id""" BETWEEN rowq_id AND rowq_id
+    RETURNING "The ""Id""" AS c0, "lease end" AS c1, "payload" AS c2, "The ""Id""" AS o0) SELECT c0,
+    c1, c2 FROM rowq_taken ORDER BY o0;
 
 -- claim: $1 cursor id, $2 queue, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, payload
 WITH rowq_due AS MATERIALIZED (SELECT "The ""Id""" AS rowq_id FROM "main"."Two ""Words""" WHERE
     ("The ""Id""") > ($1) AND "select" = $2 AND ("lease end" IS NULL OR "lease end" <= $3) AND
     COALESCE("The ""Id""" <> ALL($4), true) ORDER BY "The ""Id""" LIMIT $5 FOR UPDATE SKIP LOCKED),
-    rowq_taken AS (UPDATE "main"."Two ""Words""" SET "lease end" = $6 WHERE "The ""Id""" =
-    ANY(ARRAY(SELECT rowq_id FROM rowq_due)) RETURNING "The ""Id""" AS c0, "lease end" AS c1,
-    "payload" AS c2, "The ""Id""" AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
+    rowq_taken AS (UPDATE "main"."Two ""Words""" SET "lease end" = $6 FROM (SELECT * FROM rowq_due,
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "The ""Id""" BETWEEN
+    rowq_id AND rowq_id RETURNING "The ""Id""" AS c0, "lease end" AS c1, "payload" AS c2, "The
+    ""Id""" AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
 
 -- ack: $1 id, $2 token
 DELETE FROM "main"."Two ""Words""" WHERE "The ""Id""" = $1 AND "lease end" IS NOT DISTINCT FROM $2;
 
 -- ack: $1 ids, $2 tokens -> id, token
-WITH rowq_done AS (DELETE FROM "main"."Two ""Words""" WHERE "The ""Id""" = ANY(CAST($1 AS uuid[]))
-    AND (("The ""Id""", "lease end") IN (SELECT * FROM unnest(CAST($1 AS uuid[]), CAST($2 AS
-    timestamp without time zone[])))) IS TRUE RETURNING "The ""Id""") SELECT "The ""Id""", "lease
-    end" FROM "main"."Two ""Words""" WHERE NOT (SELECT count(*) FROM rowq_done) =
-    cardinality(CAST($1 AS uuid[])) AND "The ""Id""" = ANY(ARRAY(TABLE rowq_done)) UNION ALL SELECT
-    NULL, NULL WHERE (SELECT count(*) FROM rowq_done) = cardinality(CAST($1 AS uuid[]));
+WITH rowq_done AS (DELETE FROM "main"."Two ""Words""" USING (SELECT * FROM unnest(CAST($1 AS
+    uuid[]), CAST($2 AS timestamp without time zone[])) AS rowq_asked(rowq_id, rowq_token),
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "The ""Id""" BETWEEN
+    rowq_id AND rowq_id AND "lease end" IS NOT DISTINCT FROM rowq_token RETURNING rowq_id,
+    rowq_token), rowq_all AS (SELECT count(*) = cardinality(CAST($1 AS uuid[])) AS rowq_is FROM
+    rowq_done) SELECT rowq_id, rowq_token FROM rowq_done WHERE NOT (SELECT rowq_is FROM rowq_all)
+    UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is;
 
 -- ack: $1 ids -> id, token
 SELECT "The ""Id""", "lease end" FROM "main"."Two ""Words""" WHERE "The ""Id""" = ANY(CAST($1 AS
@@ -1447,15 +1529,19 @@ UPDATE "main"."Two ""Words""" SET "select" = $1, "lease end" = NULL WHERE "The "
 -- inspecting a row: $1 id -> id, token
 SELECT "The ""Id""", "lease end" FROM "main"."Two ""Words""" WHERE "The ""Id""" = $1;
 
--- renew: $1 expiry, $2 ids, $3 tokens -> id, token
-WITH rowq_renewed AS (UPDATE "main"."Two ""Words""" SET "lease end" = $1 WHERE "The ""Id""" =
-    ANY(ARRAY(SELECT "The ""Id""" FROM "main"."Two ""Words""" WHERE "The ""Id""" = ANY(CAST($2 AS
-    uuid[])) AND (("The ""Id""", "lease end") IN (SELECT * FROM unnest(CAST($2 AS uuid[]), CAST($3
-    AS timestamp without time zone[])))) IS TRUE FOR UPDATE SKIP LOCKED)) RETURNING "The ""Id""",
-    "lease end") TABLE rowq_renewed UNION ALL SELECT "The ""Id""", "lease end" FROM "main"."Two
-    ""Words""" WHERE "The ""Id""" = ANY(CAST($2 AS uuid[])) AND (("The ""Id""", "lease end") IN
-    (SELECT * FROM unnest(CAST($2 AS uuid[]), CAST($3 AS timestamp without time zone[])))) IS TRUE
-    AND "The ""Id""" NOT IN (SELECT "The ""Id""" FROM rowq_renewed);
+-- renew: $1 ids, $2 tokens, $3 expiry -> id, token
+WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "main"."Two ""Words""" AS rowq_row
+    JOIN (SELECT * FROM unnest(CAST($1 AS uuid[]), CAST($2 AS timestamp without time zone[])) AS
+    rowq_asked(rowq_id, rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS
+    rowq_list ON "The ""Id""" BETWEEN rowq_id AND rowq_id AND "lease end" IS NOT DISTINCT FROM
+    rowq_token FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "main"."Two ""Words"""
+    SET "lease end" = $3 FROM (SELECT * FROM rowq_free, generate_series(1, (SELECT 1)) AS rowq_once
+    OFFSET 0) AS rowq_list WHERE "The ""Id""" BETWEEN rowq_id AND rowq_id RETURNING rowq_id, "lease
+    end") TABLE rowq_renewed UNION ALL SELECT rowq_id, rowq_token FROM "main"."Two ""Words""" AS
+    rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS uuid[]), CAST($2 AS timestamp without time
+    zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET
+    0) AS rowq_list ON "The ""Id""" BETWEEN rowq_id AND rowq_id AND "lease end" IS NOT DISTINCT FROM
+    rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM rowq_renewed));
 
 -- polling for due jobs: $1 ids, $2 lease cutoff, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS

@@ -19,8 +19,12 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     SYSTEM VALUE SELECT "id", "queue", "priority", "retry_after", "attempt", "locked_until",
     "processed_at", "account", "cents", "headers", "payload" FROM rowq_gone RETURNING 1) SELECT CASE
     WHEN NOT (SELECT count(*) FROM (SELECT CAST(a.attname AS text), CASE WHEN t.typtype = 'd' THEN
-    format_type(t.typbasetype, t.typtypmod) ELSE format_type(a.atttypid, a.atttypmod) END, NOT
-    (a.attnotnull OR t.typnotnull), a.attgenerated <> '' FROM pg_attribute a JOIN pg_type t ON t.oid
+    format_type(t.typbasetype, t.typtypmod) WHEN t.typtype = 'e' THEN (SELECT 'enum(' ||
+    string_agg(quote_literal(enumlabel), ',' ORDER BY enumsortorder) || ')' FROM pg_enum WHERE
+    enumtypid = t.oid) ELSE format_type(a.atttypid, a.atttypmod) END, NOT (a.attnotnull OR
+    t.typnotnull), a.attgenerated <> '', CASE WHEN a.attidentity <> '' THEN 'identity' ELSE
+    COALESCE((SELECT pg_get_expr(adbin, 0) FROM pg_attrdef WHERE adrelid = a.attrelid AND adnum =
+    a.attnum AND a.attgenerated = ''), t.typdefault) END FROM pg_attribute a JOIN pg_type t ON t.oid
     = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped
     ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its
     columns during the move') AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN
@@ -75,16 +79,16 @@ SELECT "id", COALESCE("attempt", 1), "payload", "retry_after" FROM "jobs" WHERE 
 DELETE FROM "jobs" WHERE "id" = $1;
 
 -- retry: $1 id
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" = $1;
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $1;
 
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2;
 
 -- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
+    WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2;
 
 -- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
@@ -212,16 +216,16 @@ SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_af
 UPDATE "jobs" SET "processed_at" = $1 WHERE "id" = $2;
 
 -- retry: $1 id
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" = $1;
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $1;
 
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2;
 
 -- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
+    WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2;
 
 -- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
@@ -318,16 +322,16 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "pr
 UPDATE "jobs" SET "processed_at" = $1 WHERE "id" = $2;
 
 -- retry: $1 id
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" = $1;
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $1;
 
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2;
 
 -- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
+    WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2;
 
 -- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
@@ -407,18 +411,18 @@ SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_af
 DELETE FROM "jobs" WHERE "id" = $1 AND ctid = CAST(NULLIF(current_setting('rowq.row'), '') AS tid);
 
 -- retry: $1 id
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" = $1 AND ctid =
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $1 AND ctid =
     CAST(NULLIF(current_setting('rowq.row'), '') AS tid);
 
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2 AND ctid =
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2 AND ctid =
     CAST(NULLIF(current_setting('rowq.row'), '') AS tid);
 
 -- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2 AND ctid =
+    WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2 AND ctid =
     CAST(NULLIF(current_setting('rowq.row'), '') AS tid);
 
 -- inspecting a row: $1 id -> id, version
@@ -489,16 +493,16 @@ SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_af
 UPDATE "jobs" SET "processed_at" = $1 WHERE "id" = $2;
 
 -- retry: $1 id
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" = $1;
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $1;
 
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2;
 
 -- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
+    WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2;
 
 -- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
@@ -599,16 +603,16 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
 DELETE FROM "jobs" WHERE "id" = $1;
 
 -- retry: $1 id
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" = $1;
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $1;
 
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2;
 
 -- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
+    WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2;
 
 -- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
@@ -705,16 +709,16 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
 UPDATE "jobs" SET "processed_at" = $1 WHERE "id" = $2;
 
 -- retry: $1 id
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" = $1;
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $1;
 
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2;
 
 -- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
+    WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2;
 
 -- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
@@ -758,12 +762,12 @@ SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_af
 DELETE FROM "jobs" WHERE "id" = $1;
 
 -- retry: $1 id
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" = $1;
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $1;
 
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = $2;
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2;
 
 -- dead letter: $1 id
 WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "priority",
@@ -771,11 +775,15 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     "payload"), rowq_moved AS (INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after",
     "attempt", "locked_until", "processed_at", "account", "cents", "headers", "payload") OVERRIDING
     SYSTEM VALUE SELECT "id", "queue", "priority", "retry_after", CASE WHEN "attempt" + 0 >=
-    2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END, "locked_until", "processed_at",
-    "account", "cents", "headers", "payload" FROM rowq_gone RETURNING 1) SELECT CASE WHEN NOT
-    (SELECT count(*) FROM (SELECT CAST(a.attname AS text), CASE WHEN t.typtype = 'd' THEN
-    format_type(t.typbasetype, t.typtypmod) ELSE format_type(a.atttypid, a.atttypmod) END, NOT
-    (a.attnotnull OR t.typnotnull), a.attgenerated <> '' FROM pg_attribute a JOIN pg_type t ON t.oid
+    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until",
+    "processed_at", "account", "cents", "headers", "payload" FROM rowq_gone RETURNING 1) SELECT CASE
+    WHEN NOT (SELECT count(*) FROM (SELECT CAST(a.attname AS text), CASE WHEN t.typtype = 'd' THEN
+    format_type(t.typbasetype, t.typtypmod) WHEN t.typtype = 'e' THEN (SELECT 'enum(' ||
+    string_agg(quote_literal(enumlabel), ',' ORDER BY enumsortorder) || ')' FROM pg_enum WHERE
+    enumtypid = t.oid) ELSE format_type(a.atttypid, a.atttypmod) END, NOT (a.attnotnull OR
+    t.typnotnull), a.attgenerated <> '', CASE WHEN a.attidentity <> '' THEN 'identity' ELSE
+    COALESCE((SELECT pg_get_expr(adbin, 0) FROM pg_attrdef WHERE adrelid = a.attrelid AND adnum =
+    a.attnum AND a.attgenerated = ''), t.typdefault) END FROM pg_attribute a JOIN pg_type t ON t.oid
     = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped
     ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its
     columns during the move') AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN
@@ -856,12 +864,12 @@ SELECT "id", COALESCE("attempt", 1), "id", "account", "cents" FROM "jobs" WHERE 
 DELETE FROM "jobs" WHERE "id" = $1;
 
 -- retry: $1 id
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" = $1;
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $1;
 
 -- retry_after: $1 id
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" = $1;
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $1;
 
 -- dead letter: $1 id
 WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "priority",
@@ -869,11 +877,15 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     "payload"), rowq_moved AS (INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after",
     "attempt", "locked_until", "processed_at", "account", "cents", "headers", "payload") OVERRIDING
     SYSTEM VALUE SELECT "id", "queue", "priority", "retry_after", CASE WHEN "attempt" + 0 >=
-    2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1) + 1 END, "locked_until", "processed_at",
-    "account", "cents", "headers", "payload" FROM rowq_gone RETURNING 1) SELECT CASE WHEN NOT
-    (SELECT count(*) FROM (SELECT CAST(a.attname AS text), CASE WHEN t.typtype = 'd' THEN
-    format_type(t.typbasetype, t.typtypmod) ELSE format_type(a.atttypid, a.atttypmod) END, NOT
-    (a.attnotnull OR t.typnotnull), a.attgenerated <> '' FROM pg_attribute a JOIN pg_type t ON t.oid
+    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until",
+    "processed_at", "account", "cents", "headers", "payload" FROM rowq_gone RETURNING 1) SELECT CASE
+    WHEN NOT (SELECT count(*) FROM (SELECT CAST(a.attname AS text), CASE WHEN t.typtype = 'd' THEN
+    format_type(t.typbasetype, t.typtypmod) WHEN t.typtype = 'e' THEN (SELECT 'enum(' ||
+    string_agg(quote_literal(enumlabel), ',' ORDER BY enumsortorder) || ')' FROM pg_enum WHERE
+    enumtypid = t.oid) ELSE format_type(a.atttypid, a.atttypmod) END, NOT (a.attnotnull OR
+    t.typnotnull), a.attgenerated <> '', CASE WHEN a.attidentity <> '' THEN 'identity' ELSE
+    COALESCE((SELECT pg_get_expr(adbin, 0) FROM pg_attrdef WHERE adrelid = a.attrelid AND adnum =
+    a.attnum AND a.attgenerated = ''), t.typdefault) END FROM pg_attribute a JOIN pg_type t ON t.oid
     = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped
     ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its
     columns during the move') AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN

@@ -51,8 +51,12 @@ CREATE INDEX IF NOT EXISTS "rowq_jobs_claim" ON "rowq_jobs" ("queue", "priority"
 
 -- the columns of jobs
 SELECT CAST(a.attname AS text), CASE WHEN t.typtype = 'd' THEN format_type(t.typbasetype,
-    t.typtypmod) ELSE format_type(a.atttypid, a.atttypmod) END, NOT (a.attnotnull OR t.typnotnull),
-    a.attgenerated <> '' FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid WHERE a.attrelid =
+    t.typtypmod) WHEN t.typtype = 'e' THEN (SELECT 'enum(' || string_agg(quote_literal(enumlabel),
+    ',' ORDER BY enumsortorder) || ')' FROM pg_enum WHERE enumtypid = t.oid) ELSE
+    format_type(a.atttypid, a.atttypmod) END, NOT (a.attnotnull OR t.typnotnull), a.attgenerated <>
+    '', CASE WHEN a.attidentity <> '' THEN 'identity' ELSE COALESCE((SELECT pg_get_expr(adbin, 0)
+    FROM pg_attrdef WHERE adrelid = a.attrelid AND adnum = a.attnum AND a.attgenerated = ''),
+    t.typdefault) END FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid WHERE a.attrelid =
     to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum;
 
 -- the indexes of jobs
@@ -66,8 +70,12 @@ SELECT CAST(c.relname AS text), k.position, CAST(a.attname AS text), i.indoption
 
 -- the columns of main.It's "mine"
 SELECT CAST(a.attname AS text), CASE WHEN t.typtype = 'd' THEN format_type(t.typbasetype,
-    t.typtypmod) ELSE format_type(a.atttypid, a.atttypmod) END, NOT (a.attnotnull OR t.typnotnull),
-    a.attgenerated <> '' FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid WHERE a.attrelid =
+    t.typtypmod) WHEN t.typtype = 'e' THEN (SELECT 'enum(' || string_agg(quote_literal(enumlabel),
+    ',' ORDER BY enumsortorder) || ')' FROM pg_enum WHERE enumtypid = t.oid) ELSE
+    format_type(a.atttypid, a.atttypmod) END, NOT (a.attnotnull OR t.typnotnull), a.attgenerated <>
+    '', CASE WHEN a.attidentity <> '' THEN 'identity' ELSE COALESCE((SELECT pg_get_expr(adbin, 0)
+    FROM pg_attrdef WHERE adrelid = a.attrelid AND adnum = a.attnum AND a.attgenerated = ''),
+    t.typdefault) END FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid WHERE a.attrelid =
     to_regclass('"main"."It''s ""mine"""') AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum;
 
 -- the indexes of main.It's "mine"

@@ -25,8 +25,10 @@ INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "l
     "retry_after", "attempt", "locked_until", "processed_at", "account", "cents", "headers",
     "payload" FROM "jobs" WHERE "id" = ?1 AND (SELECT count(*) FROM (SELECT name, type, "notnull" =
     0 AND NOT (pk = 1 AND upper(type) = 'INTEGER' AND (SELECT count(*) FROM
-    pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3) FROM pragma_table_xinfo('jobs')
-    WHERE hidden <> 1 ORDER BY cid) AS rowq_columns) = 12;
+    pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3), CASE WHEN (pk = 1 AND
+    upper(type) = 'INTEGER' AND (SELECT count(*) FROM pragma_table_xinfo('jobs') WHERE pk > 0) = 1)
+    THEN 'identity' ELSE dflt_value END FROM pragma_table_xinfo('jobs') WHERE hidden <> 1 ORDER BY
+    cid) AS rowq_columns) = 12;
 
 -- dead letter: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -87,8 +89,8 @@ SELECT "id", COALESCE("attempt", 1), "payload", 'accounts-' || COALESCE(CAST("ac
     json_each(?4)), true));
 
 -- claim: ?1 ids
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" IN (SELECT value FROM json_each(?1));
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" IN (SELECT value FROM json_each(?1));
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -245,8 +247,8 @@ SELECT "id", COALESCE("attempt", 1), "headers", "payload", 'accounts-' || COALES
     COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
 -- claim: ?1 ids
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" IN (SELECT value FROM json_each(?1));
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" IN (SELECT value FROM json_each(?1));
 
 -- ack: ?1 now, ?2 id
 UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
@@ -374,8 +376,8 @@ SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload", 'accoun
     COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true));
 
 -- claim: ?1 ids
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" IN (SELECT value FROM json_each(?1));
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" IN (SELECT value FROM json_each(?1));
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -458,8 +460,8 @@ SELECT "id", COALESCE("attempt", 1), "headers", "payload", 'accounts-' || COALES
     json_each(?3)), true));
 
 -- claim: ?1 ids
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" IN (SELECT value FROM json_each(?1));
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" IN (SELECT value FROM json_each(?1));
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -479,8 +481,10 @@ INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "l
     "retry_after", "attempt", "locked_until", "processed_at", "account", "cents", "headers",
     "payload" FROM "jobs" WHERE "id" = ?1 AND (SELECT count(*) FROM (SELECT name, type, "notnull" =
     0 AND NOT (pk = 1 AND upper(type) = 'INTEGER' AND (SELECT count(*) FROM
-    pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3) FROM pragma_table_xinfo('jobs')
-    WHERE hidden <> 1 ORDER BY cid) AS rowq_columns) = 12;
+    pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3), CASE WHEN (pk = 1 AND
+    upper(type) = 'INTEGER' AND (SELECT count(*) FROM pragma_table_xinfo('jobs') WHERE pk > 0) = 1)
+    THEN 'identity' ELSE dflt_value END FROM pragma_table_xinfo('jobs') WHERE hidden <> 1 ORDER BY
+    cid) AS rowq_columns) = 12;
 
 -- dead letter: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -564,8 +568,8 @@ SELECT "id", COALESCE("attempt", 1), "id", "account", "cents", 'accounts-' ||
     COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true));
 
 -- claim: ?1 ids
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" IN (SELECT value FROM json_each(?1));
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" IN (SELECT value FROM json_each(?1));
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -582,8 +586,10 @@ INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "l
     "retry_after", "attempt", "locked_until", "processed_at", "account", "cents", "headers",
     "payload" FROM "jobs" WHERE "id" = ?1 AND (SELECT count(*) FROM (SELECT name, type, "notnull" =
     0 AND NOT (pk = 1 AND upper(type) = 'INTEGER' AND (SELECT count(*) FROM
-    pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3) FROM pragma_table_xinfo('jobs')
-    WHERE hidden <> 1 ORDER BY cid) AS rowq_columns) = 12;
+    pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3), CASE WHEN (pk = 1 AND
+    upper(type) = 'INTEGER' AND (SELECT count(*) FROM pragma_table_xinfo('jobs') WHERE pk > 0) = 1)
+    THEN 'identity' ELSE dflt_value END FROM pragma_table_xinfo('jobs') WHERE hidden <> 1 ORDER BY
+    cid) AS rowq_columns) = 12;
 
 -- dead letter: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;

@@ -33,8 +33,10 @@ INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "l
     "retry_after", "attempt", NULL, "processed_at", "account", "cents", "headers", "payload" FROM
     "jobs" WHERE "id" = ?1 AND "locked_until" = ?2 AND (SELECT count(*) FROM (SELECT name, type,
     "notnull" = 0 AND NOT (pk = 1 AND upper(type) = 'INTEGER' AND (SELECT count(*) FROM
-    pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3) FROM pragma_table_xinfo('jobs')
-    WHERE hidden <> 1 ORDER BY cid) AS rowq_columns) = 12;
+    pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3), CASE WHEN (pk = 1 AND
+    upper(type) = 'INTEGER' AND (SELECT count(*) FROM pragma_table_xinfo('jobs') WHERE pk > 0) = 1)
+    THEN 'identity' ELSE dflt_value END FROM pragma_table_xinfo('jobs') WHERE hidden <> 1 ORDER BY
+    cid) AS rowq_columns) = 12;
 
 -- dead letter: ?1 id, ?2 token
 DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;
@@ -86,25 +88,26 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 -- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, payload, retry_after, crashed attempt
 SELECT "id", COALESCE("attempt", 1), "payload", "retry_after", CASE WHEN "locked_until" IS NOT NULL
-    THEN "attempt" END FROM "jobs" WHERE "queue" = ?1 AND "retry_after" <= ?2 AND ("locked_until" IS
-    NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?4)), true)) ORDER BY "retry_after", "id" LIMIT ?5;
+    THEN COALESCE("attempt", 1) END FROM "jobs" WHERE "queue" = ?1 AND "retry_after" <= ?2 AND
+    ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?4)), true)) ORDER BY "retry_after", "id" LIMIT ?5;
 
 -- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, payload, retry_after, crashed attempt
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "payload", "retry_after", CASE WHEN
-    "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "retry_after" IS ?1 AND "id" >
-    ?2 AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY "retry_after", "id"
-    LIMIT ?6) UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "payload",
-    "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE
-    "retry_after" > ?1 AND "queue" = ?3 AND "retry_after" <= ?7 AND ("locked_until" IS NULL OR
+    "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs" WHERE "retry_after" IS ?1
+    AND "id" > ?2 AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS
+    NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY "retry_after",
+    "id" LIMIT ?6) UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "payload",
+    "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs"
+    WHERE "retry_after" > ?1 AND "queue" = ?3 AND "retry_after" <= ?7 AND ("locked_until" IS NULL OR
     "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)),
     true)) ORDER BY "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
 -- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
-UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= ?1 THEN
-    "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1)
-    + 1 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM json_each(?3));
+UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >=
+    ?1 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0
+    > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM
+    json_each(?3));
 
 -- ack: ?1 id, ?2 token
 DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;
@@ -282,8 +285,8 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "queue" = ?1 AND "processed_at" IS
     "locked_until" <= ?2;
 
 -- claim: ?1 expiry, ?2 ids
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END, "locked_until" = ?1 WHERE "id" IN (SELECT value FROM
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = ?1 WHERE "id" IN (SELECT value FROM
     json_each(?2));
 
 -- ack: ?1 now, ?2 id, ?3 token
@@ -377,8 +380,8 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "queue" = ?1 AND "processed_at" IS
     "locked_until" <= ?2;
 
 -- claim: ?1 expiry, ?2 ids
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END, "locked_until" = ?1 WHERE "id" IN (SELECT value FROM
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = ?1 WHERE "id" IN (SELECT value FROM
     json_each(?2));
 
 -- claim: ?1 destination, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> queue
@@ -485,20 +488,20 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 -- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, attempt, headers, payload, priority, retry_after, crashed attempt
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after", CASE WHEN
-    "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND "queue" =
-    ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)),
-    true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6;
+    "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs" WHERE "priority" IS ?1
+    AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND ("locked_until" IS NULL
+    OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
+    json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 limit, ?8 now -> id, attempt, headers, payload, priority, retry_after, crashed attempt
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after",
-    CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND
-    "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= ?5) AND (?6 IS NULL OR COALESCE("id" NOT IN (SELECT
-    value FROM json_each(?6)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?7) UNION ALL
-    SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority",
-    "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE
-    "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND "retry_after" <= ?8 AND
+    CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs" WHERE
+    "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND "processed_at" IS
+    NULL AND ("locked_until" IS NULL OR "locked_until" <= ?5) AND (?6 IS NULL OR COALESCE("id" NOT
+    IN (SELECT value FROM json_each(?6)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?7)
+    UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority",
+    "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs"
+    WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND "retry_after" <= ?8 AND
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?5) AND (?6 IS NULL OR
     COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true)) ORDER BY "priority",
     "retry_after", "id" LIMIT ?7) LIMIT ?7;
@@ -508,9 +511,10 @@ SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1;
 
 -- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
-UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= ?1 THEN
-    "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1)
-    + 1 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM json_each(?3));
+UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >=
+    ?1 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0
+    > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM
+    json_each(?3));
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE "jobs" SET "processed_at" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
@@ -625,34 +629,36 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 -- claim: ?1 cursor priority, ?2 queue, ?3 partition keys, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, attempt, partition key, payload, priority, retry_after, crashed attempt
 SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload", "priority", "retry_after",
-    CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND
-    "queue" = ?2 AND COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?3)),
-    true) AND "retry_after" <= ?4 AND ("locked_until" IS NULL OR "locked_until" <= ?5) AND (?6 IS
-    NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true)) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?7;
+    CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs" WHERE
+    "priority" IS ?1 AND "queue" = ?2 AND COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM
+    json_each(?3)), true) AND "retry_after" <= ?4 AND ("locked_until" IS NULL OR "locked_until" <=
+    ?5) AND (?6 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?6)), true)) ORDER BY
+    "priority", "retry_after", "id" LIMIT ?7;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 partition keys, ?6 lease cutoff, ?7 excluded ids, ?8 limit, ?9 now -> id, attempt, partition key, payload, priority, retry_after, crashed attempt
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload", "priority",
-    "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE
-    "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND
+    "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs"
+    WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND
     COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?5)), true) AND
     ("locked_until" IS NULL OR "locked_until" <= ?6) AND (?7 IS NULL OR COALESCE("id" NOT IN (SELECT
     value FROM json_each(?7)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?8) UNION ALL
     SELECT * FROM (SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload",
-    "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs"
-    WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND COALESCE(CAST("account" AS
-    text) NOT IN (SELECT value FROM json_each(?5)), true) AND "retry_after" <= ?9 AND
-    ("locked_until" IS NULL OR "locked_until" <= ?6) AND (?7 IS NULL OR COALESCE("id" NOT IN (SELECT
-    value FROM json_each(?7)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?8) LIMIT ?8;
+    "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END
+    FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "queue" = ?4 AND
+    COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?5)), true) AND
+    "retry_after" <= ?9 AND ("locked_until" IS NULL OR "locked_until" <= ?6) AND (?7 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?7)), true)) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?8) LIMIT ?8;
 
 -- claim: ?1 cursor priority, ?2 queue -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
 -- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
-UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= ?1 THEN
-    "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1)
-    + 1 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM json_each(?3));
+UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >=
+    ?1 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0
+    > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM
+    json_each(?3));
 
 -- ack: ?1 id, ?2 token
 DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;
@@ -741,8 +747,8 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "queue" = ?1 AND "account" = ?2 AN
     NULL AND "locked_until" <= ?3;
 
 -- claim: ?1 expiry, ?2 ids
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END, "locked_until" = ?1 WHERE "id" IN (SELECT value FROM
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = ?1 WHERE "id" IN (SELECT value FROM
     json_each(?2));
 
 -- claim: ?1 subscription queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> queue
@@ -817,30 +823,31 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 
 -- claim: ?1 cursor priority, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, headers, payload, priority, retry_after, crashed attempt
 SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after", CASE WHEN
-    "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND
-    "retry_after" <= ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR
+    "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs" WHERE "priority" IS ?1
+    AND "retry_after" <= ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR
     COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "priority",
     "retry_after", "id" LIMIT ?5;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, headers, payload, priority, retry_after, crashed attempt
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after",
-    CASE WHEN "locked_until" IS NOT NULL THEN "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND
-    "retry_after" IS ?2 AND "id" > ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5
-    IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?6) UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1),
-    "headers", "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN
-    "attempt" END FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" > ?2 AND "retry_after" <= ?7
-    AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN
-    (SELECT value FROM json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6)
-    LIMIT ?6;
+    CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs" WHERE
+    "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND ("locked_until" IS NULL OR
+    "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)),
+    true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6) UNION ALL SELECT * FROM (SELECT "id",
+    COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after", CASE WHEN
+    "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs" WHERE "priority" IS ?1
+    AND "retry_after" > ?2 AND "retry_after" <= ?7 AND ("locked_until" IS NULL OR "locked_until" <=
+    ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY
+    "priority", "retry_after", "id" LIMIT ?6) LIMIT ?6;
 
 -- claim: ?1 cursor priority -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
 
 -- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
-UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= ?1 THEN
-    "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1)
-    + 1 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM json_each(?3));
+UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >=
+    ?1 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0
+    > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM
+    json_each(?3));
 
 -- ack: ?1 id, ?2 token
 DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;
@@ -865,8 +872,10 @@ INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "l
     "retry_after", "attempt", NULL, "processed_at", "account", "cents", "headers", "payload" FROM
     "jobs" WHERE "id" = ?1 AND "locked_until" = ?2 AND (SELECT count(*) FROM (SELECT name, type,
     "notnull" = 0 AND NOT (pk = 1 AND upper(type) = 'INTEGER' AND (SELECT count(*) FROM
-    pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3) FROM pragma_table_xinfo('jobs')
-    WHERE hidden <> 1 ORDER BY cid) AS rowq_columns) = 12;
+    pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3), CASE WHEN (pk = 1 AND
+    upper(type) = 'INTEGER' AND (SELECT count(*) FROM pragma_table_xinfo('jobs') WHERE pk > 0) = 1)
+    THEN 'identity' ELSE dflt_value END FROM pragma_table_xinfo('jobs') WHERE hidden <> 1 ORDER BY
+    cid) AS rowq_columns) = 12;
 
 -- dead letter: ?1 id, ?2 token
 DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;
@@ -949,19 +958,21 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 -- claim: ?1 lease cutoff, ?2 excluded ids, ?3 limit -> id, attempt, data, data, data, crashed attempt
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents", CASE WHEN "locked_until" IS NOT NULL
-    THEN "attempt" END FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND (?2 IS
-    NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true)) ORDER BY "id" LIMIT ?3;
+    THEN COALESCE("attempt", 1) END FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <=
+    ?1) AND (?2 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?2)), true)) ORDER BY
+    "id" LIMIT ?3;
 
 -- claim: ?1 cursor id, ?2 lease cutoff, ?3 excluded ids, ?4 limit -> id, attempt, data, data, data, crashed attempt
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents", CASE WHEN "locked_until" IS NOT NULL
-    THEN "attempt" END FROM "jobs" WHERE "id" > ?1 AND ("locked_until" IS NULL OR "locked_until" <=
-    ?2) AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER BY
-    "id" LIMIT ?4;
+    THEN COALESCE("attempt", 1) END FROM "jobs" WHERE "id" > ?1 AND ("locked_until" IS NULL OR
+    "locked_until" <= ?2) AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)),
+    true)) ORDER BY "id" LIMIT ?4;
 
 -- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
-UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND "attempt" + 0 >= ?1 THEN
-    "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1)
-    + 1 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM json_each(?3));
+UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >=
+    ?1 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0
+    > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = ?2 WHERE "id" IN (SELECT value FROM
+    json_each(?3));
 
 -- ack: ?1 id, ?2 token
 DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;
@@ -986,8 +997,10 @@ INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "l
     "retry_after", "attempt", NULL, "processed_at", "account", "cents", "headers", "payload" FROM
     "jobs" WHERE "id" = ?1 AND "locked_until" = ?2 AND (SELECT count(*) FROM (SELECT name, type,
     "notnull" = 0 AND NOT (pk = 1 AND upper(type) = 'INTEGER' AND (SELECT count(*) FROM
-    pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3) FROM pragma_table_xinfo('jobs')
-    WHERE hidden <> 1 ORDER BY cid) AS rowq_columns) = 12;
+    pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3), CASE WHEN (pk = 1 AND
+    upper(type) = 'INTEGER' AND (SELECT count(*) FROM pragma_table_xinfo('jobs') WHERE pk > 0) = 1)
+    THEN 'identity' ELSE dflt_value END FROM pragma_table_xinfo('jobs') WHERE hidden <> 1 ORDER BY
+    cid) AS rowq_columns) = 12;
 
 -- dead letter: ?1 id, ?2 token
 DELETE FROM "jobs" WHERE "id" = ?1 AND "locked_until" = ?2;

@@ -21,8 +21,10 @@ INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "l
     "retry_after", "attempt", "locked_until", "processed_at", "account", "cents", "headers",
     "payload" FROM "jobs" WHERE "id" = ?1 AND (SELECT count(*) FROM (SELECT name, type, "notnull" =
     0 AND NOT (pk = 1 AND upper(type) = 'INTEGER' AND (SELECT count(*) FROM
-    pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3) FROM pragma_table_xinfo('jobs')
-    WHERE hidden <> 1 ORDER BY cid) AS rowq_columns) = 12;
+    pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3), CASE WHEN (pk = 1 AND
+    upper(type) = 'INTEGER' AND (SELECT count(*) FROM pragma_table_xinfo('jobs') WHERE pk > 0) = 1)
+    THEN 'identity' ELSE dflt_value END FROM pragma_table_xinfo('jobs') WHERE hidden <> 1 ORDER BY
+    cid) AS rowq_columns) = 12;
 
 -- dead letter: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -84,16 +86,16 @@ SELECT "id", COALESCE("attempt", 1), "payload" FROM (SELECT value AS rowq_id FRO
 DELETE FROM "jobs" WHERE "id" = ?1;
 
 -- retry: ?1 id
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" = ?1;
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?1;
 
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
+    WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
 
 -- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
@@ -222,16 +224,16 @@ SELECT "id", COALESCE("attempt", 1), "headers", "payload" FROM (SELECT value AS 
 UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
 
 -- retry: ?1 id
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" = ?1;
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?1;
 
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
+    WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
 
 -- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
@@ -318,16 +320,16 @@ SELECT "id", COALESCE("attempt", 1), "headers", "queue", "payload" FROM (SELECT 
 UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
 
 -- retry: ?1 id
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" = ?1;
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?1;
 
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
+    WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
 
 -- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
@@ -403,16 +405,16 @@ SELECT "id", COALESCE("attempt", 1), "headers", "payload" FROM (SELECT value AS 
 DELETE FROM "jobs" WHERE "id" = ?1;
 
 -- retry: ?1 id
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" = ?1;
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?1;
 
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
+    WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
 
 -- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
@@ -483,16 +485,16 @@ SELECT "id", COALESCE("attempt", 1), "headers", "payload" FROM (SELECT value AS 
 UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
 
 -- retry: ?1 id
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" = ?1;
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?1;
 
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
+    WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
 
 -- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
@@ -606,16 +608,16 @@ SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload" FROM (SE
 DELETE FROM "jobs" WHERE "id" = ?1;
 
 -- retry: ?1 id
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" = ?1;
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?1;
 
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
+    WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
 
 -- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
@@ -698,16 +700,16 @@ SELECT "id", COALESCE("attempt", 1), "account", "payload" FROM (SELECT value AS 
 UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
 
 -- retry: ?1 id
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" = ?1;
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?1;
 
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
-    ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
+    WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
 
 -- inspecting a row: ?1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = ?1;
@@ -753,22 +755,24 @@ SELECT "id", COALESCE("attempt", 1), "headers", "payload" FROM (SELECT value AS 
 DELETE FROM "jobs" WHERE "id" = ?1;
 
 -- retry: ?1 id
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" = ?1;
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?1;
 
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 ELSE COALESCE("attempt", 1) + 1 END WHERE "id" = ?2;
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
 
 -- dead letter: ?1 id
 INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",
     "processed_at", "account", "cents", "headers", "payload") SELECT "id", "queue", "priority",
-    "retry_after", CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1)
-    + 1 END, "locked_until", "processed_at", "account", "cents", "headers", "payload" FROM "jobs"
-    WHERE "id" = ?1 AND (SELECT count(*) FROM (SELECT name, type, "notnull" = 0 AND NOT (pk = 1 AND
-    upper(type) = 'INTEGER' AND (SELECT count(*) FROM pragma_table_xinfo('jobs') WHERE pk > 0) = 1),
-    hidden IN (2, 3) FROM pragma_table_xinfo('jobs') WHERE hidden <> 1 ORDER BY cid) AS
-    rowq_columns) = 12;
+    "retry_after", CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN
+    "attempt" + 1 ELSE 2 END, "locked_until", "processed_at", "account", "cents", "headers",
+    "payload" FROM "jobs" WHERE "id" = ?1 AND (SELECT count(*) FROM (SELECT name, type, "notnull" =
+    0 AND NOT (pk = 1 AND upper(type) = 'INTEGER' AND (SELECT count(*) FROM
+    pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3), CASE WHEN (pk = 1 AND
+    upper(type) = 'INTEGER' AND (SELECT count(*) FROM pragma_table_xinfo('jobs') WHERE pk > 0) = 1)
+    THEN 'identity' ELSE dflt_value END FROM pragma_table_xinfo('jobs') WHERE hidden <> 1 ORDER BY
+    cid) AS rowq_columns) = 12;
 
 -- dead letter: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -852,22 +856,24 @@ SELECT "id", COALESCE("attempt", 1), "id", "account", "cents" FROM (SELECT value
 DELETE FROM "jobs" WHERE "id" = ?1;
 
 -- retry: ?1 id
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" = ?1;
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?1;
 
 -- retry_after: ?1 id
-UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE
-    COALESCE("attempt", 1) + 1 END WHERE "id" = ?1;
+UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
+    0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?1;
 
 -- dead letter: ?1 id
 INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",
     "processed_at", "account", "cents", "headers", "payload") SELECT "id", "queue", "priority",
-    "retry_after", CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 ELSE COALESCE("attempt", 1)
-    + 1 END, "locked_until", "processed_at", "account", "cents", "headers", "payload" FROM "jobs"
-    WHERE "id" = ?1 AND (SELECT count(*) FROM (SELECT name, type, "notnull" = 0 AND NOT (pk = 1 AND
-    upper(type) = 'INTEGER' AND (SELECT count(*) FROM pragma_table_xinfo('jobs') WHERE pk > 0) = 1),
-    hidden IN (2, 3) FROM pragma_table_xinfo('jobs') WHERE hidden <> 1 ORDER BY cid) AS
-    rowq_columns) = 12;
+    "retry_after", CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN
+    "attempt" + 1 ELSE 2 END, "locked_until", "processed_at", "account", "cents", "headers",
+    "payload" FROM "jobs" WHERE "id" = ?1 AND (SELECT count(*) FROM (SELECT name, type, "notnull" =
+    0 AND NOT (pk = 1 AND upper(type) = 'INTEGER' AND (SELECT count(*) FROM
+    pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3), CASE WHEN (pk = 1 AND
+    upper(type) = 'INTEGER' AND (SELECT count(*) FROM pragma_table_xinfo('jobs') WHERE pk > 0) = 1)
+    THEN 'identity' ELSE dflt_value END FROM pragma_table_xinfo('jobs') WHERE hidden <> 1 ORDER BY
+    cid) AS rowq_columns) = 12;
 
 -- dead letter: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;

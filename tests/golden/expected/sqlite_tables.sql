@@ -48,8 +48,10 @@ CREATE INDEX IF NOT EXISTS "rowq_jobs_claim" ON "rowq_jobs" ("queue", "priority"
 
 -- the columns of jobs
 SELECT name, type, "notnull" = 0 AND NOT (pk = 1 AND upper(type) = 'INTEGER' AND (SELECT count(*)
-    FROM pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3) FROM
-    pragma_table_xinfo('jobs') WHERE hidden <> 1 ORDER BY cid;
+    FROM pragma_table_xinfo('jobs') WHERE pk > 0) = 1), hidden IN (2, 3), CASE WHEN (pk = 1 AND
+    upper(type) = 'INTEGER' AND (SELECT count(*) FROM pragma_table_xinfo('jobs') WHERE pk > 0) = 1)
+    THEN 'identity' ELSE dflt_value END FROM pragma_table_xinfo('jobs') WHERE hidden <> 1 ORDER BY
+    cid;
 
 -- the indexes of jobs
 SELECT l.name, x.seqno, x.name, x."desc", CASE WHEN l.partial THEN (SELECT substr(flat,
@@ -63,8 +65,10 @@ SELECT l.name, x.seqno, x.name, x."desc", CASE WHEN l.partial THEN (SELECT subst
 
 -- the columns of main.It's "mine"
 SELECT name, type, "notnull" = 0 AND NOT (pk = 1 AND upper(type) = 'INTEGER' AND (SELECT count(*)
-    FROM pragma_table_xinfo('It''s "mine"', 'main') WHERE pk > 0) = 1), hidden IN (2, 3) FROM
-    pragma_table_xinfo('It''s "mine"', 'main') WHERE hidden <> 1 ORDER BY cid;
+    FROM pragma_table_xinfo('It''s "mine"', 'main') WHERE pk > 0) = 1), hidden IN (2, 3), CASE WHEN
+    (pk = 1 AND upper(type) = 'INTEGER' AND (SELECT count(*) FROM pragma_table_xinfo('It''s "mine"',
+    'main') WHERE pk > 0) = 1) THEN 'identity' ELSE dflt_value END FROM pragma_table_xinfo('It''s
+    "mine"', 'main') WHERE hidden <> 1 ORDER BY cid;
 
 -- the indexes of main.It's "mine"
 SELECT l.name, x.seqno, x.name, x."desc", CASE WHEN l.partial THEN (SELECT substr(flat,

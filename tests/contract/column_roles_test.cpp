@@ -1,0 +1,259 @@
+// The roles that describe existing tables: status, filters, order, lease starts and epoch times.
+#include "support/matrix.hpp"
+#include "support/relay_to.hpp"
+
+#include <unistd.h>
+
+namespace rowq::test { namespace {
+
+using namespace std::chrono_literals;
+
+class ColumnRoles : public QueueTest {
+protected:
+    using Texts = std::vector<std::string>;
+    static constexpr StatusValues statuses{
+        .pending = "pending", .running = "processing", .done = "done", .dead = "failed"};
+
+    void create_tasks(const std::string& columns) {
+        session().run(
+            "CREATE TABLE tasks (id " + of("bigserial", "INTEGER", "bigint AUTO_INCREMENT") +
+            " PRIMARY KEY, payload text, started_at " + of("timestamp(0)", "datetime", "datetime") +
+            ", " + columns + ")");
+    }
+    [[nodiscard]] static Table<void> plain_tasks() {
+        return table("tasks").id("id", generated).payload("payload");
+    }
+    [[nodiscard]] Table<void> tasks() const {
+        if (lease()) return plain_tasks().locked_at("started_at");
+        return advisory() ? plain_tasks().lock_key("task-{id}") : plain_tasks();
+    }
+    [[nodiscard]] Texts values(const std::string& expression) {
+        return session().column("SELECT " + expression + " FROM tasks ORDER BY id");
+    }
+
+    // Runs the queue until it is empty, and returns the payloads in the order in which they ran.
+    Texts drain(const Table<void>& description, std::string_view queue = "") {
+        Texts ran;
+        Broker worker = broker();
+        worker
+            .subscribe(
+                description, queue, [&](const std::string& payload) { ran.push_back(payload); })
+            .poll_interval(often)
+            .drain();
+        worker.run();
+        EXPECT_EQ(recorder->troubles(), "");
+        return ran;
+    }
+
+    void expect_refused(const Table<void>& description, const Texts& words) {
+        Broker worker = broker();
+        worker.subscribe(description, [](const std::string&) {});
+        const auto error = start_error(worker);
+        ASSERT_TRUE(error) << words.front();
+        for (const auto& word : words)
+            EXPECT_NE(error->text().find(word), std::string::npos) << error->text();
+    }
+
+    [[nodiscard]] static long long epoch_now() { return Clock().now().time_since_epoch() / 1s; }
+};
+ROWQ_EVERY_CASE(ColumnRoles);
+
+TEST_P(ColumnRoles, only_pending_jobs_that_pass_the_filter_run_and_all_rows_are_kept) {
+    if (postgres())
+        session().run(
+            "CREATE TYPE state AS ENUM ('pending', 'processing', 'done', 'failed', 'held')");
+    create_tasks(
+        "worker_id varchar(3), status " +
+        of("state", "text", "enum('pending', 'processing', 'done', 'failed', 'held')"));
+    session().run(
+        "INSERT INTO tasks (payload, status) VALUES ('a', 'done'), ('b', 'failed'), ('c', 'held'), ('d', 'processing'), ('e', 'pending'), ('f', 'pending')");
+    const auto described =
+        tasks().status("status", statuses).locked_by("worker_id").where("payload <> 'e' -- no");
+    Broker publishing = broker();
+    Publisher<std::string>(publishing, described).push("g");
+    EXPECT_EQ(drain(described), (Texts{"f", "g"}));
+    EXPECT_EQ(
+        values("status"),
+        (Texts{"done", "failed", "held", "processing", "pending", "done", "done"}));
+    EXPECT_EQ(session().number("SELECT count(worker_id) FROM tasks"), 2);
+}
+
+TEST_P(ColumnRoles, order_by_decides_among_the_due_jobs_of_a_queue_that_includes_nulls) {
+    create_tasks("seq int NOT NULL, run_at bigint, failed_at int, queue varchar(9)");
+    Texts expected;
+    std::string rows = "('dead', 0, 1, 1, 'q'), ('other', 0, 1, NULL, 'x')";
+    for (int i = 1; i <= 30; ++i) {
+        const std::string number = std::to_string(i);
+        expected.insert(expected.begin(), number);
+        rows.append(", ('").append(number).append("', -").append(number).append(
+            i % 2 == 0 ? ", 5, NULL, 'q')" : ", NULL, NULL, NULL)");
+    }
+    session().run("INSERT INTO tasks (payload, seq, run_at, failed_at, queue) VALUES " + rows);
+    EXPECT_EQ(
+        drain(
+            tasks()
+                .queue("queue")
+                .null_queue("q")
+                .order_by("seq")
+                .retry_after(epoch_milliseconds("run_at"))
+                .failed_at(epoch_seconds("failed_at")),
+            "q"),
+        expected);
+    EXPECT_EQ(values("payload"), (Texts{"dead", "other"}));
+}
+
+TEST_P(ColumnRoles, attempts_from_zero_allow_exactly_max_attempts_runs) {
+    create_tasks("queue varchar(9), attempts " + of("smallint", "int", "tinyint unsigned"));
+    const auto described = tasks().queue("queue").attempt("attempts", from_zero);
+    std::vector<int> attempts;
+    Broker worker = broker();
+    Publisher<std::string>(worker, described, "q").push("a");
+    EXPECT_EQ(values("attempts"), Texts{"0"});
+    const auto handler = [&](const std::string&, const Delivery& delivery) {
+        attempts.push_back(delivery.attempt());
+        return retry();
+    };
+    worker.subscribe(described, "q", handler)
+        .max_attempts(3)
+        .dead_letter("failed")
+        .poll_interval(often)
+        .drain();
+    worker.run();
+    EXPECT_EQ(attempts, (std::vector{1, 2, 3}));
+    EXPECT_EQ(values("attempts"), Texts{"3"});
+}
+
+class LeaseRoles : public ColumnRoles {};
+ROWQ_CASES(LeaseRoles, cases_of(ClaimStrategy::lease));
+
+TEST_P(LeaseRoles, running_job_is_recovered_only_after_its_lease_has_expired) {
+    create_tasks("status int, reserved_at int");
+    Broker worker = broker();
+    worker
+        .subscribe(
+            plain_tasks().status("status", {0, 1, 2}).locked_at(epoch_seconds("reserved_at"), 1h),
+            [](const std::string&) {})
+        .poll_interval(often);
+    worker.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
+    session().run(
+        "INSERT INTO tasks (payload, status, reserved_at) VALUES ('', 1, " +
+        std::to_string(epoch_now() - 3'000) + "), ('', 1, " + std::to_string(epoch_now() - 3'601) +
+        ")");
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    EXPECT_EQ(values("status"), (Texts{"1", "2"}));
+}
+
+TEST_P(LeaseRoles, retry_does_not_revive_a_job_that_was_cancelled_while_running) {
+    create_tasks("status varchar(10), worker_id int");
+    session().run("INSERT INTO tasks (payload, status) VALUES ('a', 'pending')");
+    Broker worker = broker();
+    const auto handler = [&](const std::string&) {
+        EXPECT_EQ(values("status"), Texts{"processing"});
+        EXPECT_EQ(values("worker_id"), Texts{std::to_string(getpid())});
+        session().run("UPDATE tasks SET status = 'cancelled'");
+        return recorder->count(Event::Kind::started) == 1 ? retry() : ack();
+    };
+    worker.subscribe(tasks().status("status", statuses).locked_by("worker_id"), handler)
+        .poll_interval(often)
+        .drain();
+    worker.run();
+    EXPECT_EQ(values("status"), Texts{"cancelled"});
+}
+
+TEST_P(LeaseRoles, whole_second_lease_is_renewed_and_fences_a_stale_worker) {
+    create_tasks("reserved_at int");
+    session().run("INSERT INTO tasks (payload) VALUES ('a')");
+    Gate finish;
+    Broker worker = broker();
+    worker.subscribe(
+        plain_tasks().locked_at(epoch_seconds("reserved_at"), 1s),
+        [&](const std::string&) { finish.wait(); });
+    const auto before = epoch_now();
+    worker.start();
+    EXPECT_TRUE(eventually_reported(Event::Kind::renewed)) << recorder->troubles();
+    const auto stored = session().number("SELECT reserved_at FROM tasks");
+    EXPECT_GT(stored, before);
+    EXPECT_LE(stored, epoch_now() + 1);
+    session().run("UPDATE tasks SET reserved_at = reserved_at + 600");
+    finish.open();
+    EXPECT_TRUE(eventually([&] { return !recorder->errors(ErrorCode::lease_lost).empty(); }));
+    EXPECT_EQ(values("payload"), Texts{"a"});
+}
+
+TEST_P(LeaseRoles, delays_in_whole_seconds_are_never_short) {
+    create_tasks("available_at int, created_at bigint");
+    const auto described = tasks()
+                               .retry_after(epoch_seconds("available_at"))
+                               .created_at(epoch_milliseconds("created_at"));
+    Broker worker = broker();
+    Publisher<std::string> publisher(worker, described);
+    publisher.push("now");
+    publisher.push("later", {.delay = 1h});
+    EXPECT_EQ(values("CASE WHEN available_at <= created_at / 1000 THEN 'due' END").front(), "due");
+    worker.subscribe(described, [](const std::string&) { return retry_after(1h); });
+    worker.start();
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::retry_after)) << recorder->troubles();
+    EXPECT_EQ(
+        session().number(
+            "SELECT count(*) FROM tasks WHERE available_at - created_at / 1000.0 BETWEEN 3600 AND 3700"),
+        2);
+}
+
+TEST_P(LeaseRoles, wrong_descriptions_name_the_column_and_the_fix) {
+    create_tasks(
+        "state int, label varchar(4), attempts int DEFAULT 0, run_at int, owner varchar(9) NOT NULL");
+    expect_refused(tasks().status("state", statuses), {"\"state\"", "use an integer"});
+    expect_refused(tasks().status("label", statuses), {"\"label\"", "shorter"});
+    expect_refused(tasks().attempt("attempts"), {"\"attempts\"", "from = 0"});
+    expect_refused(tasks().retry_after("run_at"), {"\"run_at\"", "epoch_seconds"});
+    expect_refused(
+        plain_tasks().locked_at(epoch_seconds("started_at")),
+        {"\"started_at\"", "remove the epoch"});
+    expect_refused(tasks().locked_by("owner"), {"\"owner\"", "may be NULL"});
+    expect_refused(tasks().order_by("nope"), {"\"nope\"", "order_by"});
+}
+
+TEST_P(LeaseRoles, order_over_random_ids_causes_a_warning) {
+    create_tasks("uid char(36) NOT NULL UNIQUE, account int");
+    const auto described = table("tasks").id("uid").payload("payload").partition_key("account");
+    drain(described.order_by("id"));
+    EXPECT_FALSE(recorder->has_said(Event::Kind::warning, "random order"));
+    drain(described);
+    EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "random order"));
+}
+
+class WholeSecondTokens : public ColumnRoles {};
+ROWQ_CASES(WholeSecondTokens, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(WholeSecondTokens, unconfirmed_retry_does_not_end_a_lease_from_the_same_second) {
+    create_tasks("reserved_at int");
+    session().run("INSERT INTO tasks (payload) VALUES ('a')");
+    RelayTo relay(database());
+    Gate finish;
+    Broker worker(relay.url(), options());
+    // The first retries prepare the statement, so that the last one needs no reply to be executed.
+    const auto handler = [&](const std::string&) {
+        if (recorder->count(Event::Kind::started) == 5) finish.wait();
+        return retry();
+    };
+    worker.subscribe(plain_tasks().locked_at(epoch_seconds("reserved_at"), 1h), handler)
+        .max_in_flight(1)
+        .sync_settle();
+    worker.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::started, 5));
+    const auto token = values("reserved_at");
+    relay.hold_answers();
+    finish.open();
+    ASSERT_TRUE(eventually([&] { return values("reserved_at") == Texts{"NULL"}; }));
+    session().run("UPDATE tasks SET reserved_at = " + token.front()); // another worker's claim
+    relay.cut();
+    relay.hold_answers(false);
+    EXPECT_TRUE(eventually_reported(Event::Kind::error));
+    EXPECT_EQ(recorder->settled(Outcome::Kind::retry), 4U);
+    EXPECT_EQ(values("reserved_at"), token);
+}
+
+}} // namespace rowq::test

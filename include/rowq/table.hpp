@@ -5,6 +5,7 @@
 #include <rowq/detail/access.hpp>
 #include <rowq/detail/description.hpp>
 #include <rowq/error.hpp>
+#include <rowq/fifo_order.hpp>
 #include <rowq/isolation.hpp>
 
 #include <string>
@@ -113,7 +114,7 @@ constexpr bool isolation_allows_fifo(const Description& d) {
     return !d.isolation || *d.isolation == Isolation::read_committed;
 }
 
-constexpr void set_fifo(Description& d) {
+constexpr void set_fifo(Description& d, FifoOrder order = FifoOrder::relaxed) {
     const std::string_view table = d.table.view();
     bool has_queues = false;
     for (std::size_t i = 0; i < d.count; ++i) {
@@ -126,6 +127,7 @@ constexpr void set_fifo(Description& d) {
     if (d.lock_key.size > 0) reject_table(table, "", "fifo", fifo_with_key);
     if (!isolation_allows_fifo(d)) reject_table(table, "", "fifo", fifo_isolation);
     d.fifo = true;
+    d.fifo_order = order;
 }
 
 constexpr void set_isolation(Description& d, Isolation level) {
@@ -259,9 +261,12 @@ public:
     ///
     /// While a group's first unfinished job is in flight or not yet due, it blocks the rest. Call
     /// after queue(). Cannot be combined with lock_key() or partition_key().
-    [[nodiscard]] constexpr Table fifo() const {
+    ///
+    /// @param order Whether later jobs may overtake one that is delayed, backing off or dead. All
+    ///   subscriptions to the table must use the same order.
+    [[nodiscard]] constexpr Table fifo(FifoOrder order = FifoOrder::relaxed) const {
         Table next = *this;
-        detail::set_fifo(next.description_);
+        detail::set_fifo(next.description_, order);
         return next;
     }
 

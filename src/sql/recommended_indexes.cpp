@@ -73,6 +73,12 @@ IndexParts index_on(
     return {std::move(suffix), "(" + joined(columns, ", ") + ")", std::move(predicate)};
 }
 
+IndexParts in_flight_index(const Dialect& dialect, const Table& table) {
+    const std::string lease = dialect.quote(table.column(Role::locked_until));
+    const char* suffix = table.ordered_by_key() ? "_key_in_flight" : "_in_flight";
+    return index_on({dialect, table}, suffix, lease, lease + " IS NOT NULL");
+}
+
 } // namespace
 
 IndexParts claim_index(const Dialect& dialect, const Table& table) {
@@ -93,10 +99,21 @@ std::string claim_index_ddl(const Dialect& dialect, const Table& table) {
 }
 
 std::string in_flight_index_ddl(const Dialect& dialect, const Table& table) {
-    const std::string lease = dialect.quote(table.column(Role::locked_until));
-    const char* suffix = table.ordered_by_key() ? "_key_in_flight" : "_in_flight";
-    return dialect.index_ddl(
-        table, index_on({dialect, table}, suffix, lease, lease + " IS NOT NULL"));
+    return dialect.index_ddl(table, in_flight_index(dialect, table));
+}
+
+std::vector<IndexParts> required_indexes(const Dialect& dialect, const Table& table) {
+    std::vector<IndexParts> indexes{claim_index(dialect, table)};
+    if (table.fifo() && table.strategy() == ClaimStrategy::lease && !table.writes_running())
+        indexes.push_back(in_flight_index(dialect, table));
+    return indexes;
+}
+
+std::vector<std::string> required_indexes_ddl(const Dialect& dialect, const Table& table) {
+    std::vector<std::string> statements;
+    for (const auto& index : required_indexes(dialect, table))
+        statements.push_back(dialect.index_ddl(table, index));
+    return statements;
 }
 
 } // namespace rowq::detail::sql

@@ -9,6 +9,12 @@ namespace rowq::detail::sql {
 [[nodiscard]] std::vector<std::string> index_advice(
     const Dialect& dialect, const Table& table, const Catalog& catalog);
 
+// All indexes that subscriptions to the table need, starting with the claim index.
+[[nodiscard]] std::vector<IndexParts> required_indexes(const Dialect& dialect, const Table& table);
+// One CREATE INDEX statement for each of required_indexes().
+[[nodiscard]] std::vector<std::string> required_indexes_ddl(
+    const Dialect& dialect, const Table& table);
+
 // DDL for the index that serves the claim order, and for the index that finds the leased job of
 // a FIFO group.
 [[nodiscard]] std::string claim_index_ddl(const Dialect& dialect, const Table& table);

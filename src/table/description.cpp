@@ -41,6 +41,7 @@ Table::Table(const Description& description)
     : name_(description.table.view()),
       condition_(description.filter.view()),
       fifo_(description.fifo),
+      fifo_order_(description.fifo_order),
       isolation_(description.isolation),
       null_queue_(description.null_queue.view()),
       declared_lease_(description.lease),

@@ -65,6 +65,7 @@ public:
     [[nodiscard]] std::string_view relation() const noexcept; // without the schema
     [[nodiscard]] ClaimStrategy strategy() const noexcept;
     [[nodiscard]] bool fifo() const noexcept { return fifo_; } // whether jobs form FIFO groups
+    [[nodiscard]] FifoOrder fifo_order() const noexcept { return fifo_order_; }
 
     // The declared isolation level, if any.
     [[nodiscard]] std::optional<Isolation> isolation() const noexcept { return isolation_; }
@@ -198,6 +199,7 @@ private:
     std::string filter_column_;
     std::vector<KeyPart> lock_key_;
     bool fifo_ = false;
+    FifoOrder fifo_order_ = FifoOrder::relaxed;
     std::optional<Isolation> isolation_;
     std::array<Value, 4> statuses_; // indexed by Status
     std::string null_queue_;

@@ -2,6 +2,7 @@
 // at compile time and at run time.
 #pragma once
 
+#include <rowq/fifo_order.hpp>
 #include <rowq/isolation.hpp>
 #include <rowq/time_format.hpp>
 
@@ -81,6 +82,7 @@ struct Description {
     std::optional<std::chrono::milliseconds> lease = {}; // declared with locked_at
     int first_attempt = 1;                               // the attempt column's value in a new job
     bool fifo = false;
+    FifoOrder fifo_order = FifoOrder::relaxed;
     std::optional<Isolation> isolation = {};
     std::array<Column, max_columns> columns{};
     std::size_t count = 0;

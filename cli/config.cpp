@@ -7,7 +7,8 @@
 //   retry_after = { column = "due", generated = true }
 //   locked_until = "locked_until"  # or: lock_key = "accounts-{account}"
 //   payload = "payload"
-//   fifo = true                    # run each queue in strict order
+//   fifo = true                    # run the jobs of each queue one at a time
+//   fifo_order = "strict"
 //
 //   [[route]]
 //   prefix = "mail."               # or: name = "mail.welcome"
@@ -180,6 +181,13 @@ void read_columns(detail::Description& table, Entry& entry) {
         "status", [&](const auto& name, Entry& options) { read_status(table, name, options); });
 }
 
+std::optional<FifoOrder> read_fifo_order(Entry& entry) {
+    const auto name = entry.text("fifo_order");
+    if (!name) return std::nullopt;
+    if (const auto order = parse_fifo_order(*name)) return order;
+    entry.reject("fifo_order must be relaxed, strict or strict-skip-dead");
+}
+
 void read_table(Config& config, Entry& entry) {
     const auto name = entry.text("name");
     if (!name) entry.reject("a table needs a name");
@@ -192,7 +200,11 @@ void read_table(Config& config, Entry& entry) {
         if (const auto queue = entry.text("null_queue"))
             detail::set_null_queue(description, *queue);
         if (const auto key = entry.text("lock_key")) detail::set_lock_key(description, *key);
-        if (entry.flag("fifo")) detail::set_fifo(description);
+        const auto fifo_order = read_fifo_order(entry);
+        if (entry.flag("fifo", fifo_order.has_value()))
+            detail::set_fifo(description, fifo_order.value_or(FifoOrder::relaxed));
+        else if (fifo_order)
+            entry.reject("fifo_order cannot be combined with fifo = false");
     } catch (const Error& error) {
         entry.reject(error.what());
     }
@@ -227,11 +239,16 @@ void read_subscription(Config& config, Entry& entry) {
         .lease = entry.duration("lease"),
         .timeout = entry.duration("timeout"),
         .poll = entry.duration("poll"),
-        .fifo_all = entry.flag("fifo_all")};
+        .fifo_all = entry.flag("fifo_all"),
+        .ordered_by_key = entry.flag("ordered_by_key"),
+        .fifo_order = read_fifo_order(entry)};
     if (options.exec.find_first_not_of(" \t\n") == std::string::npos)
         entry.reject("a subscription needs the command that it runs: exec = \"..\"");
     if (route && (table || options.queue || options.fifo_all))
         entry.reject("route cannot be combined with table, queue or fifo_all");
+    if (options.fifo_order && !options.fifo_all && !options.ordered_by_key)
+        entry.reject(
+            "fifo_order needs fifo_all or ordered_by_key here: or set it in the [[table]]");
     if (options.fifo_all && options.queue)
         entry.reject("fifo_all reads every queue: leave queue out");
     if (options.max_attempts.has_value() == options.dead_letter.empty())

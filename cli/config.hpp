@@ -24,6 +24,8 @@ struct WorkOptions {
     std::optional<std::chrono::milliseconds> timeout;
     std::optional<std::chrono::milliseconds> poll;
     bool fifo_all = false;
+    bool ordered_by_key = false;
+    std::optional<FifoOrder> fifo_order = {}; // empty: as the table is described
 };
 
 struct Config {

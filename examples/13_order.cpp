@@ -6,7 +6,7 @@
 constexpr auto events = rowq::table("events")
                             .id("id", rowq::generated)
                             .queue("customer")
-                            .fifo()
+                            .fifo(rowq::FifoOrder::strict)
                             .locked_until("locked_until")
                             .payload("event");
 

@@ -37,9 +37,9 @@ struct WorkSubscription {
     WorkOptions options;
 };
 
-void enable_fifo(detail::Description& description) {
+void enable_fifo(detail::Description& description, std::optional<FifoOrder> order) {
     try {
-        detail::set_fifo(description);
+        detail::set_fifo(description, order.value_or(description.fifo_order));
     } catch (const Error& error) {
         throw UsageError(fmt::format("--fifo: {}", error.text()));
     }
@@ -55,7 +55,8 @@ WorkSubscription from_command_line(const GlobalOptions& globals, const WorkComma
     if (options.fifo_all && options.queue)
         throw UsageError("--fifo-all reads every queue: leave --queue out, or use --fifo");
     auto description = describe(globals, command.key.value_or(""));
-    if (command.fifo || options.fifo_all) enable_fifo(description);
+    if (command.fifo || options.fifo_all || (options.fifo_order && !options.ordered_by_key))
+        enable_fifo(description, options.fifo_order);
     auto queue = options.fifo_all ? "" : resolve_queue(description, options.queue);
     return {{detail::Access::make<Table<void>>(description), std::move(queue)}, options};
 }
@@ -71,7 +72,7 @@ std::vector<WorkSubscription> from_file(const GlobalOptions& globals) {
         with_table.table = one.table;
         if (one.options.fifo_all) {
             auto description = describe(with_table);
-            enable_fifo(description);
+            enable_fifo(description, one.options.fifo_order);
             subscriptions.push_back(
                 {{detail::Access::make<Table<void>>(description), {}}, one.options});
         } else {
@@ -121,6 +122,8 @@ void add_subscription(
                    .stdout_to_stderr = globals.json});
     auto subscription = subscribe(broker, work, shell);
     subscription.workers(options.workers).drain(command.drain);
+    if (options.ordered_by_key)
+        subscription.ordered_by_key(options.fifo_order.value_or(FifoOrder::relaxed));
     if (options.lease) subscription.lease(*options.lease);
     if (options.poll) subscription.poll_interval(*options.poll);
     if (options.max_attempts) subscription.max_attempts(*options.max_attempts);
@@ -213,6 +216,18 @@ void add_work(CLI::App& app, const GlobalOptions& globals) {
     work->add_flag(
             "--fifo-all", options.fifo_all,
             "Consume every queue of the table, each in order, up to --workers queues at a time")
+        ->needs(exec);
+    work->add_flag(
+            "--ordered-by-key", options.ordered_by_key,
+            "Run the jobs of each partition key in order, across all workers that use this option")
+        ->needs(exec)
+        ->excludes("--fifo", "--fifo-all");
+    work->add_option_function<std::string>(
+            "--fifo-order",
+            [&options](const std::string& name) { options.fifo_order = parse_fifo_order(name); },
+            "strict: a job that is backing off or dead blocks later ones. Implies --fifo unless\n"
+            "--ordered-by-key is given. Default: as the table is described, or else relaxed")
+        ->check(CLI::IsMember({"relaxed", "strict", "strict-skip-dead"}))
         ->needs(exec);
     work->add_flag(
         "--drain", command->drain,

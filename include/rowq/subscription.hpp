@@ -3,6 +3,7 @@
 
 #include <rowq/custom_sql.hpp>
 #include <rowq/delivery.hpp>
+#include <rowq/fifo_order.hpp>
 #include <rowq/outcome.hpp>
 
 #include <chrono>
@@ -31,6 +32,7 @@ struct SubscriptionOptions {
     std::optional<Outcome> on_decode_error;
     bool drain = false;
     bool ordered_by_key = false;
+    FifoOrder key_order = FifoOrder::relaxed;
     CustomSql custom;
 };
 } // namespace detail
@@ -159,6 +161,8 @@ public:
 
     /// Makes Broker::run() return once the queue has no unfinished jobs, including delayed jobs and
     /// jobs running elsewhere. If several subscriptions drain, run() waits for all. Default: off.
+    ///
+    /// Jobs behind the dead head of a strict FIFO group are reported by a warning, not awaited.
     Subscription& drain(bool on = true) {
         options_->drain = on;
         return *this;
@@ -172,6 +176,13 @@ public:
     Subscription& ordered_by_key(bool on = true) {
         options_->ordered_by_key = on;
         return *this;
+    }
+    /// Enables ordered_by_key() and sets whether later jobs of a key may overtake one that is
+    /// delayed, backing off or dead. All subscriptions to the queue must use the same order.
+    /// @param order Default: FifoOrder::relaxed.
+    Subscription& ordered_by_key(FifoOrder order) {
+        options_->key_order = order;
+        return ordered_by_key();
     }
 
     /// Replaces some of rowq's statements with your own. Default: none.

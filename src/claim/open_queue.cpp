@@ -70,7 +70,7 @@ Opened open_queue(
     preflight::throw_errors(checks.check_table());
     const auto& catalog = checks.catalog();
     Table table = request.table;
-    if (request.options.ordered_by_key) table.order_by_key();
+    if (request.options.ordered_by_key) table.order_by_key(request.options.key_order);
     table.set_max_attempts(request.options.max_attempts.value_or(0));
     apply_default_isolation(database, dialect, request, table);
     apply_time_precision(dialect, catalog, table);

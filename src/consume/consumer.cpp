@@ -233,8 +233,10 @@ void Consumer::finish_claim(Lock& lock, const Scheduler::Claim& claim, ClaimRepl
 void Consumer::inspect_queue(bool idle, WakeEpoch epoch) try {
     if (idle) reporter_.report({.kind = Event::Kind::idle});
     inspector_.report_invalid_ids_once();
+    blocked_groups_.check_if_due();
     if (!idle || !config_.options->drain || !inspector_.is_empty()) return;
     inspector_.report_all_invalid_ids();
+    blocked_groups_.check();
     Lock lock(mutex_);
     if (!scheduler_.mark_drained(epoch)) return;
     lock.unlock();
@@ -292,6 +294,7 @@ void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) n
         else
             context_.wake(queue_.dead_letter, "");
     }
+    if (committed && decision.outcome == dead_letter()) blocked_groups_.job_died(job.content);
     Lock lock(mutex_);
     const Time now = Time::clock::now();
     scheduler_.job_done(job, !committed || keeps_place(decision, queue_.table), feedback, now);

@@ -67,6 +67,11 @@ Findings check_options(const Request& request, db::Kind kind) {
         (!table.has(Role::queue) || table.fifo() || options.ordered_by_key))
         reject(
             "null_queue needs a queue column, and cannot be combined with fifo or ordered_by_key");
+    const auto order = options.ordered_by_key ? options.key_order : table.fifo_order();
+    if (order != FifoOrder::relaxed && table.declares_order_by_due_time())
+        reject(
+            "strict order cannot follow the retry_after column, which changes with each retry",
+            "set order_by to a sequence or creation time column, or leave it out");
     const auto level = table.isolation();
     if (options.ordered_by_key && !table.keyed())
         reject("ordered_by_key() needs a partition key column", "add it to the table description");

@@ -48,6 +48,13 @@ Findings StartupChecks::check_operation(
     } catch (const Error& error) {
         findings_.push_back({error.code(), error.text(), {}, Severity::error, error.details()});
     }
+    if (table.fifo_order() == FifoOrder::strict && !request_.options.dead_letter.empty())
+        findings_.push_back(
+            {ErrorCode::invalid_config,
+             "a job that moves to the dead letter leaves its FIFO group, so later jobs continue",
+             "to block the group, use the dead state without a dead-letter destination; "
+             "otherwise choose the order strict-skip-dead",
+             Severity::warning});
     for (auto& warning : role_warnings(table, catalog_)) findings_.push_back(std::move(warning));
     for (const auto& advice : dialect_.schema_warnings(table, catalog_))
         findings_.push_back({ErrorCode::schema, advice, {}, Severity::warning});

@@ -62,6 +62,7 @@ std::string pending_term(const Table& table, Role marker) {
 bool holds_pending_jobs(const Table& table, const CatalogIndex& index) {
     auto implied = terms_of(table.condition());
     for (const Role marker : {Role::status, Role::processed_at, Role::failed_at}) {
+        if (marker == Role::failed_at && table.dead_head_blocks()) continue;
         if (table.has(marker)) implied.push_back(pending_term(table, marker));
     }
     return std::ranges::all_of(terms_of(index.predicate), [&](const auto& term) {
@@ -97,6 +98,7 @@ IndexChoice choose_index(
     std::vector<std::string> wanted = table.indexed_queue_columns();
     const std::size_t prefix = wanted.size();
     for (const Role role : order) {
+        if (role == Role::priority && !table.sorts_by_priority()) continue;
         if (table.has(role)) wanted.push_back(table.column(role));
     }
     const auto fixed = fixed_columns(dialect, table);
@@ -179,11 +181,15 @@ IndexChoice choose_claim_index(const Dialect& dialect, const Table& table, const
         [&](const CatalogIndex& index) { return holds_pending_jobs(table, index); });
 }
 
+IndexChoice choose_status_index(
+    const Dialect& dialect, const Table& table, const Catalog& catalog) {
+    return choose_index(dialect, table, catalog, {}, [](const CatalogIndex& index) {
+        return index.predicate.empty();
+    });
+}
+
 IndexChoice choose_lease_index(const Dialect& dialect, const Table& table, const Catalog& catalog) {
-    if (table.writes_running())
-        return choose_index(dialect, table, catalog, {}, [](const CatalogIndex& index) {
-            return index.predicate.empty();
-        });
+    if (table.writes_running()) return choose_status_index(dialect, table, catalog);
     const std::string leased = normalized(table.column(Role::locked_until) + " is not null");
     return choose_index(
         dialect, table, catalog, {Role::locked_until}, [&](const CatalogIndex& index) {

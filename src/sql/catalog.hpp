@@ -59,6 +59,10 @@ struct IndexChoice {
 [[nodiscard]] IndexChoice choose_claim_index(
     const Dialect& dialect, const Table& table, const Catalog& catalog);
 
+// Chooses the index that finds the rows of a queue that have any one status.
+[[nodiscard]] IndexChoice choose_status_index(
+    const Dialect& dialect, const Table& table, const Catalog& catalog);
+
 // Chooses the index that finds the leased rows of a FIFO group, or those with a running status.
 [[nodiscard]] IndexChoice choose_lease_index(
     const Dialect& dialect, const Table& table, const Catalog& catalog);

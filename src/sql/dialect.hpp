@@ -66,6 +66,7 @@ struct IndexFeatures {
     bool ordered_after_null = false;  // an index on (a, b) serves "WHERE a IS NULL ORDER BY b"
     bool hints = false;               // statements name their index with FORCE INDEX
     bool prefers_primary_key = false; // for ORDER BY id, even over a partial index on (queue, id)
+    bool loose_scan = false;          // SELECT DISTINCT can jump from one value to the next
 };
 
 class Dialect {

@@ -1,24 +1,26 @@
 // The SQL for FIFO groups that all dialects share.
 #include "sql/fifo.hpp"
 
+#include "sql/strict_fifo.hpp"
+
 namespace rowq::detail::sql {
 
 Sql head_id(const TableSql& t, std::string_view group) {
     const auto scan = ordered_scan(t, group);
     return "(SELECT " + t.id + " FROM " + t.hinted_if_skewed(t.claim_index()) +
-           where({scan.filter, is_pending(t), is_not_skipped(t), t.valid_id}) + scan.order_by +
-           " LIMIT 1)";
+           where({scan.filter, may_be_head(t), t.valid_id}) + scan.order_by + " LIMIT 1)";
 }
 
 Sql has_due_head(const TableSql& t, std::string_view group) {
     return "EXISTS (SELECT 1 FROM " + t.name +
-           where({t.id + " = " + head_id(t, group), is_due(t)}) + ")";
+           where({t.id + " = " + head_id(t, group), is_due(t), follows_no_dead_job(t, group)}) +
+           ")";
 }
 
 Sql is_claimable_head(const TableSql& t, std::string_view group) {
     return conjunction(
         {t.id + " = " + head_id(t, group), in_queue(t, group), is_claimable(t),
-         group_has_no(t, Leases::active_or_expired, group)});
+         group_has_no(t, Leases::active_or_expired, group), follows_no_dead_job(t, group)});
 }
 
 Sql group_has_no(const TableSql& t, Leases leases, std::string_view group) {

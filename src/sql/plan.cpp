@@ -81,6 +81,7 @@ std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
     list.add("polling for due jobs", inspection.due_queues);
     list.add("finding unfinished jobs", inspection.unfinished);
     list.add("finding invalid ids", inspection.invalid_ids);
+    list.add("finding blocked FIFO groups", inspection.dead_heads);
     if (const auto* keys = std::get_if<AdvisoryPlan>(&claim)) list.add("unlock", keys->unlock);
     list.add("renew", custom.renew);
     list.add("fetch", custom.fetch);

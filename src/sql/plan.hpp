@@ -166,6 +166,9 @@ struct InspectionPlan {
     // If the id column can hold undecodable values: selects the first few due rows that have one.
     // Each result row has the total count and a rowid.
     std::optional<Statement> invalid_ids = {};
+    // If Table::dead_head_blocks(): selects up to 100 dead jobs that block a FIFO group, each with
+    // the group's name if the subscription reads all groups. `unfinished` ignores blocked groups.
+    std::optional<Statement> dead_heads = {};
 };
 
 // Statements from CustomSql.

@@ -1,6 +1,8 @@
 // The inspection statements that all dialects share.
 #include "sql/poll_queries.hpp"
 
+#include "sql/strict_fifo.hpp"
+
 namespace rowq::detail::sql {
 
 InspectionPlan inspection_plan(
@@ -11,6 +13,7 @@ InspectionPlan inspection_plan(
     Sql unfinished =
         t.hinted_if_skewed(t.claim_index()) +
         where({"true", in_subscription(t), is_pending(t), is_not_skipped(t), t.valid_id});
+    if (t.table.strict_order()) unfinished = unblocked_groups(t);
     if (t.table.writes_running()) {
         const Sql running =
             t.hinted(t.lease_index().index) + where(
@@ -22,7 +25,8 @@ InspectionPlan inspection_plan(
     return {
         .find_row = t.select(row_columns, t.name + " WHERE " + t.id + " = " + Parameter::id),
         .due_queues = t.statement(due_queues, {Output::seen}),
-        .unfinished = t.select({{"1", Output::seen}}, unfinished + " LIMIT 1")};
+        .unfinished = t.select({{"1", Output::seen}}, unfinished + " LIMIT 1"),
+        .dead_heads = select_dead_heads(t)};
 }
 
 Sql select_due_queues(const TableSql& t, const Sql& numbered) {

@@ -33,22 +33,32 @@ Sql queue_matches(const TableSql& t, const Sql& comparison) {
 std::optional<Role> range_role(const TableSql& t) {
     const auto [index, skips_finished] = t.claim_index();
     if (!t.dialect.index_features().prefers_primary_key || index == nullptr ||
-        t.has(Role::priority) || t.sorts_by_due_time())
+        t.table.sorts_by_priority() || t.sorts_by_due_time())
         return std::nullopt;
-    if (index->predicate.empty() && !(t.has(Role::status) && skips_finished)) return std::nullopt;
+    const bool by_status = index->predicate.empty() && t.has(Role::status) && skips_finished;
+    if (index->predicate.empty() && !by_status && !t.table.strict_order()) return std::nullopt;
     std::optional<Role> last;
     for (const auto& name : index->columns) {
         if (name == t.table.column(t.table.order_role())) break;
         if (t.has(Role::queue) && name == t.table.column(Role::queue)) last = Role::queue;
-        if (index->predicate.empty() && name == t.table.column(Role::status)) last = Role::status;
+        if (by_status && name == t.table.column(Role::status)) last = Role::status;
     }
     return last;
 }
 
+Sql is_unset(const TableSql& t, Role role) {
+    return t.has(role) ? t.column(role) + " IS NULL" : "";
+}
+
 Sql is_unfinished_with(const TableSql& t, const Sql& status) {
-    const auto unset = [&](Role role) { return t.has(role) ? t.column(role) + " IS NULL" : ""; };
     return conjunction(
-        {status, unset(Role::processed_at), unset(Role::failed_at), passes_filter(t)});
+        {status, is_unset(t, Role::processed_at), is_unset(t, Role::failed_at), passes_filter(t)});
+}
+
+Sql has_pending_status(const TableSql& t) {
+    if (!t.has(Role::status) || range_role(t) != Role::status) return t.status_is(Status::pending);
+    const std::string pending = constant(t.table.value(Status::pending));
+    return t.column(Role::status) + " BETWEEN " + pending + " AND " + pending;
 }
 
 Sql has_due_time(const TableSql& t, DueTime time) {
@@ -101,12 +111,12 @@ Sql passes_filter(const TableSql& t) {
     return condition.empty() ? "" : "(" + condition + ")";
 }
 
-Sql is_pending(const TableSql& t) {
-    if (!t.has(Role::status) || range_role(t) != Role::status)
-        return is_unfinished_with(t, t.status_is(Status::pending));
-    const std::string pending = constant(t.table.value(Status::pending));
-    return is_unfinished_with(
-        t, t.column(Role::status) + " BETWEEN " + pending + " AND " + pending);
+Sql is_pending(const TableSql& t) { return is_unfinished_with(t, has_pending_status(t)); }
+
+Sql may_be_head(const TableSql& t) {
+    if (!t.table.strict_order()) return conjunction({is_pending(t), is_not_skipped(t)});
+    if (!t.table.dead_head_blocks()) return is_pending(t);
+    return conjunction({has_pending_status(t), is_unset(t, Role::processed_at), passes_filter(t)});
 }
 
 Sql may_be_leased(const TableSql& t) {

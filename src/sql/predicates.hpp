@@ -33,6 +33,9 @@ struct OrderedScan {
 // The row passes the filter and is neither done nor dead. It may be leased, unless the table marks
 // leased jobs with a running status.
 [[nodiscard]] Sql is_pending(const TableSql& t);
+// The row has a place in its FIFO group. In strict order that includes skipped jobs and, if
+// Table::dead_head_blocks(), jobs with a failed_at. For a dead status see follows_no_dead_job().
+[[nodiscard]] Sql may_be_head(const TableSql& t);
 // Like is_pending(), but for the state that a job has while it is leased.
 [[nodiscard]] Sql may_be_leased(const TableSql& t);
 // The row is an unfinished job whose lease has expired.

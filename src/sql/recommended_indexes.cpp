@@ -24,6 +24,12 @@ std::vector<std::string> index_advice(
         texts.push_back(
             "no index finds the running jobs, so the search for expired leases reads the whole table; add: " +
             claim_index_ddl(dialect, table));
+    else if (
+        table.dead_head_blocks() && table.has(Status::dead) &&
+        !choose_status_index(dialect, table, catalog).skips_finished)
+        texts.push_back(
+            "no index finds the dead jobs of a FIFO group, so claims read finished rows; add: " +
+            claim_index_ddl(dialect, table));
     if (table.writes_running() || !table.fifo() || table.strategy() != ClaimStrategy::lease)
         return texts;
     const auto leases = choose_lease_index(dialect, table, catalog);
@@ -75,7 +81,8 @@ IndexParts index_on(
 
 IndexParts in_flight_index(const Dialect& dialect, const Table& table) {
     const std::string lease = dialect.quote(table.column(Role::locked_until));
-    const char* suffix = table.ordered_by_key() ? "_key_in_flight" : "_in_flight";
+    std::string suffix = table.ordered_by_key() ? "_key_in_flight" : "_in_flight";
+    if (table.dead_head_blocks()) suffix += "_strict";
     return index_on({dialect, table}, suffix, lease, lease + " IS NOT NULL");
 }
 
@@ -90,8 +97,10 @@ IndexParts claim_index(const Dialect& dialect, const Table& table) {
         if (is_indexable(dialect, table.condition()))
             terms.push_back(custom_condition(dialect, table.condition()));
     }
-    return index_on(
-        t, table.ordered_by_key() ? "_by_key" : "_claim", t.claim_order(), joined(terms, " AND "));
+    std::string suffix = table.ordered_by_key() ? "_by_key" : "_claim";
+    if (table.strict_order())
+        suffix += table.fifo_order() == FifoOrder::strict ? "_strict" : "_skip_dead";
+    return index_on(t, std::move(suffix), t.claim_order(), joined(terms, " AND "));
 }
 
 std::string claim_index_ddl(const Dialect& dialect, const Table& table) {

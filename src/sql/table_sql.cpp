@@ -45,8 +45,8 @@ std::string TableSql::hinted(const CatalogIndex* index) const {
 }
 
 std::string TableSql::hinted_if_skewed(const IndexChoice& choice) const {
-    return !table.finish_markers().empty() || !table.condition().empty() ? hinted(choice.index)
-                                                                         : name;
+    const bool skewed = !table.finish_markers().empty() || !table.condition().empty();
+    return skewed || table.strict_order() ? hinted(choice.index) : name;
 }
 
 bool TableSql::scans_by_priority() const {
@@ -59,7 +59,7 @@ std::vector<TableSql::SortColumn> TableSql::sort_columns() const {
     const auto add = [&](Role role, Parameter cursor) {
         columns.push_back({role, column(role), cursor});
     };
-    if (has(Role::priority)) add(Role::priority, Parameter::cursor_priority);
+    if (table.sorts_by_priority()) add(Role::priority, Parameter::cursor_priority);
     if (table.order_role() != Role::id) add(table.order_role(), Parameter::cursor_order);
     add(Role::id, Parameter::cursor_id);
     return columns;
@@ -158,7 +158,7 @@ ResultColumn TableSql::group_column() const {
 }
 
 ResultColumns TableSql::with_sort_key(ResultColumns columns) const {
-    if (has(Role::priority)) columns.push_back({column(Role::priority), Output::priority});
+    if (table.sorts_by_priority()) columns.push_back({column(Role::priority), Output::priority});
     if (table.order_role() != Role::id)
         columns.push_back({column(table.order_role()), Output::order});
     return columns;

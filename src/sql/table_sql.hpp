@@ -57,7 +57,7 @@ struct TableSql {
     // The table with an index hint, where the dialect uses hints and the index exists.
     [[nodiscard]] std::string hinted(const CatalogIndex* index) const;
     // Like hinted(), but only for tables that keep finished jobs or have a `where`, because the
-    // ignored rows mislead the planner.
+    // ignored rows mislead the planner, and in strict order, where it might walk the primary key.
     [[nodiscard]] std::string hinted_if_skewed(const IndexChoice& choice) const;
     // True if scans read one priority at a time, to avoid the delayed rows between priorities.
     [[nodiscard]] bool scans_by_priority() const;

@@ -129,9 +129,8 @@ void Table::limit_precision(Role role, std::chrono::microseconds step) noexcept 
 std::vector<Role> Table::finish_markers() const {
     if (has(Role::status)) return {Role::status};
     std::vector<Role> markers;
-    for (const Role role : {Role::processed_at, Role::failed_at}) {
-        if (has(role)) markers.push_back(role);
-    }
+    if (has(Role::processed_at)) markers.push_back(Role::processed_at);
+    if (has(Role::failed_at) && !dead_head_blocks()) markers.push_back(Role::failed_at);
     return markers;
 }
 
@@ -147,12 +146,13 @@ void Table::use_custom_fetch() {
     row_columns_.clear();
 }
 
-void Table::order_by_key() {
+void Table::order_by_key(FifoOrder order) {
     std::erase_if(columns_, [](const auto& column) { return column.role == Role::queue; });
     for (auto& column : columns_) {
         if (column.role == Role::partition_key) column.role = Role::queue;
     }
     fifo_ = all_groups_ = ordered_by_key_ = true;
+    fifo_order_ = order;
 }
 
 std::vector<std::string> Table::indexed_queue_columns() const {

@@ -66,6 +66,11 @@ public:
     [[nodiscard]] ClaimStrategy strategy() const noexcept;
     [[nodiscard]] bool fifo() const noexcept { return fifo_; } // whether jobs form FIFO groups
     [[nodiscard]] FifoOrder fifo_order() const noexcept { return fifo_order_; }
+    // Whether a FIFO group's head keeps its place while it is delayed, and whether also when dead.
+    [[nodiscard]] bool strict_order() const noexcept { return fifo_order_ != FifoOrder::relaxed; }
+    [[nodiscard]] bool dead_head_blocks() const noexcept {
+        return fifo_order_ == FifoOrder::strict && has_dead_state();
+    }
 
     // The declared isolation level, if any.
     [[nodiscard]] std::optional<Isolation> isolation() const noexcept { return isolation_; }
@@ -113,10 +118,19 @@ public:
         return has(Status::dead) || has(Role::failed_at);
     }
     // The columns by which an index can skip done and dead jobs. Empty if the table keeps neither.
+    // Omits failed_at if dead_head_blocks(), because claims then have to find the dead jobs.
     [[nodiscard]] std::vector<Role> finish_markers() const;
 
     // The role that orders jobs of equal priority: order_by, retry_after or id.
-    [[nodiscard]] Role order_role() const noexcept { return order_role_; }
+    [[nodiscard]] Role order_role() const noexcept {
+        return strict_order() && order_role_ == Role::retry_after ? Role::id : order_role_;
+    }
+    [[nodiscard]] bool sorts_by_priority() const noexcept {
+        return has(Role::priority) && !strict_order();
+    }
+    [[nodiscard]] bool declares_order_by_due_time() const noexcept {
+        return declares_order_ && order_role_ == Role::retry_after;
+    }
     [[nodiscard]] bool declares_order() const noexcept { return declares_order_; }
 
     // The queue to which rows with a NULL queue belong. Empty if they belong to none.
@@ -134,7 +148,7 @@ public:
     // Makes each partition key in the subscription's queue a FIFO group, and reads all these
     // groups. The key column takes over Role::queue; queue_column() returns the original queue
     // column.
-    void order_by_key();
+    void order_by_key(FifoOrder order = FifoOrder::relaxed);
     [[nodiscard]] bool ordered_by_key() const noexcept { return ordered_by_key_; }
     // The column that is matched against the subscription's queue name. Empty if the subscription
     // reads the whole table.

@@ -66,6 +66,32 @@ TEST_P(CliTest, config_file_defines_routes_and_subscriptions) {
     EXPECT_EQ(lines("images"), (std::vector<std::string>{"moon"}));
 }
 
+class CliStrictOrder : public CliTest {};
+ROWQ_CASES(CliStrictOrder, cases_where([](const Case& c) {
+               return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(CliStrictOrder, comes_from_options_and_from_the_file) {
+    session().run("CREATE TABLE t (id INTEGER PRIMARY KEY, k TEXT NOT NULL, p INTEGER, body TEXT)");
+    const auto order = [&](const std::string& toml, const std::string& options) {
+        session().run("INSERT INTO t VALUES (1, 'default', 9, 'a'), (2, 'default', 0, 'b')");
+        std::ofstream(folder / "t.toml")
+            << "[[table]]\nname = 't'\nid = 'id'\npriority = 'p'\npayload = 'body'\n"
+            << toml;
+        const auto ended = run("rowq work --config t.toml --drain " + options);
+        return ended.status == 0 ? ended.out : ended.err;
+    };
+    const std::string exec = "--table t --exec cat ";
+    EXPECT_EQ(order("queue = 'k'", exec + "--fifo"), "ba");
+    EXPECT_EQ(order("queue = 'k'", exec + "--fifo-order strict"), "ab");
+    EXPECT_EQ(order("queue = 'k'\nfifo_order = 'strict-skip-dead'", exec + "--fifo-all"), "ab");
+    EXPECT_EQ(order("partition_key = 'k'", exec + "--ordered-by-key --fifo-order strict"), "ab");
+    const std::string by_key =
+        "partition_key = 'k'\n[[subscription]]\ntable = 't'\nexec = 'cat'\nordered_by_key = true\n";
+    EXPECT_EQ(order(by_key + "fifo_order = 'strict'", ""), "ab");
+    EXPECT_NE(order(by_key + "fifo_order = 'x'", "").find("must be relaxed"), std::string::npos);
+}
+
 TEST_P(CliTest, fifo_all_keeps_each_queue_in_order) {
     for (const char* group : {"a", "b"})
         static_cast<void>(

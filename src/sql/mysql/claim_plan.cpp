@@ -7,6 +7,7 @@
 #include "sql/mysql/catalog.hpp"
 #include "sql/poll_queries.hpp"
 #include "sql/settlement.hpp"
+#include "sql/strict_fifo.hpp"
 
 namespace rowq::detail::sql {
 
@@ -49,10 +50,10 @@ Statement lock_due_rows(const TableSql& t, const Sql& range = {}) {
     Sql recheck = conjunction({in_queue(t), is_claimable(t)});
     Sql search = where({range, recheck});
     if (t.table.fifo()) {
-        search = where({in_queue(t), is_pending(t), is_not_skipped(t)}) + " ORDER BY " +
-                 t.claim_order() + " LIMIT 1";
-        recheck =
-            conjunction({recheck, holds_group(t), group_has_no(t, Leases::active_or_expired)});
+        search = where({in_queue(t), may_be_head(t)}) + " ORDER BY " + t.claim_order() + " LIMIT 1";
+        recheck = conjunction(
+            {recheck, holds_group(t), group_has_no(t, Leases::active_or_expired),
+             follows_no_dead_job(t)});
     } else if (!t.table.keyed()) {
         recheck = conjunction({in_queue(t), is_still_due(t)});
         if (recheck.empty()) recheck = "true";
@@ -160,7 +161,8 @@ std::optional<Statement> lock_heads(const TableSql& t) {
     if (!t.table.all_groups()) return std::nullopt;
     const Sql claimable = where(
         {in_queue(t, scanned_group), is_claimable(t),
-         scanned_group_has_no(t, Leases::active_or_expired)});
+         scanned_group_has_no(t, Leases::active_or_expired),
+         follows_no_dead_job(t, scanned_group)});
     return t.select(
         locked_columns(t), "(SELECT rowq_group, " + head_id(t, scanned_group) +
                                " AS rowq_head FROM " + group_page(t) + " WHERE rowq_group IN (" +

@@ -27,7 +27,7 @@ public:
         return {.hash_comments = true, .dashes_need_space = true};
     }
     IndexFeatures index_features() const noexcept override {
-        return {.ordered_after_null = true, .hints = true};
+        return {.ordered_after_null = true, .hints = true, .loose_scan = true};
     }
     Version min_server_version() const noexcept override { return oldest_; }
     int time_precision(const CatalogColumn& column) const override {

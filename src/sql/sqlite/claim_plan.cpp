@@ -5,6 +5,7 @@
 #include "sql/fifo.hpp"
 #include "sql/poll_queries.hpp"
 #include "sql/settlement.hpp"
+#include "sql/strict_fifo.hpp"
 
 #include <algorithm>
 
@@ -83,7 +84,9 @@ Statement recheck(const TableSql& t) {
     return t.select(
         columns, "(SELECT value AS rowq_id FROM json_each(" + Parameter::ids + ")) CROSS JOIN " +
                      t.name + (group.empty() ? "" : " AS rowq_row") +
-                     where({t.id + " = rowq_id", in_queue(t, group), is_claimable(t), is_head}));
+                     where(
+                         {t.id + " = rowq_id", in_queue(t, group), is_claimable(t), is_head,
+                          follows_no_dead_job(t, group, group.empty() ? "" : "rowq_row")}));
 }
 
 Statement update_listed(const TableSql& t, const Sql& assignments) {

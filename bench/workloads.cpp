@@ -31,7 +31,9 @@ std::vector<Workload> all_workloads() {
     auto networked = all_servers();
     std::erase(networked, Server::sqlite);
     return {
-        {"W1", few_retries, "8 workers, max_attempts 25; every 100th job is on attempt 2."},
+        {"W1", few_retries,
+         "8 workers, max_attempts 25; every 100th job is on attempt 2, or fails once and has its "
+         "failure recorded."},
         {"W2",
          retries_at_startup,
          "A new broker with 64 workers, a 20 ms handler and max_attempts 5; every 10th job is on "
@@ -64,8 +66,8 @@ std::vector<Workload> all_workloads() {
          "4 processes with 8 workers each share a backlog; 1 % of the jobs take 2 s, the rest "
          "1 ms. The figure is the mean number of busy workers until the given jobs have started."},
         {"W9", finished_rows,
-         "8 workers on a table that keeps finished rows (processed_at) and has the documented "
-         "claim index."}};
+         "8 workers on a table that keeps finished rows (processed_at, or a status) and has the "
+         "recommended claim index."}};
 }
 
 std::vector<WorkloadCase> selected_cases(const Workload& workload, const Options& options) {

@@ -168,7 +168,7 @@ void read_columns(detail::Description& table, Entry& entry) {
     for (const Role role :
          {Role::id, Role::queue, Role::priority, Role::retry_after, Role::attempt,
           Role::locked_until, Role::processed_at, Role::partition_key, Role::headers, Role::payload,
-          Role::locked_by, Role::failed_at, Role::last_error, Role::created_at}) {
+          Role::locked_by, Role::failed_at, Role::last_error, Role::errors, Role::created_at}) {
         const bool found = entry.column(to_string(role), [&](const auto& name, Entry& options) {
             read_role(table, role, name, options);
         });
@@ -251,8 +251,8 @@ void read_subscription(Config& config, Entry& entry) {
             "fifo_order needs fifo_all or ordered_by_key here: or set it in the [[table]]");
     if (options.fifo_all && options.queue)
         entry.reject("fifo_all reads every queue: leave queue out");
-    if (options.max_attempts.has_value() == options.dead_letter.empty())
-        entry.reject("max_attempts and dead_letter must be used together");
+    if (!options.max_attempts && !options.dead_letter.empty())
+        entry.reject("dead_letter needs max_attempts");
     config.subscriptions.push_back(
         {table.value_or(GlobalOptions().table), route, std::move(options)});
 }

@@ -76,6 +76,7 @@ int run(int argc, char** argv) {
     rowq::cli::add_push(app, globals);
     rowq::cli::add_work(app, globals);
     rowq::cli::add_ls(app, globals);
+    rowq::cli::add_show(app, globals);
     rowq::cli::add_stats(app, globals);
     rowq::cli::add_redrive(app, globals);
     rowq::cli::add_purge(app, globals);

@@ -82,7 +82,7 @@ detail::Description describe(const GlobalOptions& globals, const std::string& ke
     } else if (has_lease) {
         options.strategy = detail::ClaimStrategy::lease;
     }
-    return detail::sql::init_description(options);
+    return detail::sql::init_description(detail::sql::with_existing_columns(options, catalog));
 }
 
 std::string resolve_queue(

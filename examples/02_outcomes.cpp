@@ -13,13 +13,16 @@ constexpr auto jobs = rowq::table("jobs")
                           .queue("queue")
                           .retry_after("due", rowq::generated)
                           .attempt("attempt", rowq::generated)
+                          .failed_at("failed_at")
+                          .errors("errors")
                           .payload("payload");
 
 int main() {
     support::sql("CREATE TABLE jobs (id INTEGER PRIMARY KEY, queue TEXT NOT NULL,"
                  " due TEXT NOT NULL DEFAULT '2000-01-01 00:00:00.000000',"
-                 " attempt INTEGER NOT NULL DEFAULT 1, payload TEXT NOT NULL);"
-                 "CREATE INDEX jobs_claim ON jobs (queue, due, id)");
+                 " attempt INTEGER NOT NULL DEFAULT 1, payload TEXT NOT NULL,"
+                 " failed_at TEXT, errors TEXT);"
+                 "CREATE INDEX jobs_claim ON jobs (queue, due, id) WHERE failed_at IS NULL");
 
     std::atomic<int> runs = 0;
     rowq::Broker broker{support::url};
@@ -36,8 +39,7 @@ int main() {
                 if (payload == "broken") throw std::runtime_error("mail server unavailable");
                 return rowq::ack();
             })
-        .max_attempts(3)      // "broken" is tried three times ...
-        .dead_letter("dead")  // ... and then moves to this queue
+        .max_attempts(3)      // "broken" is tried three times, and is then dead
         .backoff(10ms, 100ms) // the delays after an exception
         .poll_interval(20ms)
         .drain();
@@ -49,10 +51,14 @@ int main() {
     support::expect(runs == 10, "1 + 1 + 1 + 2 + 2 + 3 runs");
     support::expect(
         support::sql("SELECT group_concat(payload) FROM"
-                     " (SELECT payload FROM jobs WHERE queue = 'dead' ORDER BY payload)") ==
+                     " (SELECT payload FROM jobs WHERE failed_at IS NOT NULL ORDER BY payload)") ==
             "broken,hopeless",
-        "only these two are dead letters");
+        "only these two are dead");
     support::expect(
-        support::sql("SELECT count(*) FROM jobs WHERE queue = 'mail'") == "0",
+        support::sql("SELECT json_extract(errors, '$[2].message') FROM jobs"
+                     " WHERE payload = 'broken'") == "mail server unavailable",
+        "the third failure is recorded too");
+    support::expect(
+        support::sql("SELECT count(*) FROM jobs WHERE failed_at IS NULL") == "0",
         "the others are done");
 }

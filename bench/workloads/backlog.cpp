@@ -1,5 +1,6 @@
 // W1, W2, W4 and W9: the throughput of a broker that starts on a backlog of due jobs.
 #include "harness/peers.hpp"
+#include "sql/recommended_indexes.hpp"
 #include "workloads/comparison.hpp"
 #include "workloads/workloads.hpp"
 
@@ -18,7 +19,9 @@ struct Backlog {
     int max_attempts = 0; // 0: no cap
     int retry_every = 0;  // 0: every job is on its first attempt
     int retry_attempt = 2;
+    int fail_every = 0; // every n-th job throws on its first attempt, which is recorded; 0: none
     bool keep_finished = false;
+    bool has_status = false;
     long long first_id = 1;
 };
 
@@ -35,6 +38,47 @@ void flush_innodb(TestDatabase& database) {
         database.session().run("FLUSH TABLES jobs FOR EXPORT; UNLOCK TABLES");
 }
 
+Table<void> table_for(const WorkloadCase& run, const Backlog& backlog) {
+    if (backlog.has_status) {
+        const auto table = rowq::table("jobs")
+                               .id("id", generated)
+                               .payload("payload")
+                               .status("status", {"pending", "processing", "done", "failed"});
+        if (run.strategy == ClaimStrategy::lease) return table.locked_at("started_at");
+        return run.strategy == ClaimStrategy::advisory ? table.lock_key("jobs-{id}") : table;
+    }
+    const auto table = describe(run.strategy, {.processed_at = backlog.keep_finished});
+    return backlog.fail_every > 0 ? table.failed_at("failed_at").errors("errors") : table;
+}
+
+// Creates the table with its recommended index. The finished rows precede all due jobs.
+std::unique_ptr<TestDatabase> database_for(
+    const WorkloadCase& run, const Backlog& backlog, long long finished = 0) {
+    auto database = database_with_jobs(run.server, 0);
+    auto& session = database->session();
+    drop_claim_index(*database);
+    const std::string add = "ALTER TABLE jobs ADD COLUMN ";
+    const auto time = database->of("timestamptz", "TEXT", "datetime(6)");
+    if (backlog.fail_every > 0) {
+        session.run(add + "failed_at " + time);
+        session.run(add + "errors " + database->of("jsonb", "TEXT", "json"));
+    }
+    if (backlog.has_status) {
+        session.run(add + "status varchar(16) NOT NULL DEFAULT 'pending'");
+        session.run(add + "started_at " + time);
+    }
+    if (finished > 0)
+        session.run(fmt::format(
+            "INSERT INTO jobs(id, retry_after, {2}, payload) WITH RECURSIVE n(i) "
+            "AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {0}) "
+            "SELECT i, '{1}', '{1}', 'done', 'work' FROM n",
+            finished, "2019-01-01 00:00:00.000000",
+            backlog.has_status ? "started_at, status" : "processed_at, account"));
+    const detail::Table table(detail::Access::description(table_for(run, backlog)));
+    session.run(detail::sql::claim_index_ddl(detail::sql::dialect_for(run.server), table));
+    return database;
+}
+
 // Inserts the backlog, consumes it and returns jobs per second.
 double consume_backlog(const WorkloadCase& run, const Backlog& backlog, TestDatabase& database) {
     insert_range(database.session(), backlog.first_id, backlog.first_id + backlog.jobs - 1);
@@ -48,10 +92,15 @@ double consume_backlog(const WorkloadCase& run, const Backlog& backlog, TestData
     auto watch = stopwatch_for(run, backlog);
     const auto errors = std::make_shared<ErrorCounter>();
     Broker broker(url_of(database), BrokerOptions().observer(errors));
-    const auto table = describe(run.strategy, {.processed_at = backlog.keep_finished});
-    auto subscription = broker.subscribe(table, "q", [&](const std::string&) {
+    const auto handler = [&](const std::string&, const Delivery& delivery) {
         if (!watch.handle()) broker.request_stop();
-    });
+        if (backlog.fail_every > 0 && delivery.attempt() == 1 &&
+            std::get<std::int64_t>(delivery.id()) % backlog.fail_every == 0)
+            throw std::runtime_error("the mail server is unavailable");
+    };
+    auto subscription = backlog.has_status
+                            ? broker.subscribe(table_for(run, backlog), handler)
+                            : broker.subscribe(table_for(run, backlog), "q", handler);
     subscription.workers(backlog.workers);
     if (backlog.max_attempts > 0)
         subscription.max_attempts(backlog.max_attempts).dead_letter("failed");
@@ -61,7 +110,7 @@ double consume_backlog(const WorkloadCase& run, const Backlog& backlog, TestData
 }
 
 double consume_backlog(const WorkloadCase& run, const Backlog& backlog) {
-    return consume_backlog(run, backlog, *database_with_jobs(run.server, 0));
+    return consume_backlog(run, backlog, *database_for(run, backlog));
 }
 
 Comparison compare_backlogs(const WorkloadCase& run, const Backlog& adverse, const Backlog& plain) {
@@ -73,21 +122,20 @@ Comparison compare_backlogs(const WorkloadCase& run, const Backlog& adverse, con
     return rates;
 }
 
-// The finished rows precede all due jobs in claim order. The index is that of docs/tables.md.
-std::unique_ptr<TestDatabase> database_with_finished_rows(Server server, long long rows) {
-    auto database = database_with_jobs(server, 0);
-    drop_claim_index(*database);
-    if (rows > 0)
-        database->session().run(fmt::format(
-            "INSERT INTO jobs(id, retry_after, processed_at, account, payload) WITH RECURSIVE n(i) "
-            "AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {0}) "
-            "SELECT i, '{1}', '{1}', 'a', 'work' FROM n",
-            rows, "2019-01-01 00:00:00.000000"));
-    const char* partial = "(queue, priority, retry_after, id) WHERE processed_at IS NULL";
-    database->session().run(
-        "CREATE INDEX jobs_claim ON jobs" +
-        database->of(partial, partial, "(queue, processed_at, priority, retry_after, id)"));
-    return database;
+void compare_with_clean_table(const WorkloadCase& run, bool has_status) {
+    const long long rows = run.options.rows > 0 ? run.options.rows : 1'000'000;
+    Backlog backlog{.keep_finished = true, .has_status = has_status, .first_id = rows + 1};
+    const auto large = database_for(run, backlog, rows);
+    Comparison rates;
+    for (int round = 0; round < run.options.rounds; ++round) {
+        flush_innodb(*large);
+        const double reference = consume_backlog(run, backlog);
+        rates.add_round(consume_backlog(run, backlog, *large), reference);
+        backlog.first_id += backlog.jobs; // this round's rows stay in the large table
+    }
+    rates.print(
+        run.name(), fmt::format("jobs/s, {} {}", rows, has_status ? "by status" : "finished"),
+        "clean table", {.at_least = 0.8});
 }
 
 } // namespace
@@ -95,6 +143,8 @@ std::unique_ptr<TestDatabase> database_with_finished_rows(Server server, long lo
 void few_retries(const WorkloadCase& run) {
     compare_backlogs(run, {.max_attempts = 25, .retry_every = 100}, {.max_attempts = 25})
         .print(run.name(), "jobs/s", "no retries", {.at_least = 0.85});
+    compare_backlogs(run, {.max_attempts = 25, .fail_every = 100}, {.max_attempts = 25})
+        .print(run.name(), "jobs/s, failures recorded", "no retries", {.at_least = 0.85});
 }
 
 void retries_at_startup(const WorkloadCase& run) {
@@ -128,19 +178,7 @@ void low_max_attempts(const WorkloadCase& run) {
 }
 
 void finished_rows(const WorkloadCase& run) {
-    const long long rows = run.options.rows > 0 ? run.options.rows : 1'000'000;
-    const auto large = database_with_finished_rows(run.server, rows);
-    Backlog backlog{.keep_finished = true, .first_id = rows + 1};
-    Comparison rates;
-    for (int round = 0; round < run.options.rounds; ++round) {
-        flush_innodb(*large);
-        const double reference =
-            consume_backlog(run, backlog, *database_with_finished_rows(run.server, 0));
-        rates.add_round(consume_backlog(run, backlog, *large), reference);
-        backlog.first_id += backlog.jobs; // this round's rows stay in the large table
-    }
-    rates.print(
-        run.name(), fmt::format("jobs/s, {} finished", rows), "clean table", {.at_least = 0.8});
+    for (const bool has_status : {false, true}) compare_with_clean_table(run, has_status);
 }
 
 } // namespace rowq::bench

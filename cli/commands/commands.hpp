@@ -13,6 +13,7 @@ void add_init(CLI::App& app, const GlobalOptions& globals);
 void add_push(CLI::App& app, const GlobalOptions& globals);
 void add_work(CLI::App& app, const GlobalOptions& globals);
 void add_ls(CLI::App& app, const GlobalOptions& globals);
+void add_show(CLI::App& app, const GlobalOptions& globals);
 void add_stats(CLI::App& app, const GlobalOptions& globals);
 void add_redrive(CLI::App& app, const GlobalOptions& globals);
 void add_purge(CLI::App& app, const GlobalOptions& globals);

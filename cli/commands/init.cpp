@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <memory>
 #include <string_view>
 
@@ -21,6 +22,7 @@ struct InitCommand {
     std::string strategy = "lease";
     std::string key;
     bool trigger = false;
+    bool keep_done = false;
     bool print = false;
 };
 
@@ -33,6 +35,7 @@ detail::sql::InitOptions init_options(const GlobalOptions& globals, const InitCo
         throw UsageError("--key: only the advisory strategy has a lock key; add --claim advisory");
     options.lock_key = command.key.empty() ? "{id}" : command.key;
     options.notify_trigger = command.trigger;
+    options.keep_done = command.keep_done;
     return options;
 }
 
@@ -41,9 +44,11 @@ void check_created(detail::db::Database& database, const detail::sql::InitOption
     const detail::Table table(detail::sql::init_description(options));
     const auto catalog = detail::admin::read_columns(database, table);
     const auto has = [&](std::string_view name) { return catalog.find(name) != nullptr; };
+    const auto omitted = detail::sql::with_existing_columns(options, catalog).omitted_roles;
     std::string difference;
     for (const auto& column : table.columns()) {
-        if (!has(column.name)) difference = fmt::format("it has no column {}", column.name);
+        if (!has(column.name) && std::ranges::count(omitted, column.role) == 0)
+            difference = fmt::format("it has no column {}", column.name);
     }
     if (options.strategy != detail::ClaimStrategy::lease && has("locked_until"))
         difference = "it has a locked_until column, which selects the lease strategy";
@@ -106,6 +111,8 @@ void add_init(CLI::App& app, const GlobalOptions& globals) {
     init->add_flag(
         "--trigger", command->trigger,
         "PostgreSQL: add a trigger that wakes workers when any program inserts a job");
+    init->add_flag(
+        "--keep-done", command->keep_done, "Keep finished jobs until rowq purge deletes them");
     init->add_flag("--print", command->print, "Print the DDL without connecting to the database");
     init->callback([&globals, command] { run(globals, *command); });
 }

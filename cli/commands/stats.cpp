@@ -1,4 +1,5 @@
 // rowq stats: shows the size and age of each queue's backlog.
+#include "admin/checked_table.hpp"
 #include "admin/stats_and_list.hpp"
 #include "commands/commands.hpp"
 
@@ -38,7 +39,8 @@ void print_queues(
                 {"queue", queue.queue},
                 {"due", queue.due},
                 {"delayed", queue.delayed},
-                {"done", queue.done}};
+                {"done", queue.done},
+                {"dead", queue.dead}};
             if (queue.running) object["running"] = *queue.running;
             if (queue.oldest_due)
                 object["oldest_due_seconds"] = std::chrono::duration<double>(age).count();
@@ -48,18 +50,20 @@ void print_queues(
         cells.push_back(
             {queue.queue.empty() ? "-" : queue.queue, std::to_string(queue.due),
              std::to_string(queue.delayed), running, std::to_string(queue.done),
-             queue.oldest_due ? format_relative_time(-age) : "-"});
+             std::to_string(queue.dead), queue.oldest_due ? format_relative_time(-age) : "-"});
         if (before != nullptr) cells.back().push_back(rate);
     }
     if (json) return;
-    std::vector<std::string> head{"QUEUE", "DUE", "DELAYED", "RUNNING", "DONE", "OLDEST DUE"};
+    std::vector<std::string> head{"QUEUE", "DUE",  "DELAYED",   "RUNNING",
+                                  "DONE",  "DEAD", "OLDEST DUE"};
     if (before != nullptr) head.emplace_back("CHANGE/S");
     print_table(head, std::move(cells));
 }
 
 void run(const GlobalOptions& globals, bool watch) {
-    const detail::Table table(describe(globals));
+    const auto description = describe(globals);
     const auto database = open_database(globals);
+    const auto table = detail::admin::checked_table(*database, detail::Table(description));
     detail::admin::StatsReader reader(*database, table);
     std::map<std::string, std::int64_t> before;
     for (bool first = true;; first = false) {
@@ -80,7 +84,7 @@ void add_stats(CLI::App& app, const GlobalOptions& globals) {
     const auto watch = std::make_shared<bool>(false);
     auto* stats = app.add_subcommand(
         "stats",
-        "Count due, delayed, running and done jobs per queue; show the oldest due job's age");
+        "Count due, delayed, running, done and dead jobs per queue; show the oldest due job's age");
     stats->footer("Example:\n  rowq stats --watch");
     stats->add_flag(
         "--watch", *watch, "Refresh every second and show the backlog's change, until interrupted");

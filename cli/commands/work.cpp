@@ -50,13 +50,17 @@ WorkSubscription from_command_line(const GlobalOptions& globals, const WorkComma
     if (options.exec.find_first_not_of(" \t\n") == std::string::npos)
         throw UsageError("--exec: the command is empty");
     if (command.key && command.key->empty()) throw UsageError("--key: the key is empty");
-    if (options.max_attempts.has_value() == options.dead_letter.empty())
-        throw UsageError("--max-attempts and --dead-letter must be used together");
+    if (!options.max_attempts && !options.dead_letter.empty())
+        throw UsageError("--dead-letter needs --max-attempts");
     if (options.fifo_all && options.queue)
         throw UsageError("--fifo-all reads every queue: leave --queue out, or use --fifo");
     auto description = describe(globals, command.key.value_or(""));
     if (command.fifo || options.fifo_all || (options.fifo_order && !options.ordered_by_key))
         enable_fifo(description, options.fifo_order);
+    if (options.max_attempts && options.dead_letter.empty() &&
+        !detail::Table(description).has_dead_state())
+        throw UsageError(
+            "--max-attempts needs --dead-letter, because the table has no failed_at column or dead status");
     auto queue = options.fifo_all ? "" : resolve_queue(description, options.queue);
     return {{detail::Access::make<Table<void>>(description), std::move(queue)}, options};
 }
@@ -114,12 +118,14 @@ void add_subscription(
     const GlobalOptions& globals, const Watchdog& watchdog,
     const std::shared_ptr<WorkObserver>& observer) {
     const auto& options = work.options;
+    const detail::Table table(detail::Access::description(work.route.table));
     const ShellHandler shell(
         watchdog, {.text = options.exec,
                    .grace = command.grace,
                    .is_stopping = [observer] { return observer->stopping(); },
                    .timeout = options.timeout,
-                   .stdout_to_stderr = globals.json});
+                   .stdout_to_stderr = globals.json,
+                   .captures_stderr = table.records_failures()});
     auto subscription = subscribe(broker, work, shell);
     subscription.workers(options.workers).drain(command.drain);
     if (options.ordered_by_key)
@@ -176,7 +182,7 @@ void add_work(CLI::App& app, const GlobalOptions& globals) {
         "With --batch, standard input has one JSON object per line, with id, attempt, queue,\n"
         "headers and payload. The exit status applies to the whole batch.\n"
         "Without --exec, rowq runs all subscriptions in the --config file.\n"
-        "Example:\n  rowq work --exec './resize.sh' --queue images --workers 4 --max-attempts 5 --dead-letter failed");
+        "Example:\n  rowq work --exec './resize.sh' --queue images --workers 4 --max-attempts 5");
     auto& options = command->options;
     auto* exec = work->add_option("--exec", options.exec, "The command, run by sh -c");
     const auto add = [work, exec](const char* name, auto& value, const char* text) {
@@ -192,10 +198,10 @@ void add_work(CLI::App& app, const GlobalOptions& globals) {
         ->check(CLI::Range(1, 10'000));
     add("--batch", options.batch, "Maximum number of jobs per command run")
         ->check(CLI::Range(1, 1'000'000));
-    add("--max-attempts", options.max_attempts, "Attempts before a job is dead-lettered")
+    add("--max-attempts", options.max_attempts, "Attempts before a job is dead. Default: unlimited")
         ->check(CLI::Range(1, 1'000'000));
     add("--dead-letter", options.dead_letter,
-        "The dead-letter queue (a table if there is no queue column)");
+        "Move dead jobs to this queue (a table if there is no queue column)");
     add_duration(
         "--lease", options.lease,
         "Lease length: time until a crashed worker's jobs are redelivered. Default: 30s")

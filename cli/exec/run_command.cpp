@@ -3,6 +3,7 @@
 
 #include "exec/kill_session.hpp"
 #include "exec/spawn.hpp"
+#include "exec/stderr_relay.hpp"
 
 #include <poll.h>
 #include <sys/wait.h>
@@ -30,15 +31,21 @@ CommandResult run_command(
     const Watchdog& watchdog, const Command& command,
     const std::function<bool()>& should_terminate) {
     using Clock = std::chrono::steady_clock;
-    const auto [process, ended] = spawn(watchdog, command);
+    std::optional<StderrRelay> relay;
+    if (command.captures_stderr) relay.emplace();
+    const auto [process, ended] =
+        spawn(watchdog, command, relay ? relay->take_input() : Descriptor());
     const auto started = Clock::now();
+    const auto is_overdue = [&] {
+        return command.timeout && Clock::now() - started >= *command.timeout;
+    };
     CommandResult end;
     std::optional<Clock::time_point> kill_at;
     while (!has_ended(process)) {
         pollfd wait{ended.get(), POLLIN, 0};
         if (poll(&wait, 1, static_cast<int>(check_interval.count())) > 0) continue;
         const auto now = Clock::now();
-        end.timed_out = end.timed_out || (command.timeout && now - started >= *command.timeout);
+        end.timed_out = end.timed_out || is_overdue();
         end.terminated = end.terminated || should_terminate();
         if (!kill_at && (end.timed_out || end.terminated)) {
             signal_session(process, SIGTERM);
@@ -52,6 +59,7 @@ CommandResult run_command(
     waitpid(process, &status, 0);
     if (WIFEXITED(status)) end.exit_code = WEXITSTATUS(status);
     if (WIFSIGNALED(status)) end.signal = WTERMSIG(status);
+    if (relay) end.stderr_tail = relay->finish([&] { return is_overdue() || should_terminate(); });
     return end;
 }
 

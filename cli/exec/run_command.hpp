@@ -19,6 +19,7 @@ struct Command {
     std::vector<std::pair<std::string, std::string>> environment;
     std::optional<std::chrono::milliseconds> timeout;
     bool stdout_to_stderr = false; // redirects standard output to standard error
+    bool captures_stderr = false;  // fills CommandResult::stderr_tail
 };
 
 // How a command ended.
@@ -27,6 +28,7 @@ struct CommandResult {
     int signal = 0;    // if a signal ended it
     bool timed_out = false;
     bool terminated = false;
+    std::string stderr_tail;
 };
 
 // Runs the command in a new process session. To terminate it, sends SIGTERM to the whole session

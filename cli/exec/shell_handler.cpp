@@ -77,12 +77,8 @@ Outcome ShellHandler::run_batch(
 }
 
 Command ShellHandler::command(std::string input, const Delivery& first) const {
-    return {
-        options_.text,
-        std::move(input),
-        {{"ROWQ_QUEUE", first.queue()}},
-        options_.timeout,
-        options_.stdout_to_stderr};
+    return {options_.text,    std::move(input),          {{"ROWQ_QUEUE", first.queue()}},
+            options_.timeout, options_.stdout_to_stderr, options_.captures_stderr};
 }
 
 // Terminates the command on timeout, after the grace period, or if all its jobs lose their claims.
@@ -97,7 +93,7 @@ Outcome ShellHandler::run(const Command& command, std::span<const Delivery> deli
     });
     if (ended_by_shutdown(end, deliveries.front()))
         throw std::runtime_error("interrupted by shutdown");
-    return outcome_of(end);
+    return outcome_of(end, deliveries);
 } catch (const std::system_error& error) {
     if (is_host_failure(error.code())) throw detail::HandlerNotStarted(error.what());
     throw;
@@ -105,15 +101,25 @@ Outcome ShellHandler::run(const Command& command, std::span<const Delivery> deli
     throw detail::HandlerNotStarted("a command cannot be started: out of memory");
 }
 
-Outcome ShellHandler::outcome_of(const CommandResult& end) const {
-    if (end.timed_out)
-        throw std::runtime_error(fmt::format("timed out after {} ms", options_.timeout->count()));
-    if (end.terminated) throw std::runtime_error("the command was terminated before it finished");
-    if (end.signal != 0) throw std::runtime_error(fmt::format("killed by signal {}", end.signal));
-    if (end.exit_code == 0) return ack();
-    if (end.exit_code == drop_code) return drop();
-    if (end.exit_code == retry_code) return retry();
-    throw std::runtime_error(fmt::format("exit status {}", end.exit_code));
+// The exception omits standard error, which the log already shows.
+Outcome ShellHandler::outcome_of(
+    const CommandResult& end, std::span<const Delivery> deliveries) const {
+    const bool exited = !end.timed_out && !end.terminated && end.signal == 0;
+    if (exited && end.exit_code == 0) return ack();
+    if (exited && end.exit_code == drop_code) return drop();
+    const auto reason = failure_reason(end);
+    const auto message = end.stderr_tail.empty() ? reason : reason + ": " + end.stderr_tail;
+    for (const auto& delivery : deliveries)
+        detail::Access::state(delivery).failure_message = message;
+    if (exited && end.exit_code == retry_code) return retry();
+    throw std::runtime_error(reason);
+}
+
+std::string ShellHandler::failure_reason(const CommandResult& end) const {
+    if (end.timed_out) return fmt::format("timed out after {} ms", options_.timeout->count());
+    if (end.terminated) return "the command was terminated before it finished";
+    if (end.signal != 0) return fmt::format("killed by signal {}", end.signal);
+    return fmt::format("exit status {}", end.exit_code);
 }
 
 std::string Utf8Text::decode(std::string_view payload) const {

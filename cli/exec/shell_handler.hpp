@@ -24,6 +24,7 @@ public:
         std::function<bool()> is_stopping; // whether the broker is shutting down
         std::optional<std::chrono::milliseconds> timeout;
         bool stdout_to_stderr = false;
+        bool captures_stderr = false; // adds the tail of standard error to recorded failures
     };
 
     ShellHandler(const Watchdog& watchdog, Options options)
@@ -40,7 +41,9 @@ public:
 private:
     [[nodiscard]] Command command(std::string input, const Delivery& first) const;
     [[nodiscard]] Outcome run(const Command& command, std::span<const Delivery> deliveries) const;
-    [[nodiscard]] Outcome outcome_of(const CommandResult& end) const;
+    [[nodiscard]] Outcome outcome_of(
+        const CommandResult& end, std::span<const Delivery> deliveries) const;
+    [[nodiscard]] std::string failure_reason(const CommandResult& end) const;
 
     const Watchdog& watchdog_;
     Options options_;

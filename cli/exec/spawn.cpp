@@ -56,6 +56,7 @@ struct ChildSetup {
     char* const* arguments;
     char* const* environment;
     int input;
+    int error_output; // negative: inherit standard error
     bool stdout_to_stderr;
     int watchdog;
     unsigned first_private_fd; // the first descriptor to close on exec
@@ -80,6 +81,7 @@ child_main(void* given) {
     if (syscall(SYS_getppid) != setup.parent) return 127; // the worker died before PR_SET_PDEATHSIG
     syscall(SYS_dup3, setup.input, STDIN_FILENO, 0);
     if (setup.stdout_to_stderr) syscall(SYS_dup3, STDERR_FILENO, STDOUT_FILENO, 0);
+    if (setup.error_output >= 0) syscall(SYS_dup3, setup.error_output, STDERR_FILENO, 0);
     constexpr std::size_t mask_size = _NSIG / 8;
     const std::array<unsigned long, 8> nothing{}; // the default action, and an empty mask
     for (const int signal : {SIGPIPE, SIGXFSZ, SIGINT, SIGTERM})
@@ -121,15 +123,22 @@ std::vector<char*> pointers(std::vector<std::string>& texts) {
 
 } // namespace
 
-ChildProcess spawn(const Watchdog& watchdog, const Command& command) {
+ChildProcess spawn(
+    const Watchdog& watchdog, const Command& command, const Descriptor& error_output) {
     const Descriptor input = input_file(command.input);
     std::vector<std::string> words{"sh", "-c", command.shell_text};
     auto variables = merged_environment(command);
     const auto arguments = pointers(words);
     const auto environment = pointers(variables);
     ChildSetup setup{
-        arguments.data(), environment.data(),          input.get(), command.stdout_to_stderr,
-        watchdog.pipe(),  watchdog.first_private_fd(), getpid()};
+        arguments.data(),
+        environment.data(),
+        input.get(),
+        error_output.get(),
+        command.stdout_to_stderr,
+        watchdog.pipe(),
+        watchdog.first_private_fd(),
+        getpid()};
     alignas(std::max_align_t) std::array<std::byte, 32'768> stack; // NOLINT: written by the child
     int ended = -1;
     const SignalBlocker held; // keeps our signal handlers from running in the child before exec

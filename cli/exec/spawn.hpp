@@ -12,7 +12,9 @@ struct ChildProcess {
 };
 
 // Starts the command, which is killed if the calling thread exits. Throws std::system_error, or
-// std::runtime_error if an environment variable is too long.
-[[nodiscard]] ChildProcess spawn(const Watchdog& watchdog, const Command& command);
+// std::runtime_error if an environment variable is too long. `error_output`, if open, becomes the
+// command's standard error.
+[[nodiscard]] ChildProcess spawn(
+    const Watchdog& watchdog, const Command& command, const Descriptor& error_output);
 
 } // namespace rowq::cli

@@ -48,7 +48,8 @@ public:
     /// Returns the value of the job's id column.
     [[nodiscard]] const Id& id() const noexcept { return state_->content.id; }
 
-    /// Returns the attempt number, starting at 1, or 0 if the table has no `attempt` column.
+    /// Returns the attempt number, starting at 1. Without an `attempt` column, this is the
+    /// subscription's own count if it has max_attempts(), and otherwise 0.
     [[nodiscard]] int attempt() const noexcept { return state_->content.attempt; }
 
     /// Returns the queue name, or an empty string if the table has no queue column.
@@ -87,7 +88,7 @@ public:
     /// @throws Error with one of these codes:
     /// - `lease_lost`, `lock_lost`: nothing was changed.
     /// - `database`, `connect`: the statement failed; check Error::outcome_unknown().
-    /// - `invalid_config`: dead_letter() has no destination; the job was retried instead.
+    /// - `invalid_config`: dead_letter() has no destination or dead state; the job was retried.
     /// - `closed`: the broker was destroyed and has released the job.
     void settle(Outcome outcome) {
         const auto state = std::move(state_);

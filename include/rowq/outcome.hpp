@@ -41,8 +41,8 @@ private:
 /// After five immediate redeliveries of one job, each further one is delayed by 20 ms to 1 s.
 [[nodiscard]] constexpr Outcome retry() noexcept { return Outcome{Outcome::Kind::retry}; }
 
-/// Retries the job after a delay, or immediately if the table has no `retry_after` column. Counts
-/// towards max_attempts.
+/// Retries the job after a delay. Counts towards max_attempts. Without a `retry_after` column, only
+/// this subscription observes the delay, and only until it stops.
 /// @param delay Measured from now and clamped to between zero and 100 years.
 template <class Rep, class Period>
 [[nodiscard]] constexpr Outcome retry_after(std::chrono::duration<Rep, Period> delay) noexcept {
@@ -54,7 +54,8 @@ template <class Rep, class Period>
         Outcome::Kind::retry_after, std::chrono::duration_cast<std::chrono::microseconds>(delay)};
 }
 
-/// Moves the job to the destination set by Subscription::dead_letter(). If none is set, the
+/// Moves the job to the destination set by Subscription::dead_letter(). If none is set, marks the
+/// job as dead in place. If the table has no `failed_at` column or dead status either, the
 /// settlement fails with `invalid_config` and the job is retried.
 [[nodiscard]] constexpr Outcome dead_letter() noexcept {
     return Outcome{Outcome::Kind::dead_letter};

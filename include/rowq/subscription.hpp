@@ -98,15 +98,19 @@ public:
         return *this;
     }
 
-    /// Dead-letters a job instead of retrying it after attempt `n`. Requires an `attempt` column
-    /// and dead_letter().
+    /// Dead-letters a job instead of retrying it after attempt `n`. Requires dead_letter(), or a
+    /// table with a `failed_at` column or a dead status.
+    ///
+    /// Without an `attempt` column, each subscription counts attempts in memory: the count restarts
+    /// with the process and does not include crashes.
+    ///
     /// @param n At least 1. Default: unlimited.
     Subscription& max_attempts(int n) {
         options_->max_attempts = n;
         return *this;
     }
 
-    /// Sets where dead letters go. Requires max_attempts().
+    /// Moves dead jobs elsewhere instead of marking them in place. Requires max_attempts().
     /// @param destination A queue name, or a table name if there is no queue column. Default: none.
     Subscription& dead_letter(std::string_view destination) {
         options_->dead_letter = destination;
@@ -137,7 +141,7 @@ public:
 
     /// Sets the policy that chooses the outcome when a handler throws.
     ///
-    /// The default retries with backoff(), or immediately if the table has no `retry_after` column.
+    /// The default retries with backoff(); see rowq::retry_after().
     /// Writes made through a Tx are always rolled back, so for such handlers ack() counts as
     /// drop().
     ///
@@ -151,9 +155,9 @@ public:
 
     /// Sets the outcome for a job that cannot be decoded.
     ///
-    /// By default the job is dead-lettered if dead_letter() is set, or else retried later if the
-    /// table has `retry_after`, or else reported and skipped for the longest backoff(). The default
-    /// never deletes it.
+    /// By default the job is dead-lettered if dead_letter() is set or the table has a dead state,
+    /// or else retried later if the table has `retry_after`, or else reported and skipped for the
+    /// longest backoff(). The default never deletes it.
     Subscription& on_decode_error(Outcome outcome) {
         options_->on_decode_error = outcome;
         return *this;

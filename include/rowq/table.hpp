@@ -359,9 +359,17 @@ public:
         return with(detail::Role::failed_at, column, true);
     }
 
-    /// Sets a text column that receives the message of a job's latest failure.
+    /// Sets a text column that receives the message of a job's latest failure. The message is
+    /// cut to 2,000 bytes or to the length of the column.
     [[nodiscard]] constexpr Table last_error(std::string_view column) const {
         return with(detail::Role::last_error, column, true);
+    }
+
+    /// Sets a JSON column (`jsonb` on PostgreSQL) that keeps a job's last 10 failures, oldest
+    /// first, as an array of objects with `attempt`, `time`, `worker` and `message`. Publishers
+    /// omit the column, so it must be nullable or have a default.
+    [[nodiscard]] constexpr Table errors(std::string_view column) const {
+        return with(detail::Role::errors, column, true);
     }
 
     /// Sets a time column that publishers fill with the time of the push.

@@ -1,5 +1,7 @@
 #include "admin/init.hpp"
 
+#include "admin/stats_and_list.hpp"
+
 #include <rowq/error.hpp>
 
 #include <array>
@@ -11,9 +13,12 @@ namespace rowq::detail::admin {
 // finds that the table exists.
 void init(db::Database& database, const sql::InitOptions& options) {
     using namespace std::chrono_literals;
-    const auto statements = sql::dialect_for(database.kind()).init_ddl(options);
+    const auto& dialect = sql::dialect_for(database.kind());
+    const Table table(sql::init_description(options));
     for (int attempt = 1;; ++attempt) {
         try {
+            const auto statements = dialect.init_ddl(
+                sql::with_existing_columns(options, read_columns(database, table)));
             for (const auto& statement : statements) {
                 const db::Query query(statement);
                 static_cast<void>(database.write(std::array{db::Call{&query, {}}}));

@@ -2,7 +2,7 @@
 // in batches.
 #include "admin/purge_redrive.hpp"
 
-#include "admin/stats_and_list.hpp"
+#include "admin/checked_table.hpp"
 #include "base/value_conversions.hpp"
 #include "db/conflict_retry.hpp"
 #include "query/bind.hpp"
@@ -32,13 +32,6 @@ std::vector<Id> read_ids(const db::Result& result) {
         if (auto id = as_id(result.at(i, 0))) ids.push_back(std::move(*id));
     }
     return ids;
-}
-
-sql::Catalog require_table(db::Database& database, const Table& table) {
-    auto catalog = read_columns(database, table);
-    if (!catalog.columns.empty()) return catalog;
-    const auto text = fmt::format("there is no table {} in {}", table.name(), database.name());
-    throw Error(ErrorCode::schema, text).at(table.name(), "");
 }
 
 class BulkChange {
@@ -153,9 +146,11 @@ private:
 
 std::int64_t purge(
     db::Database& database, const Table& table, const Purge& purge, const Progress& progress) try {
-    const query::Inputs inputs{.queue = purge.queue.value_or(""), .now = purge.finished_until};
-    auto statements =
-        sql::purge_statements(sql::dialect_for(database.kind()), table, purge.queue.has_value());
+    const query::Inputs inputs{
+        .queue = purge.queue.value_or(""), .now = purge.finished_until.value_or(Timestamp{})};
+    auto statements = sql::purge_statements(
+        sql::dialect_for(database.kind()), table, purge.queue.has_value(), purge.state,
+        purge.finished_until.has_value());
     return BulkChange(database, std::move(statements), inputs, progress).apply_to_all(purge.limit);
 } catch (const Error& error) {
     throw error.at(table.name(), "");
@@ -165,21 +160,24 @@ std::int64_t redrive(
     db::Database& database, const Table& table, const Redrive& redrive, Timestamp now,
     const Progress& progress) try {
     const auto& dialect = sql::dialect_for(database.kind());
-    const auto between_tables = [&] {
+    auto statements = [&] {
+        if (redrive.from.empty())
+            return sql::redrive_dead_statements(
+                dialect, table, redrive.queue.has_value(), !redrive.to.empty());
+        if (table.has(Role::queue)) return sql::redrive_statements(dialect, table);
         const auto from = table.named(redrive.from);
         require_table(database, from);
         return sql::redrive_statements(dialect, from, table, require_table(database, table));
-    };
-    auto statements =
-        table.has(Role::queue) ? sql::redrive_statements(dialect, table) : between_tables();
-    const query::Inputs inputs{.queue = redrive.from, .now = now, .destination = redrive.to};
+    }();
+    const query::Inputs inputs{
+        .queue = redrive.queue.value_or(redrive.from), .now = now, .destination = redrive.to};
     BulkChange bulk(database, std::move(statements), inputs, progress);
     return redrive.ids.empty() ? bulk.apply_to_all(redrive.limit) : bulk.apply_to(redrive.ids);
 } catch (const Error& error) {
     if (error.cause() != ErrorCause::duplicate) throw error.at(table.name(), "");
     const auto text = fmt::format(
         "a job in {} has the same unique key as an existing row: change or delete one",
-        redrive.from);
+        redrive.from.empty() ? table.name() : redrive.from);
     throw Error(error.code(), text, error.details()).at(table.name(), "");
 }
 

@@ -22,21 +22,23 @@ inline constexpr std::int64_t no_limit = std::numeric_limits<std::int64_t>::max(
 using Progress = std::function<void(std::int64_t)>;
 
 struct Purge {
-    Timestamp finished_until;
-    std::optional<std::string> queue; // empty: all queues
+    Status state = Status::done;             // or dead
+    std::optional<Timestamp> finished_until; // empty: jobs of any age
+    std::optional<std::string> queue;        // empty: all queues
     std::int64_t limit = no_limit;
 };
 
-// Deletes finished jobs in id order and returns their count. Skips locked rows. The table must have
-// processed_at.
+// Deletes done or dead jobs in id order and returns their count. Skips locked rows.
 std::int64_t purge(
     db::Database& database, const Table& table, const Purge& purge, const Progress& progress);
 
 struct Redrive {
-    // The dead letter: a queue if the table has a queue column, otherwise a table.
+    // The dead letter: a queue if the table has a queue column, otherwise a table. Empty: the
+    // jobs in the dead state.
     std::string from;
-    std::string to;            // the target queue; empty if the table has no queue column
-    std::set<std::string> ids; // empty: all dead jobs; otherwise `limit` is ignored
+    std::string to;                   // the target queue; empty if jobs keep theirs or have none
+    std::optional<std::string> queue; // without `from`: only the dead jobs of this queue
+    std::set<std::string> ids;        // empty: all dead jobs; otherwise `limit` is ignored
     std::int64_t limit = no_limit;
 };
 

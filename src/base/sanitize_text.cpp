@@ -1,5 +1,10 @@
 #include "base/sanitize_text.hpp"
 
+#include "base/value_conversions.hpp"
+
+#include <algorithm>
+#include <bit>
+
 namespace rowq::detail {
 
 std::string on_one_line(std::string text) {
@@ -7,6 +12,24 @@ std::string on_one_line(std::string text) {
         if (static_cast<unsigned char>(c) < 0x20U || c == 0x7F) c = ' ';
     }
     return text;
+}
+
+std::string printable(std::string_view text, std::size_t max_character_bytes) {
+    std::string result;
+    while (!text.empty()) {
+        const auto first = static_cast<unsigned char>(text.front());
+        const auto character =
+            text.substr(0, static_cast<std::size_t>(std::max(1, std::countl_one(first))));
+        const bool valid = is_utf8(character);
+        const bool control = (first < ' ' && first != '\n' && first != '\t') ||
+                             (character >= "\x7F" && character <= "\xC2\x9F");
+        if (valid && !control && character.size() <= max_character_bytes)
+            result += character;
+        else
+            result += first == '\r' ? ' ' : '?';
+        text.remove_prefix(valid ? character.size() : 1);
+    }
+    return result;
 }
 
 std::string shortened(std::string_view text, std::size_t max_bytes) {

@@ -67,6 +67,7 @@ struct Settlement {
     Outcome::Kind kind = Outcome::Kind::ack;
     Timestamp due_at{};     // for retry_after only
     bool unstarted = false; // release the job without spending an attempt
+    std::shared_ptr<const query::Failure> failure = {}; // what to record in the row, if anything
 };
 
 // Receives the result of a settlement exactly once, on any thread. `failure` is null on success.

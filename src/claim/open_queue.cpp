@@ -38,6 +38,16 @@ void apply_default_isolation(
     if (level == "serializable") table.set_isolation(Isolation::serializable);
 }
 
+// Combines the `where` of the table with that of the subscription.
+std::string combined_filter(const sql::Dialect& dialect, const Request& request) {
+    const auto first = sql::custom_condition(dialect, request.table.condition());
+    const auto second = sql::custom_condition(dialect, request.options.custom.where);
+    return first.empty() || second.empty() ? first + second
+                                           : "(" + first + ") AND (" + second + ")";
+}
+
+} // namespace
+
 // The server would round to the nearest step, but leases and delays must be rounded up.
 void apply_time_precision(const sql::Dialect& dialect, const sql::Catalog& catalog, Table& table) {
     for (const Role role : {Role::locked_until, Role::retry_after}) {
@@ -49,16 +59,6 @@ void apply_time_precision(const sql::Dialect& dialect, const sql::Catalog& catal
         table.limit_precision(role, step);
     }
 }
-
-// Combines the `where` of the table with that of the subscription.
-std::string combined_filter(const sql::Dialect& dialect, const Request& request) {
-    const auto first = sql::custom_condition(dialect, request.table.condition());
-    const auto second = sql::custom_condition(dialect, request.options.custom.where);
-    return first.empty() || second.empty() ? first + second
-                                           : "(" + first + ") AND (" + second + ")";
-}
-
-} // namespace
 
 Opened open_queue(
     db::Database& database, const Clock& clock, const sql::Dialect& dialect, Request request) {

@@ -12,6 +12,9 @@ struct Opened {
     preflight::Findings warnings;
 };
 
+// Records the precision of the lease and retry_after columns, which must be in `catalog`.
+void apply_time_precision(const sql::Dialect& dialect, const sql::Catalog& catalog, Table& table);
+
 // Generates the statements and runs the startup checks. Throws one Error for all errors found.
 [[nodiscard]] Opened open_queue(
     db::Database& database, const Clock& clock, const sql::Dialect& dialect,

@@ -34,8 +34,9 @@ SchedulerConfig scheduler_config(
         .drains = options.drain,
         .poll_interval = options.poll_interval,
         .poison =
-            {.max_attempts =
-                 strategy == ClaimStrategy::row_lock ? std::nullopt : options.max_attempts,
+            {.max_attempts = strategy == ClaimStrategy::row_lock || !queue.table.has(Role::attempt)
+                                 ? std::nullopt
+                                 : options.max_attempts,
              .has_crash_marker = queue.table.has_crash_marker(),
              .window = 1min + 2 * queue.lease},
         .seed = std::random_device{}()};
@@ -288,7 +289,7 @@ Consumer::Advice Consumer::on_settling(Job& job, Completer::Caller caller) {
 
 void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) noexcept {
     const Decision& decision = job.decision();
-    if (committed && decision.outcome == dead_letter()) {
+    if (committed && decision.outcome == dead_letter() && !queue_.dead_letter.empty()) {
         if (config_.table.moves_dead_letters_to_queue())
             context_.wake(config_.table.name(), queue_.dead_letter);
         else

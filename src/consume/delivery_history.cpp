@@ -1,5 +1,6 @@
 #include "consume/delivery_history.hpp"
 
+#include "consume/retry_policy.hpp"
 #include "db/pool.hpp"
 
 #include <fmt/format.h>
@@ -36,12 +37,16 @@ void DeliveryHistory::record(const Job& job, const Error* failure) {
     const auto& outcome = job.decision().outcome;
     const bool custom_sql =
         outcome && queue_.plan.custom.settlements[static_cast<std::size_t>(outcome->kind())];
+    if (counts_in_memory_ && failure == nullptr) update_attempt_count(job);
     if (outcome == ack() && failure == nullptr && !custom_sql && !active_) return;
 
     std::unique_lock lock(mutex_);
     const auto now = Time::clock::now();
     const bool first_delay = record_locked(job, failure, custom_sql, now) &&
                              backoff_.record_return(job.id(), job.partition_key(), now);
+    if (outcome && outcome->delay().count() > 0 && failure == nullptr && !custom_sql &&
+        !queue_.table.has(Role::retry_after))
+        backoff_.delay(job.id(), job.partition_key(), now + outcome->delay());
     if (!backoff_.empty()) active_ = true;
     lock.unlock();
     if (!first_delay) return;
@@ -66,7 +71,7 @@ bool DeliveryHistory::record_locked(
         // The handler's writes are gone, so a job with a transaction has to run again.
         pending_outcomes_.add(
             job.id(), {job.fingerprint(), job.attempt(),
-                       job.has_transaction() ? std::nullopt : decision.outcome});
+                       job.has_transaction() ? std::nullopt : decision.outcome, decision.failure});
         count_attempt(job, true, now); // the first `free_conflicts` reruns cost no attempt
         return decision.outcome.has_value();
     }
@@ -93,8 +98,7 @@ bool DeliveryHistory::record_locked(
         if (custom_sql)
             backoff_.set_min_attempt(
                 job.id(), backoff_.min_attempt(job.id(), job.fingerprint()), now);
-        return custom_sql || keeps_place(decision, queue_.table) ||
-               decision.outcome->delay() < RedeliveryBackoff::first_delay;
+        return custom_sql || decision.outcome->delay() < RedeliveryBackoff::first_delay;
     }
     // Custom SQL may leave the job due, and another subscription may move a dead letter back.
     const bool may_return = kind == Kind::dead_letter || custom_sql;
@@ -112,6 +116,20 @@ void DeliveryHistory::count_attempt(const Job& job, bool conflict, Time now) {
     backoff_.set_min_attempt(
         job.id(), std::min(job.attempt(), std::numeric_limits<int>::max() - 1) + 1, now,
         job.fingerprint());
+}
+
+void DeliveryHistory::assign_attempt(Job& job) const {
+    if (counts_in_memory_) job.override_attempt(attempts_.used(job.id()) + 1);
+}
+
+// Forgets a dead job too, so that it starts afresh after a redrive.
+void DeliveryHistory::update_attempt_count(const Job& job) {
+    const auto& outcome = job.decision().outcome;
+    if (!outcome) return;
+    if (!is_retry(*outcome))
+        attempts_.forget(job.id());
+    else if (job.ran())
+        attempts_.set_used(job.id(), job.attempt());
 }
 
 void DeliveryHistory::skip(const Job& job, std::chrono::milliseconds duration) {

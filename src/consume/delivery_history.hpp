@@ -1,6 +1,7 @@
 // Remembers how deliveries ended, where that matters for the next delivery of the same job.
 #pragma once
 
+#include "consume/attempt_counts.hpp"
 #include "consume/job.hpp"
 #include "consume/pending_outcomes.hpp"
 #include "consume/redelivery_backoff.hpp"
@@ -37,6 +38,9 @@ public:
     // The attempt and outcome of the job's previous delivery, if a failover or deadlock undid it.
     [[nodiscard]] std::optional<PendingOutcomes::Entry> take_pending_outcome(const Job& job);
 
+    // Gives the job its attempt number, if max_attempts needs one and the table has none.
+    void assign_attempt(Job& job) const;
+
     struct History {
         bool excluded = false; // taken by a claim that began before the job was delayed or skipped
         bool settlement_was_rejected = false;
@@ -54,10 +58,13 @@ public:
 private:
     [[nodiscard]] bool record_locked(
         const Job& job, const Error* failure, bool custom_sql, Time now);
+    void update_attempt_count(const Job& job);
     void count_attempt(const Job& job, bool conflict, Time now);
 
     const claim::Queue& queue_;
     bool has_max_attempts_;
+    bool counts_in_memory_ = has_max_attempts_ && !queue_.table.has(Role::attempt);
+    AttemptCounts attempts_;
     const Reporter& reporter_;
     PendingOutcomes pending_outcomes_;
     std::atomic<Time> last_pending_{Time{}}; // when a pending outcome was last added

@@ -35,7 +35,8 @@ struct Decision {
 
     std::optional<Outcome> outcome = {}; // empty: release the job in place
     Reason reason = Reason::normal;
-    Timestamp due_at = {}; // for retry_after
+    Timestamp due_at = {};                              // for retry_after
+    std::shared_ptr<const query::Failure> failure = {}; // what to record in the row, if anything
 };
 
 // Implements rowq::Delivery. The application may keep a delivery after the broker is gone, so the

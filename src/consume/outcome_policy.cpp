@@ -2,6 +2,7 @@
 
 #include "base/backoff.hpp"
 #include "base/sanitize_text.hpp"
+#include "consume/failure_record.hpp"
 #include "consume/retry_policy.hpp"
 
 #include <algorithm>
@@ -62,9 +63,14 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
     const bool leased = queue_.table.strategy() == ClaimStrategy::lease;
     if (job.signal().stop_requested() || (leased && job.expired(queue_.clock.now())))
         return Decision{};
+    delivery_history_.assign_attempt(job);
     if (const auto pending = delivery_history_.take_pending_outcome(job)) {
         job.override_attempt(pending->attempt);
-        if (pending->outcome) return without_running(job, *pending->outcome);
+        if (pending->outcome) {
+            auto decision = without_running(job, *pending->outcome);
+            decision.failure = pending->failure;
+            return decision;
+        }
     }
     const auto history = delivery_history_.take_history(job);
     if (history.excluded) return Decision{};
@@ -77,11 +83,13 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
     const int attempt = std::max(job.attempt(), history.min_attempt);
     if (options_.max_attempts && attempt > *options_.max_attempts)
         return not_run(
-            {dead_letter()},
+            with_failure(
+                {dead_letter()}, job, attempt - 1,
+                "max_attempts is used up; the last attempt may have crashed or lost its claim"),
             "the job was not run, because max_attempts is used up; crashes also use attempts");
     if (history.settlement_was_rejected) {
         // The job backs off as if its last run had failed.
-        const auto outcome = after_failure(queue_.table, options_, job.attempt(), random_jitter());
+        const auto outcome = after_failure(options_, job.attempt(), random_jitter());
         return not_run(
             without_running(job, outcome), "the database rejected the job's last settlement, "
                                            "so the job was postponed without being run");
@@ -93,8 +101,7 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
 // Settles a job with the outcome of an earlier run instead of running it. For a retry, row locks
 // count that run's attempt now; other strategies already have, so this claim's attempt is refunded.
 Decision OutcomePolicy::without_running(const Job& job, Outcome outcome) {
-    const bool retries = outcome == retry() || outcome.kind() == Outcome::Kind::retry_after;
-    if (!retries || queue_.table.strategy() == ClaimStrategy::row_lock)
+    if (!is_retry(outcome) || queue_.table.strategy() == ClaimStrategy::row_lock)
         return after_outcome(job, outcome, false);
     return {outcome, Reason::postponed, queue_.due_time(outcome.delay())};
 }
@@ -143,27 +150,49 @@ Decision OutcomePolicy::after_drop(const Job& job) const {
 }
 
 std::optional<Error> OutcomePolicy::check(const Job& job, Outcome outcome) const {
-    if (outcome != dead_letter() || !options_.dead_letter.empty()) return std::nullopt;
+    if (outcome != dead_letter() || !options_.dead_letter.empty() || queue_.table.has_dead_state())
+        return std::nullopt;
     return queue_.located(
         Error(
             ErrorCode::invalid_config,
             "the outcome is dead_letter(), but the subscription has no dead letter, so the job "
-            "is retried; set Subscription::dead_letter()"),
+            "is retried; set Subscription::dead_letter(), or describe failed_at or a dead status"),
         job.id());
 }
 
-Decision OutcomePolicy::after_outcome(const Job& job, Outcome outcome, bool interrupted) {
+Decision OutcomePolicy::after_outcome(
+    const Job& job, Outcome outcome, bool interrupted, const std::exception* cause) {
     if (interrupted && outcome == retry()) return {};
     if (const auto error = check(job, outcome)) {
         reporter_.report_error(*error, job.attempt());
         return {retry(), Reason::no_dead_letter};
     }
+    const bool asked_for_retry = is_retry(outcome);
     outcome = capped(outcome, options_, job.attempt());
     if (outcome.kind() == Outcome::Kind::retry_after && !queue_.table.has(Role::retry_after) &&
         !warned_no_retry_after_.exchange(true))
-        reporter_.warn("the table has no retry_after column, so delayed retries come back at once; "
-                       "add that column to make delays take effect");
-    return {outcome, Reason::normal, queue_.due_time(outcome.delay())};
+        reporter_.warn("the table has no retry_after column, so only this process delays retries; "
+                       "other workers, or this one after a restart, may retry a job at once");
+    Decision decision{outcome, Reason::normal, queue_.due_time(outcome.delay())};
+    if (!job.failure_message.empty())
+        return with_failure(decision, job, job.attempt(), job.failure_message);
+    if (cause != nullptr) return with_failure(decision, job, job.attempt(), cause->what());
+    if (outcome != dead_letter()) return decision;
+    return with_failure(
+        decision, job, job.attempt(),
+        asked_for_retry ? "the job needed a retry, but max_attempts is used up"
+                        : "the handler returned dead_letter()");
+}
+
+// A job that dies needs the record even if the table stores no messages, for its attempt number.
+Decision OutcomePolicy::with_failure(
+    Decision decision, const Job& job, int attempt, std::string_view message) const {
+    const bool dies = decision.outcome == dead_letter();
+    if (!dies && !queue_.table.records_failures()) return decision;
+    std::string_view left_queue;
+    if (dies && !queue_.dead_letter.empty()) left_queue = job.content.queue;
+    decision.failure = failure_record(queue_, attempt, message, left_queue);
+    return decision;
 }
 
 std::optional<Decision> OutcomePolicy::after_exception(
@@ -197,7 +226,7 @@ Decision OutcomePolicy::after_handler_failure(
     const Job& job, const std::exception& error, bool interrupted) {
     const auto outcome =
         interrupted ? retry() : without_commit(job, ask_failure_policy(job, error));
-    const auto decision = after_outcome(job, outcome, interrupted);
+    auto decision = after_outcome(job, outcome, interrupted, &error);
     reporter_.report(
         {.kind = Event::Kind::failed,
          .outcome = decision.outcome.value_or(outcome),
@@ -217,7 +246,7 @@ Outcome OutcomePolicy::ask_failure_policy(const Job& job, const std::exception& 
     } catch (...) {
         reporter_.warn("on_failure() threw, so the default retry policy applies", &job);
     }
-    return after_failure(queue_.table, options_, job.attempt(), random_jitter());
+    return after_failure(options_, job.attempt(), random_jitter());
 }
 
 Decision OutcomePolicy::after_decode_error(const Job& job, const std::exception& error) {
@@ -225,7 +254,7 @@ Decision OutcomePolicy::after_decode_error(const Job& job, const std::exception&
     Decision decision;
     if (const auto outcome =
             decode_error_outcome(queue_.table, options_, job.attempt(), random_jitter()))
-        decision = after_outcome(job, without_commit(job, *outcome), false);
+        decision = after_outcome(job, without_commit(job, *outcome), false, &error);
     else
         delivery_history_.skip(
             job, std::clamp<std::chrono::milliseconds>(options_.max_backoff, 1s, 24h));

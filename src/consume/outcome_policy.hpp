@@ -30,13 +30,16 @@ public:
     [[nodiscard]] Decision after_fail(const Job& job, const std::exception& error);
     [[nodiscard]] Decision after_drop(const Job& job) const;
 
-    // The error for a dead_letter() outcome in a subscription that has no destination.
+    // The error for a dead_letter() outcome with neither a destination nor a dead state.
     [[nodiscard]] std::optional<Error> check(const Job& job, Outcome outcome) const;
 
 private:
     [[nodiscard]] bool is_interrupted(const Job& job) const;
     [[nodiscard]] Decision without_running(const Job& job, Outcome outcome);
-    [[nodiscard]] Decision after_outcome(const Job& job, Outcome outcome, bool interrupted);
+    [[nodiscard]] Decision after_outcome(
+        const Job& job, Outcome outcome, bool interrupted, const std::exception* cause = nullptr);
+    [[nodiscard]] Decision with_failure(
+        Decision decision, const Job& job, int attempt, std::string_view message) const;
     [[nodiscard]] std::optional<Decision> after_exception(
         const Execution& execution, const std::exception& error, bool interrupted);
     [[nodiscard]] Decision after_handler_failure(

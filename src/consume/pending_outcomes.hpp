@@ -1,6 +1,8 @@
 // Outcomes that a failover or deadlock rolled back, kept until their jobs are claimed again.
 #pragma once
 
+#include "query/bind.hpp"
+
 #include <rowq/detail/delivery_state.hpp>
 #include <rowq/outcome.hpp>
 
@@ -24,6 +26,7 @@ public:
         std::size_t fingerprint = 0;
         int attempt = 0;
         std::optional<Outcome> outcome; // empty: the handler must repeat this attempt
+        std::shared_ptr<const query::Failure> failure = {};
     };
 
     void add(const Id& id, const Entry& entry);

@@ -55,6 +55,11 @@ public:
     // Makes claims skip a job and its partition key: 250 ms, doubling per redelivery up to 1 min.
     void quarantine(const Id& id, const std::optional<std::string>& key, Time now);
 
+    // Makes claims skip a job and its partition key until `until`, unless they skip it already.
+    void delay(const Id& id, const std::optional<std::string>& key, Time until) {
+        exclude(id, {false, key}, until);
+    }
+
     // Treats a job as absent until `until`: it blocks neither its FIFO group nor its key.
     void skip(const Id& id, Time until);
 

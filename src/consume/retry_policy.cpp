@@ -4,9 +4,7 @@
 
 namespace rowq::detail::consume {
 
-Outcome after_failure(
-    const Table& table, const SubscriptionOptions& options, int attempt, double jitter) noexcept {
-    if (!table.has(Role::retry_after)) return retry();
+Outcome after_failure(const SubscriptionOptions& options, int attempt, double jitter) noexcept {
     // retry_after() clamps the bounds, which could otherwise overflow as microseconds.
     const Backoff backoff{
         retry_after(options.first_backoff).delay(), retry_after(options.max_backoff).delay()};
@@ -16,16 +14,15 @@ Outcome after_failure(
 std::optional<Outcome> decode_error_outcome(
     const Table& table, const SubscriptionOptions& options, int attempt, double jitter) noexcept {
     if (options.on_decode_error) return *options.on_decode_error;
-    if (!options.dead_letter.empty()) return dead_letter();
-    if (table.has(Role::retry_after)) return after_failure(table, options, attempt, jitter);
+    if (!options.dead_letter.empty() || table.has_dead_state()) return dead_letter();
+    if (table.has(Role::retry_after)) return after_failure(options, attempt, jitter);
     return std::nullopt;
 }
 
 Outcome capped(Outcome outcome, const SubscriptionOptions& options, int attempt) noexcept {
-    const bool again =
-        outcome.kind() == Outcome::Kind::retry || outcome.kind() == Outcome::Kind::retry_after;
-    return again && options.max_attempts && attempt >= *options.max_attempts ? dead_letter()
-                                                                             : outcome;
+    return is_retry(outcome) && options.max_attempts && attempt >= *options.max_attempts
+               ? dead_letter()
+               : outcome;
 }
 
 } // namespace rowq::detail::consume

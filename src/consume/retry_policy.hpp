@@ -11,9 +11,13 @@
 
 namespace rowq::detail::consume {
 
+[[nodiscard]] constexpr bool is_retry(Outcome outcome) noexcept {
+    return outcome.kind() == Outcome::Kind::retry || outcome.kind() == Outcome::Kind::retry_after;
+}
+
 // The default outcome after a handler throws. `jitter`, in [0, 1), cuts the delay by up to half.
 [[nodiscard]] Outcome after_failure(
-    const Table& table, const SubscriptionOptions& options, int attempt, double jitter) noexcept;
+    const SubscriptionOptions& options, int attempt, double jitter) noexcept;
 
 // The outcome for a job that cannot be decoded. Empty: skip the job and leave its row unchanged.
 [[nodiscard]] std::optional<Outcome> decode_error_outcome(

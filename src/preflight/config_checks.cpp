@@ -42,13 +42,14 @@ Findings check_options(const Request& request, db::Kind kind) {
     if (request.lease < 1s) reject("the lease must be at least 1 s");
     if (options.max_attempts && *options.max_attempts < 1)
         reject("max_attempts must be at least 1");
-    if (options.max_attempts && options.dead_letter.empty())
-        reject("max_attempts needs a dead letter destination", "set one with dead_letter()");
+    const bool jobs_can_die = !options.dead_letter.empty() || table.has_dead_state();
+    if (options.max_attempts && !jobs_can_die)
+        reject(
+            "max_attempts needs a dead state or a dead letter destination",
+            "describe a failed_at column or a dead status, or set dead_letter");
     if (!options.max_attempts && !options.dead_letter.empty())
         reject("dead_letter() needs an attempt limit", "set one with max_attempts()");
-    if (options.max_attempts && !table.has(Role::attempt))
-        reject("max_attempts needs an attempt column in the table's description");
-    if (options.dead_letter.empty() && options.on_decode_error &&
+    if (!jobs_can_die && options.on_decode_error &&
         options.on_decode_error->kind() == Outcome::Kind::dead_letter)
         reject(
             "on_decode_error() dead-letters jobs, but no dead letter is declared",

@@ -106,6 +106,12 @@ Findings role_warnings(const Table& table, const sql::Catalog& catalog) {
                  "jobs are ordered by their id, column \"{}\" ({}), so with random ids such as UUIDs they run in random order",
                  id->name, id->type),
              "set order_by to a sequence or time column", Severity::warning});
+    if (table.max_attempts() > 0 && !table.has(Role::attempt))
+        findings.push_back(
+            {ErrorCode::invalid_config,
+             "the table has no attempt column, so each process counts max_attempts in memory, "
+             "starts again after a restart and cannot count crashes",
+             "describe an attempt column for an exact limit", Severity::warning});
     if (const auto declared = table.declared_lease(); declared && *declared != table.lease())
         findings.push_back(
             {ErrorCode::invalid_config,

@@ -70,6 +70,12 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
     case sql::Parameter::partition_keys: return inputs.partition_keys;
     case sql::Parameter::excluded_ids: return inputs.excluded ? inputs.excluded->all : Value{};
     case sql::Parameter::skipped_ids: return inputs.excluded ? inputs.excluded->skipped : Value{};
+    case sql::Parameter::failed_attempt:
+        return inputs.failure != nullptr ? inputs.failure->attempt : Value{};
+    case sql::Parameter::last_error:
+        return inputs.failure != nullptr ? inputs.failure->last_error : Value{};
+    case sql::Parameter::error_entry:
+        return inputs.failure != nullptr ? inputs.failure->entry : Value{};
     case sql::Parameter::worker: return worker_name();
     case sql::Parameter::process_id: return std::int64_t{getpid()};
     case sql::Parameter::status:

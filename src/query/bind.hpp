@@ -45,6 +45,13 @@ struct ExcludedIds {
     std::vector<Id> ids; // the elements of `all`
 };
 
+// What a settlement records about a failed attempt, already fitted to the table's columns.
+struct Failure {
+    std::int64_t attempt = 0;
+    std::string last_error;
+    std::string entry; // a JSON object
+};
+
 // Values for all statement parameters. Callers set only those that their statement uses.
 struct Inputs {
     Value queue = {};
@@ -68,6 +75,7 @@ struct Inputs {
     int suspect_threshold = 0;                        // 0: none
     std::optional<Timestamp> released_lease = {};
     bool refunds_attempt = true;
+    const Failure* failure = nullptr;
     const NewRow* row = nullptr;      // inserts only
     const Position* cursor = nullptr; // the cursor, for statements that resume after a row
 };

@@ -154,10 +154,13 @@ Catalog read_catalog(
     std::size_t index_width) {
     Catalog catalog;
     for (std::size_t i = 0; column_width >= 5 && i + column_width <= columns.size();
-         i += column_width)
+         i += column_width) {
         catalog.columns.push_back(
             {text_of(columns[i]), text_of(columns[i + 1]), flag_of(columns[i + 2]),
              flag_of(columns[i + 3]), default_of(columns[i + 4])});
+        if (const auto bytes = column_width > 5 ? as_integer(columns[i + 5]) : std::nullopt)
+            catalog.columns.back().max_character_bytes = static_cast<std::size_t>(*bytes);
+    }
     bool cut = false;
     for (std::size_t i = 0; index_width >= 5 && i + index_width <= indexes.size();
          i += index_width) {

@@ -22,6 +22,8 @@ struct CatalogColumn {
     bool computed = false; // cannot be written
     // The default as SQL, "identity" for an auto-increment column, or empty if there is none.
     std::optional<std::string> default_value = {};
+    // The column can store every character whose UTF-8 form has at most this many bytes.
+    std::size_t max_character_bytes = 4;
 
     bool operator==(const CatalogColumn&) const = default;
 };
@@ -43,7 +45,7 @@ struct Catalog {
 };
 
 // Builds a Catalog from two query results, each flattened row by row: Dialect::catalog_columns
-// (name, type, nullable, computed, default) and Dialect::catalog_indexes (index, position, column or NULL,
+// (name, type, nullable, computed, default, optionally max_character_bytes) and Dialect::catalog_indexes (index, position, column or NULL,
 // descending, predicate).
 [[nodiscard]] Catalog read_catalog(
     const std::vector<Value>& columns, std::size_t column_width, const std::vector<Value>& indexes,

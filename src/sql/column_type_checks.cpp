@@ -94,6 +94,7 @@ std::vector<std::string> postgres_type_problems(const Table& table, const Catalo
         {"timestamp with time zone", "timestamp without time zone"}, "timestamp with time zone");
     check.need(
         Role::headers, {"json", "jsonb", "text", "character varying"}, "json, jsonb or text");
+    check.need(Role::errors, {"jsonb"}, "jsonb");
     check.need(
         Role::payload, {"json", "jsonb", "text", "character varying", "character", "bytea"},
         "json, jsonb, text or bytea");
@@ -113,6 +114,7 @@ std::vector<std::string> mysql_type_problems(const Table& table, const Catalog& 
     check.need_common({"datetime", "timestamp"}, "datetime(6)");
     check.need(
         Role::headers, {"json", "text", "mediumtext", "longtext", "varchar"}, "json or text");
+    check.need(Role::errors, {"json", "text", "mediumtext", "longtext"}, "json or longtext");
     check.need(
         Role::payload,
         {"json", "varchar", "char", "text", "mediumtext", "longtext", "blob", "mediumblob",
@@ -171,6 +173,7 @@ std::string type_problem(const CatalogColumn& column, Role role) {
     case Role::failed_at:
     case Role::created_at:
     case Role::processed_at: return time_problem(column, role);
+    case Role::errors:
     case Role::headers: // JSON has numeric affinity, but an object never looks like a number
         return keeps_text(column) || type_contains(column, {"json"})
                    ? ""

@@ -6,7 +6,30 @@
 
 #include <rowq/table.hpp>
 
+#include <algorithm>
+
 namespace rowq::detail::sql {
+
+namespace {
+
+// The definitions of the columns that record how a job ended, given the names of two types.
+std::string outcome_columns(
+    const InitOptions& options, const std::string& time, const std::string& json) {
+    return (options.keep_done ? "    processed_at " + time + ",\n" : "") + "    failed_at " + time +
+           ",\n    errors " + json + ",\n";
+}
+
+} // namespace
+
+InitOptions with_existing_columns(InitOptions options, const Catalog& catalog) {
+    if (catalog.columns.empty()) return options;
+    options.keep_done = catalog.find("processed_at") != nullptr;
+    options.omitted_roles.clear();
+    for (const Role role : {Role::failed_at, Role::errors, Role::created_at}) {
+        if (catalog.find(to_string(role)) == nullptr) options.omitted_roles.push_back(role);
+    }
+    return options;
+}
 
 Description init_description(const InitOptions& options) {
     auto table = rowq::table(options.table)
@@ -17,6 +40,13 @@ Description init_description(const InitOptions& options) {
                      .attempt("attempt", generated)
                      .headers("headers", generated)
                      .payload("payload");
+    const auto has = [&](Role role) {
+        return std::ranges::count(options.omitted_roles, role) == 0;
+    };
+    if (has(Role::failed_at)) table = table.failed_at("failed_at");
+    if (has(Role::errors)) table = table.errors("errors");
+    if (has(Role::created_at)) table = table.created_at("created_at", generated);
+    if (options.keep_done) table = table.processed_at("processed_at");
     if (options.strategy == ClaimStrategy::lease) table = table.locked_until("locked_until");
     if (options.strategy == ClaimStrategy::advisory) table = table.lock_key(options.lock_key);
     return Access::description(table);
@@ -35,6 +65,7 @@ std::vector<std::string> postgres_create_table(const Dialect& dialect, const Ini
                        "    retry_after timestamptz NOT NULL DEFAULT clock_timestamp(),\n"
                        "    attempt integer NOT NULL DEFAULT 1,\n";
     if (options.strategy == ClaimStrategy::lease) text += "    locked_until timestamptz,\n";
+    text += outcome_columns(options, "timestamptz", "jsonb");
     text += "    headers jsonb NOT NULL DEFAULT '{}',\n"
             "    payload text NOT NULL,\n"
             "    created_at timestamptz NOT NULL DEFAULT clock_timestamp()\n"
@@ -63,6 +94,7 @@ std::vector<std::string> mysql_create_table(
                        "    retry_after datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),\n"
                        "    attempt int NOT NULL DEFAULT 1,\n";
     if (options.strategy == ClaimStrategy::lease) text += "    locked_until datetime(6),\n";
+    text += outcome_columns(options, "datetime(6)", "json");
     text += "    headers json NOT NULL DEFAULT ('{}'),\n"
             "    payload longtext NOT NULL,\n"
             "    created_at datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),\n"
@@ -85,6 +117,7 @@ std::vector<std::string> sqlite_create_table(const Dialect& dialect, const InitO
                        ",\n"
                        "    attempt INTEGER NOT NULL DEFAULT 1,\n";
     if (options.strategy == ClaimStrategy::lease) text += "    locked_until TEXT,\n";
+    text += outcome_columns(options, "TEXT", "TEXT");
     text += "    headers TEXT NOT NULL DEFAULT '{}',\n"
             "    payload TEXT NOT NULL,\n"
             "    created_at TEXT NOT NULL DEFAULT " +

@@ -8,6 +8,10 @@ namespace rowq::detail::sql {
 // The description of the recommended table.
 [[nodiscard]] Description init_description(const InitOptions& options);
 
+// Sets `keep_done` and `omitted_roles` to match an existing table, which may come from an earlier
+// version of `rowq init`. Changes nothing if the catalog is empty.
+[[nodiscard]] InitOptions with_existing_columns(InitOptions options, const Catalog& catalog);
+
 // The implementations of Dialect::init_ddl().
 [[nodiscard]] std::vector<std::string> postgres_create_table(
     const Dialect& dialect, const InitOptions& options);

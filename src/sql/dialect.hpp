@@ -16,12 +16,16 @@
 
 namespace rowq::detail::sql {
 
+class Sql;
+
 // Options for the recommended table that `rowq init` creates.
 struct InitOptions {
     std::string table = "rowq_jobs";
     ClaimStrategy strategy = ClaimStrategy::lease;
-    std::string lock_key = {};   // advisory strategy only
-    bool notify_trigger = false; // add a NOTIFY trigger, if the database has notifications
+    std::string lock_key = {};            // advisory strategy only
+    bool notify_trigger = false;          // add a NOTIFY trigger, if the database has notifications
+    bool keep_done = false;               // add processed_at, so that finished jobs stay
+    std::vector<Role> omitted_roles = {}; // see with_existing_columns()
 };
 
 struct Version {
@@ -181,6 +185,9 @@ public:
     [[nodiscard]] virtual std::string drop_schema(std::string_view name) const {
         return "DROP SCHEMA " + quote(name);
     }
+
+    // An expression for the errors column `column` with Parameter::error_entry appended.
+    [[nodiscard]] virtual Sql appended_error(const std::string& column) const = 0;
 
     [[nodiscard]] virtual BulkSyntax bulk_syntax() const noexcept = 0;
 

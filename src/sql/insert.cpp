@@ -31,6 +31,7 @@ std::optional<Parameter> written(
     case Role::locked_by:
     case Role::failed_at:
     case Role::last_error:
+    case Role::errors:
     case Role::order_by:
     case Role::data:
     case Role::locked_until:

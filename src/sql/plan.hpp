@@ -146,6 +146,14 @@ struct SettlementPlan {
     Steps release_later; // like `release`, but delays the job until `due_at` if possible
     Steps dead_letter;
 
+    // What the table's columns can store about a failure.
+    struct FailureLimits {
+        std::size_t character_bytes = 4; // see CatalogColumn::max_character_bytes
+        std::size_t last_error_bytes = SIZE_MAX;
+        std::int32_t attempt = INT32_MAX;
+    };
+    FailureLimits failure_limits;
+
     struct RowByRow {};
     // Acks many leased jobs at once, given a list of ids. Used on all databases except SQLite.
     struct ByList {

@@ -159,7 +159,7 @@ Sql is_claimable(const TableSql& t, DueTime time, const Sql& extra) {
 
 Sql is_not_last_attempt(const TableSql& t) {
     const int limit = t.table.max_attempts();
-    if (limit < 2) return {};
+    if (limit < 2 || !t.has(Role::attempt)) return {};
     return t.attempt_number() + " <> " + std::to_string(limit);
 }
 

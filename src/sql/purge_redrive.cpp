@@ -1,5 +1,6 @@
 #include "sql/purge_redrive.hpp"
 
+#include "sql/job_states.hpp"
 #include "sql/predicates.hpp"
 
 #include <algorithm>
@@ -37,30 +38,74 @@ Sql is_redrivable(const TableSql& t) {
     return conjunction({in_queue(t), is_pending(t), has_no_active_lease(t)});
 }
 
-// The value that a redrive gives the column.
-Sql redriven_value(Role role, const std::string& column) {
-    if (role == Role::attempt) return "1";
-    if (role == Role::retry_after) return Parameter::now;
-    return role == Role::locked_until ? "NULL" : column;
+// The value that a redrive gives the column with this role. Empty if it keeps its value.
+Sql redriven_value(const TableSql& t, Role role) {
+    switch (role) {
+    case Role::attempt: return std::to_string(t.table.first_attempt());
+    case Role::retry_after: return t.time(role, Parameter::now);
+    case Role::status: return constant(t.table.value(Status::pending));
+    case Role::locked_until:
+    case Role::locked_by:
+    case Role::processed_at:
+    case Role::failed_at: return "NULL";
+    default: return {};
+    }
+}
+
+Sql redrive_update(const TableSql& t, bool moves) {
+    std::vector<Sql> assignments;
+    if (moves) assignments.push_back(t.equals(Role::queue, Parameter::destination));
+    for (const auto& column : t.table.columns()) {
+        const Sql value = redriven_value(t, column.role);
+        if (!value.empty()) assignments.push_back(t.equals(column.role, value));
+    }
+    return "UPDATE " + t.name + " SET " + separated(assignments, ", ");
+}
+
+Sql is_old_enough(const TableSql& t, Status state) {
+    std::vector<Sql> tests;
+    for (const Role role : age_roles(t.table, state)) {
+        auto encoding = t.table.time(role);
+        encoding.offset = {}; // compare locked_at itself, not the end of its lease
+        tests.push_back(t.column(role) + " <= " + Sql(Parameter::now, encoding));
+    }
+    if (tests.empty()) return "false";
+    return tests.size() == 1 ? tests.front() : "COALESCE(" + separated(tests, ", ") + ")";
 }
 
 } // namespace
 
-BulkStatements purge_statements(const Dialect& dialect, const Table& table, bool one_queue) {
+std::vector<Role> age_roles(const Table& table, Status state) {
+    const Role marker = state == Status::dead ? Role::failed_at : Role::processed_at;
+    std::vector<Role> roles;
+    if (table.has(marker)) roles.push_back(marker);
+    if (!table.has(state)) return roles; // without a status value, the marker is always set
+    if (table.has(Role::locked_until) && table.find(Role::locked_until)->is_lease_start)
+        roles.push_back(Role::locked_until);
+    if (table.has(Role::created_at)) roles.push_back(Role::created_at);
+    return roles;
+}
+
+BulkStatements purge_statements(
+    const Dialect& dialect, const Table& table, bool one_queue, Status state, bool by_age) {
     const TableSql t{dialect, table};
-    const Sql old = t.column(Role::processed_at) + " <= " + Parameter::now;
-    return bulk_change(
-        t, conjunction({old, one_queue ? in_queue(t) : ""}), {"DELETE FROM " + t.name});
+    const Sql condition = conjunction(
+        {in_state(t, state == Status::dead ? RowState::dead : RowState::done),
+         by_age ? is_old_enough(t, state) : "", one_queue ? in_queue(t) : "", passes_filter(t)});
+    return bulk_change(t, condition, {"DELETE FROM " + t.name});
+}
+
+BulkStatements redrive_dead_statements(
+    const Dialect& dialect, const Table& table, bool one_queue, bool moves) {
+    const TableSql t{dialect, table};
+    const Sql condition =
+        conjunction({in_state(t, RowState::dead), one_queue ? in_queue(t) : "", passes_filter(t)});
+    return bulk_change(t, condition, {redrive_update(t, moves)});
 }
 
 BulkStatements redrive_statements(const Dialect& dialect, const Table& table) {
     const TableSql t{dialect, table};
-    Sql update =
-        "UPDATE " + t.name + " SET " + t.column(Role::queue) + " = " + Parameter::destination;
-    for (const Role role : {Role::attempt, Role::retry_after, Role::locked_until}) {
-        if (t.has(role)) update << ", " << t.column(role) << " = " << redriven_value(role, "");
-    }
-    return bulk_change(t, is_redrivable(t), {update});
+    return bulk_change(t, is_redrivable(t), {redrive_update(t, true)});
 }
 
 BulkStatements redrive_statements(
@@ -73,7 +118,8 @@ BulkStatements redrive_statements(
         const auto described = std::ranges::find(to.columns(), column.name, &TableColumn::name);
         const Role role = described == to.columns().end() ? Role::data : described->role;
         names.push_back(dialect.quote(column.name));
-        values.push_back(redriven_value(role, names.back()));
+        const Sql value = redriven_value(t, role);
+        values.push_back(value.empty() ? names.back() : value);
     }
     const Sql copy = "INSERT INTO " + dialect.quote_table(to.name()) + " (" + joined(names, ", ") +
                      ")" + Sql(dialect.bulk_syntax().override_ids) + " SELECT " +

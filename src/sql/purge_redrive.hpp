@@ -15,12 +15,21 @@ struct BulkStatements {
     std::vector<Statement> change; // each must change as many rows as the one before
 };
 
-// Deletes jobs that finished at or before Parameter::now; with `one_queue`, only in the queue
-// Parameter::queue. The table must have processed_at.
-[[nodiscard]] BulkStatements purge_statements(
-    const Dialect& dialect, const Table& table, bool one_queue);
+// The columns that tell the age of a done or dead job. The first that is not NULL counts.
+[[nodiscard]] std::vector<Role> age_roles(const Table& table, Status state);
 
-// Requeues dead jobs with attempt 1, due at Parameter::now. The first overload moves them from
+// Deletes done or dead jobs; with `one_queue`, only in the queue Parameter::queue; with `by_age`,
+// only those that ended at or before Parameter::now.
+[[nodiscard]] BulkStatements purge_statements(
+    const Dialect& dialect, const Table& table, bool one_queue, Status state = Status::done,
+    bool by_age = true);
+
+// Requeues jobs that are in the dead state; with `one_queue`, only in the queue Parameter::queue.
+// With `moves`, they go to the queue Parameter::destination.
+[[nodiscard]] BulkStatements redrive_dead_statements(
+    const Dialect& dialect, const Table& table, bool one_queue, bool moves);
+
+// Requeues dead letters with attempt 1, due at Parameter::now. The first overload moves them from
 // the queue Parameter::queue to Parameter::destination; the second moves them between tables.
 [[nodiscard]] BulkStatements redrive_statements(const Dialect& dialect, const Table& table);
 [[nodiscard]] BulkStatements redrive_statements(

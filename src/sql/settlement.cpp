@@ -1,6 +1,8 @@
 // The settlement statements that all dialects share.
 #include "sql/settlement.hpp"
 
+#include "sql/failure_columns.hpp"
+
 namespace rowq::detail::sql {
 
 namespace {
@@ -9,6 +11,14 @@ namespace {
 std::string status_after_lease(const TableSql& t) {
     return "CASE WHEN " + t.status_is(Status::running) + " THEN " +
            constant(t.table.value(Status::pending)) + " ELSE " + t.column(Role::status) + " END";
+}
+
+// A dead job has no next attempt, so its row keeps the number of the last one.
+Sql set_last_attempt(const TableSql& t) {
+    if (!t.has(Role::attempt)) return {};
+    return t.equals(
+        Role::attempt,
+        "COALESCE(" + Parameter::failed_attempt + ", " + t.column(Role::attempt) + ")");
 }
 
 SettlementPlan::Steps update_steps(const TableSql& t, const std::vector<Sql>& assignments) {
@@ -57,7 +67,8 @@ Sql set_finished(const TableSql& t, Status status) {
 }
 
 MovedColumns moved_columns(const TableSql& t) {
-    std::vector<std::string> names, values;
+    std::vector<std::string> names;
+    std::vector<Sql> values;
     for (const auto& column : t.catalog.columns) {
         if (column.computed) continue;
         const auto is = [&](Role role) {
@@ -67,9 +78,12 @@ MovedColumns moved_columns(const TableSql& t) {
         values.push_back(is(Role::locked_until) || is(Role::locked_by) ? "NULL" : names.back());
         if (is(Role::status) && t.table.writes_running()) values.back() = status_after_lease(t);
         if (is(Role::attempt) && t.uses(ClaimStrategy::row_lock)) values.back() = t.next_attempt();
+        for (const Role role : {Role::last_error, Role::errors}) {
+            if (is(role)) values.back() = value_after_failure(t, role);
+        }
     }
     return {
-        joined(names, ", "), joined(values, ", "),
+        joined(names, ", "), separated(values, ", "),
         "(SELECT count(*) FROM (" + t.dialect.catalog_columns(t.table).text() +
             ") AS rowq_columns) = " + std::to_string(t.catalog.columns.size())};
 }
@@ -82,11 +96,13 @@ SettlementPlan settlement_plan(const TableSql& t) {
     const auto refund = [&](const Sql& amount) {
         return refunds ? t.equals(Role::attempt, t.column(Role::attempt) + " - " + amount) : Sql();
     };
-    const Sql end_attempt = counts ? t.set_next_attempt() : clear_lease(t);
+    const Sql end_attempt =
+        separated({counts ? t.set_next_attempt() : clear_lease(t), set_failure(t)}, ", ");
     const Sql delay = t.equals(Role::retry_after, t.time(Role::retry_after, Parameter::due_at));
     const Statement remove = t.statement("DELETE FROM " + t.name + where_claimed_row(t));
 
     SettlementPlan plan;
+    plan.failure_limits = failure_limits(t);
     plan.ack = {
         t.table.keeps_done_jobs() ? update_claimed_row(t, {set_finished(t, Status::done)})
                                   : remove};
@@ -100,8 +116,8 @@ SettlementPlan settlement_plan(const TableSql& t) {
                              : plan.release;
     if (t.dead_letter.empty()) {
         if (t.table.has_dead_state())
-            plan.dead_letter =
-                update_steps(t, {set_finished(t, Status::dead), counts ? end_attempt : Sql()});
+            plan.dead_letter = update_steps(
+                t, {set_finished(t, Status::dead), set_last_attempt(t), set_failure(t)});
     } else if (t.table.moves_dead_letters_to_queue()) {
         const auto* queue = t.table.queue_column();
         const auto column = queue != nullptr ? t.dialect.quote(*queue) : t.column(Role::queue);

@@ -20,8 +20,8 @@ namespace rowq::detail::sql {
 
 // The parts of a move to a dead-letter table.
 struct MovedColumns {
-    std::string names;  // all writable columns
-    std::string values; // the values to insert: lease cleared and, with row locks, attempt + 1
+    std::string names; // all writable columns
+    Sql values; // to insert: lease cleared, failure recorded and, with row locks, attempt + 1
     // The condition that the table's column count still matches the catalog. Without it, a move
     // would lose the data of columns added since.
     std::string unchanged;

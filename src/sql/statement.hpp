@@ -52,6 +52,10 @@ enum class Parameter : std::uint8_t {
     status,         // the status of a new job
     worker,         // text: this process, as "host:pid"
     process_id,     // integer
+    // These describe the failure that a settlement records. NULL if there is none.
+    failed_attempt, // integer
+    last_error,     // text
+    error_entry,    // a JSON object for the errors column
 };
 
 // What a column of the result means.

@@ -1,106 +1,80 @@
 #include "sql/stats_and_list.hpp"
 
+#include "sql/job_states.hpp"
 #include "sql/predicates.hpp"
-
-#include <rowq/error.hpp>
 
 namespace rowq::detail::sql {
 
 namespace {
 
-enum class State : std::uint8_t { done, running, delayed, due, dead, any };
-
-State state_named(std::string_view name) {
-    if (name.empty()) return State::any;
-    if (name == "done") return State::done;
-    if (name == "running") return State::running;
-    if (name == "delayed") return State::delayed;
-    if (name == "due") return State::due;
-    if (name == "dead") return State::dead;
-    throw Error(
-        ErrorCode::invalid_config, "there is no state \"" + std::string(name) +
-                                       "\": the states are due, delayed, running, done and dead");
-}
-
-// True if the table has the column needed to recognize the state.
-bool records_state(const TableSql& t, State state) {
-    if (state == State::done) return t.has(Role::processed_at);
-    if (state == State::running) return t.has(Role::locked_until);
-    return state != State::delayed || t.has(Role::retry_after);
-}
-
-// The condition that a job is in the state; empty if all are. Each job is exactly one of done,
-// running, delayed or due. An unfinished job in a dead-letter queue or table is also dead.
-Sql in_state(const TableSql& t, State state) {
-    if (!records_state(t, state)) return "false";
-    const auto is = [&](Role role, const Sql& test) {
-        return t.has(role) ? t.column(role) + test : Sql();
-    };
-    const auto past = [&](Role role) {
-        if (!t.has(role)) return Sql();
-        return "(" + is(role, " IS NULL") + " OR " + is(role, " <= " + Parameter::now) + ")";
-    };
-    const Sql pending = is(Role::processed_at, " IS NULL"), future = " > " + Parameter::now;
-    switch (state) {
-    case State::done: return is(Role::processed_at, " IS NOT NULL");
-    case State::dead: return conjunction({pending, is(Role::queue, " = " + Parameter::queue)});
-    case State::running: return conjunction({pending, is(Role::locked_until, future)});
-    case State::delayed:
-        return conjunction({pending, past(Role::locked_until), is(Role::retry_after, future)});
-    case State::due:
-        return conjunction({pending, past(Role::locked_until), past(Role::retry_after)});
-    case State::any: break;
-    }
-    return {};
-}
-
-// An expression for the name of a row's state.
-Sql state_of_row(const TableSql& t) {
-    Sql cases;
-    for (const char* name : {"done", "running", "delayed"}) {
-        if (records_state(t, state_named(name)))
-            cases << " WHEN " << in_state(t, state_named(name)) << " THEN " << literal(name);
-    }
-    return cases.empty() ? "'due'" : "CASE" + cases + " ELSE 'due' END";
-}
-
 // Uses CASE because MySQL has no FILTER clause.
-Sql count_in_state(const TableSql& t, State state) {
-    if (!records_state(t, state)) return state == State::running ? "NULL" : "0";
+Sql count_in_state(const TableSql& t, RowState state) {
+    if (!records_state(t.table, state)) return state == RowState::running ? "NULL" : "0";
     const Sql condition = in_state(t, state);
     return condition.empty() ? "count(*)" : "count(CASE WHEN " + condition + " THEN 1 END)";
+}
+
+Sql earliest_of_due_jobs(const TableSql& t, Role role) {
+    if (!t.has(role)) return "NULL";
+    Sql due = in_state(t, RowState::due);
+    if (role != Role::retry_after && t.has(Role::retry_after))
+        due << " AND " << t.column(Role::retry_after) << " IS NULL";
+    if (due.empty()) return "min(" + t.column(role) + ")";
+    return "min(CASE WHEN " + due + " THEN " + t.column(role) + " END)";
+}
+
+std::string queue_of_row(const TableSql& t) {
+    return t.has(Role::queue) ? t.queue_name(t.table.column(Role::queue)) : "''";
+}
+
+Sql select_job_summary(const TableSql& t, JobScope scope) {
+    Sql text = "SELECT " + t.id + ", " + queue_of_row(t) + ", ";
+    text << (scope == JobScope::dead_letter ? "'dead'" : state_of_row(t));
+    for (const Role role :
+         {Role::attempt, Role::retry_after, Role::payload, Role::last_error, Role::errors,
+          Role::locked_by})
+        text << ", " << (t.has(role) ? t.column(role) : "NULL");
+    return text;
+}
+
+Sql in_job_scope(const TableSql& t, JobScope scope) {
+    if (scope == JobScope::table) return passes_filter(t);
+    return conjunction({in_queue(t), scope == JobScope::queue ? passes_filter(t) : is_pending(t)});
 }
 
 } // namespace
 
 Statement select_stats(const Dialect& dialect, const Table& table) {
     const TableSql t{dialect, table};
-    Sql text = "SELECT " + (t.has(Role::queue) ? t.column(Role::queue) : "''");
-    for (const State state : {State::due, State::delayed, State::running, State::done})
+    Sql text = "SELECT " + queue_of_row(t);
+    for (const auto state :
+         {RowState::due, RowState::delayed, RowState::running, RowState::done, RowState::dead})
         text << ", " << count_in_state(t, state);
-    if (t.has(Role::retry_after))
-        text << ", min(CASE WHEN " << in_state(t, State::due) << " THEN "
-             << t.column(Role::retry_after) << " END)";
-    else
-        text << ", NULL";
+    for (const Role role : {Role::retry_after, Role::created_at})
+        text << ", " << earliest_of_due_jobs(t, role);
     return t.statement(
-        text + " FROM " + t.name + (t.has(Role::queue) ? " GROUP BY 1 ORDER BY 1" : ""));
+        text + " FROM " + t.name + where({passes_filter(t)}) +
+        (t.has(Role::queue) ? " GROUP BY 1 ORDER BY 1" : ""));
 }
 
-Statement select_jobs(const Dialect& dialect, const Table& table, std::string_view state) {
+Statement select_jobs(
+    const Dialect& dialect, const Table& table, std::string_view state, JobScope scope) {
     const TableSql t{dialect, table};
-    const auto column = [&](Role role) { return t.has(role) ? t.column(role) : "NULL"; };
-    const State wanted = state_named(state);
-    const std::vector<Sql> columns{
-        t.id,
-        column(Role::queue),
-        wanted == State::dead ? "'dead'" : state_of_row(t),
-        column(Role::attempt),
-        column(Role::retry_after),
-        column(Role::payload)};
+    const bool any_state = state.empty() || scope == JobScope::dead_letter;
     return t.statement(
-        "SELECT " + separated(columns, ", ") + " FROM " + t.name + where({in_state(t, wanted)}) +
+        select_job_summary(t, scope) + " FROM " + t.name +
+        where({in_job_scope(t, scope), any_state ? Sql() : in_state(t, state_named(state))}) +
         " ORDER BY " + t.claim_order() + " LIMIT " + Parameter::limit);
+}
+
+Statement select_job(
+    const Dialect& dialect, const Table& table, const Catalog& catalog, JobScope scope) {
+    const TableSql t{dialect, table, catalog};
+    Sql text = select_job_summary(t, scope);
+    for (const auto& column : catalog.columns) text << ", " << dialect.quote(column.name);
+    return t.statement(
+        text + " FROM " + t.name +
+        where({t.equals(Role::id, Parameter::id), in_job_scope(t, scope)}));
 }
 
 } // namespace rowq::detail::sql

@@ -14,10 +14,10 @@ std::string_view to_string(ClaimStrategy strategy) noexcept {
 }
 
 std::string_view to_string(Role role) noexcept {
-    static constexpr std::array<std::string_view, 17> names{
-        "id",           "queue",         "priority",   "retry_after", "attempt", "locked_until",
-        "processed_at", "partition_key", "headers",    "payload",     "status",  "locked_by",
-        "failed_at",    "last_error",    "created_at", "order_by",    "data"};
+    static constexpr std::array names{
+        "id",           "queue",         "priority", "retry_after", "attempt",  "locked_until",
+        "processed_at", "partition_key", "headers",  "payload",     "status",   "locked_by",
+        "failed_at",    "last_error",    "errors",   "created_at",  "order_by", "data"};
     return names.at(static_cast<std::size_t>(role));
 }
 

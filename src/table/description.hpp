@@ -117,6 +117,9 @@ public:
     [[nodiscard]] bool has_dead_state() const noexcept {
         return has(Status::dead) || has(Role::failed_at);
     }
+    [[nodiscard]] bool records_failures() const noexcept {
+        return has(Role::errors) || has(Role::last_error);
+    }
     // The columns by which an index can skip done and dead jobs. Empty if the table keeps neither.
     // Omits failed_at if dead_head_blocks(), because claims then have to find the dead jobs.
     [[nodiscard]] std::vector<Role> finish_markers() const;

@@ -124,6 +124,9 @@ TEST_P(BadInput, configuration_files) {
         "flat.toml", "[[table]]\nname = \"rowq_jobs\"\nid = \"id\"\npayload = \"payload\"\n");
     refused("rowq push x --config flat.toml --queue g", 2, "--queue");
     refused("rowq redrive --config flat.toml --from dead --to g", 2, "--to");
+    refused("rowq work --config flat.toml --exec true --max-attempts 3", 2, "--dead-letter");
+    refused("rowq ls --config flat.toml --state dead", 2, "--dead-letter");
+    refused("rowq redrive --config flat.toml", 2, "--from");
     refused("rowq redrive --config flat.toml --from rowq_jobs", 2, "--from");
     refused("rowq redrive --config flat.toml --from dead", 1, "there is no table dead");
     refused("rowq work --exec true --config flat.toml --queue g", 2, "--queue");
@@ -149,8 +152,7 @@ TEST_P(BadInput, configured_subscriptions_and_routes) {
     refused_at(one + "workers = 'many'\n", "3:11: workers must be a whole number");
     refused_at(one + "lease = 'soon'\n", "3:9: lease");
     refused_at(one + "colour = 'red'\n", "3:10: unknown key \"colour\" of subscription");
-    refused_at(
-        one + "max_attempts = 3\n", "1:1: max_attempts and dead_letter must be used together");
+    refused_at(one + "dead_letter = 'x'\n", "1:1: dead_letter needs max_attempts");
     refused_at(
         one + "route = 'a'\nqueue = 'b'\n", "1:1: route cannot be combined with table, queue");
     refused_at(one + "fifo_all = true\nqueue = 'b'\n", "1:1: fifo_all reads every queue");
@@ -171,16 +173,15 @@ TEST_P(BadInput, options) {
     refused("rowq push x --lines", 2, "--lines");
     refused("rowq work", 2, "--exec");
     refused("rowq work --exec true --workers 0", 2, "--workers");
-    refused("rowq work --exec true --max-attempts 3", 2, "--dead-letter");
     refused("rowq work --exec true --dead-letter failed", 2, "--max-attempts");
     refused("rowq work --exec ''", 2, "--exec");
     refused("rowq ls --limit 0", 2, "--limit");
     refused("rowq init --table keyed --claim advisory --key '{nope}'", 1, "nope");
     refused("rowq work --exec true --key ''", 2, "--key");
     refused("rowq ls --state sleeping", 2, "--state");
-    refused("rowq ls --state dead", 2, "--dead-letter");
+    refused("rowq ls --state dead --dead-letter a --queue b", 2, "--dead-letter");
     refused("rowq ls --state due --dead-letter failed", 2, "--dead-letter");
-    refused("rowq redrive --to b", 2, "--from");
+    refused("rowq redrive --from '' --to b", 2, "--from");
     refused("rowq redrive --from failed", 2, "--to is required");
     refused("rowq redrive --from failed --to failed", 2, "--from");
     refused("rowq redrive --from failed --to b --id 1 --limit 1", 2, "--limit");
@@ -247,7 +248,7 @@ TEST_P(BadInput, worker_stops_when_events_cannot_be_written) {
 
 TEST_P(BadInput, help_is_no_error) {
     for (const std::string command :
-         {"", "init", "push", "work", "ls", "stats", "redrive", "purge"}) {
+         {"", "init", "push", "work", "ls", "show", "stats", "redrive", "purge"}) {
         const auto ended = run("rowq " + command + " --help");
         EXPECT_EQ(ended.status, 0);
         EXPECT_NE(ended.out.find("rowq"), std::string::npos);

@@ -80,7 +80,7 @@ TEST_P(Failures, backoff_grows_up_to_the_maximum) {
     }
 }
 
-TEST_P(Failures, are_retried_immediately_without_retry_after) {
+TEST_P(Failures, are_retried_without_retry_after) {
     add({.id = 1});
     std::atomic<int> runs{0};
     Broker broker = this->broker();
@@ -90,6 +90,7 @@ TEST_P(Failures, are_retried_immediately_without_retry_after) {
             [&](const std::string&) {
                 if (++runs < 3) throw std::runtime_error("no");
             })
+        .backoff(30ms, 30ms)
         .poll_interval(often);
     broker.start();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();

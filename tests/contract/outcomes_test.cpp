@@ -151,7 +151,7 @@ TEST_P(Outcomes, retry_after_runs_again_once_its_delay_is_over) {
     EXPECT_EQ(started[1].attempt, 2);
 }
 
-TEST_P(Outcomes, retry_after_without_the_column_comes_back_at_once_with_one_warning) {
+TEST_P(Outcomes, retry_after_without_the_column_is_kept_in_memory_with_one_warning) {
     add({.id = 1});
     add({.id = 2});
     Broker broker = this->broker();
@@ -159,7 +159,7 @@ TEST_P(Outcomes, retry_after_without_the_column_comes_back_at_once_with_one_warn
     broker
         .subscribe(
             jobs({.retry_after = false}), "q",
-            [&](const std::string&) { return ++runs <= 4 ? retry_after(1h) : ack(); })
+            [&](const std::string&) { return ++runs <= 4 ? retry_after(30ms) : ack(); })
         .poll_interval(often);
     broker.start();
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();

@@ -82,7 +82,7 @@ TEST_P(Redelivery, of_a_failing_job_backs_off_without_a_retry_after_column) {
     const auto work = [](const std::string& id) {
         if (id == "1") throw std::runtime_error("always fails");
     };
-    broker.subscribe(jobs({.retry_after = false}), "q", work).poll_interval(1h);
+    broker.subscribe(jobs({.retry_after = false}), "q", work).backoff(0ms, 0ms).poll_interval(1h);
     broker.start();
     expect_backoff(Event::Kind::failed);
     EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 2U);

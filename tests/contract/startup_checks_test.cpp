@@ -261,9 +261,6 @@ TEST_P(Startup, options_that_cannot_work_are_refused_with_their_reason) {
     const std::vector<WrongOptions> wrong{
         {"max_attempts", [](Subscription& s) { s.dead_letter("failed"); }},
         {"dead_letter", [](Subscription& s) { s.max_attempts(3); }},
-        {"attempt column",
-         [](Subscription& s) { s.max_attempts(3).dead_letter("failed"); },
-         {.attempt = false}},
         {"at least 1", [](Subscription& s) { s.max_attempts(0).dead_letter("failed"); }},
         {"itself", [](Subscription& s) { s.max_attempts(3).dead_letter("q"); }},
         {"worker", [](Subscription& s) { s.workers(0); }},

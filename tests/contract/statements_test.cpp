@@ -340,9 +340,11 @@ TEST_P(StatementsTest, stats_and_list_give_each_job_one_state) {
     add(7, ", queue", at(later) + ", 'r'");
     const Arguments arguments{
         {Parameter::now, now}, {Parameter::limit, "10"}, {Parameter::queue, "r"}};
-    const auto ids = [&](const detail::Table& table, std::string_view state) {
+    const auto ids = [&](const detail::Table& table, std::string_view state,
+                         detail::sql::JobScope scope = {}) {
         std::string text;
-        for (const auto& row : run(detail::sql::select_jobs(dialect(), table, state), arguments))
+        for (const auto& row :
+             run(detail::sql::select_jobs(dialect(), table, state, scope), arguments))
             text += (text.empty() ? "" : " ") + row.at(0) + ":" + row.at(2);
         return text;
     };
@@ -350,26 +352,28 @@ TEST_P(StatementsTest, stats_and_list_give_each_job_one_state) {
         detail::Access::description(describe(ClaimStrategy::lease, {.processed_at = true})));
     auto stats = run(detail::sql::select_stats(dialect(), leased), arguments);
     ASSERT_EQ(stats.size(), 2U);
-    EXPECT_EQ(stats[0].at(5), session().one("SELECT retry_after FROM jobs WHERE id = 2"));
-    stats[0].pop_back();
+    EXPECT_EQ(stats[0].at(6), session().one("SELECT retry_after FROM jobs WHERE id = 2"));
+    stats[0].resize(5);
     EXPECT_EQ(stats[0], (std::vector<std::string>{"q", "2", "2", "1", "1"}));
-    EXPECT_EQ(stats[1], (std::vector<std::string>{"r", "0", "1", "0", "0", "NULL"}));
+    EXPECT_EQ(stats[1], (std::vector<std::string>{"r", "0", "1", "0", "0", "0", "NULL", "NULL"}));
     EXPECT_EQ(ids(leased, ""), "2:due 1:due 4:running 6:done 3:delayed 5:delayed 7:delayed");
     EXPECT_EQ(ids(leased, "due"), "2:due 1:due");
     EXPECT_EQ(ids(leased, "delayed"), "3:delayed 5:delayed 7:delayed");
     EXPECT_EQ(ids(leased, "running"), "4:running");
     EXPECT_EQ(ids(leased, "done"), "6:done");
-    EXPECT_EQ(ids(leased, "dead"), "7:dead");
+    EXPECT_EQ(ids(leased, "dead", detail::sql::JobScope::dead_letter), "7:dead");
 
     const detail::Table bare(
         detail::Access::description(rowq::table("jobs").id("id").payload("payload")));
     EXPECT_EQ(
         run(detail::sql::select_stats(dialect(), bare), arguments),
-        (Rows{{"", "7", "0", "NULL", "0", "NULL"}}))
+        (Rows{{"", "7", "0", "NULL", "0", "0", "NULL", "NULL"}}))
         << "who is at work cannot be read from the rows";
     EXPECT_EQ(ids(bare, "running"), "");
     EXPECT_EQ(ids(bare, "due"), ids(bare, ""));
-    EXPECT_EQ(ids(bare, "dead"), "1:dead 2:dead 3:dead 4:dead 5:dead 6:dead 7:dead");
+    EXPECT_EQ(
+        ids(bare, "dead", detail::sql::JobScope::dead_letter),
+        "1:dead 2:dead 3:dead 4:dead 5:dead 6:dead 7:dead");
     EXPECT_THROW(static_cast<void>(detail::sql::select_jobs(dialect(), bare, "sleeping")), Error);
 }
 

@@ -185,7 +185,7 @@ std::string ddl_of(Server server, const DescribedTable& described) {
 }
 
 std::string_view to_string(detail::sql::Parameter parameter) noexcept {
-    static constexpr std::array<std::string_view, 34> names{
+    static constexpr std::array names{
         "queue",
         "subscription queue",
         "channel",
@@ -219,7 +219,10 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
         "attempt refund",
         "status",
         "worker",
-        "process id"};
+        "process id",
+        "failed attempt",
+        "last error",
+        "error entry"};
     return names.at(static_cast<std::size_t>(parameter));
 }
 
@@ -248,7 +251,10 @@ std::vector<std::pair<std::string, detail::sql::Statement>> other_statements(
         {"stats", detail::sql::select_stats(dialect, table)},
         {"list", detail::sql::select_jobs(dialect, table, "")},
         {"list what is due", detail::sql::select_jobs(dialect, table, "due")},
-        {"list what is dead", detail::sql::select_jobs(dialect, table, "dead")}};
+        {"list what is dead",
+         detail::sql::select_jobs(
+             dialect, table, "dead",
+             table.has_dead_state() ? sql::JobScope::table : sql::JobScope::dead_letter)}};
 }
 
 std::vector<std::pair<std::string, detail::sql::Statement>> bulk_statements(

@@ -91,10 +91,10 @@ Rows execute(
 detail::sql::Catalog read_catalog(Session& session, Server server, const detail::Table& table) {
     const auto& dialect = detail::sql::dialect_for(server);
     const auto columns =
-        values_of(execute(session, server, dialect.catalog_columns(table)), "ttfft");
+        values_of(execute(session, server, dialect.catalog_columns(table)), "ttfftn");
     const auto indexes =
         values_of(execute(session, server, dialect.catalog_indexes(table)), "tntft");
-    return detail::sql::read_catalog(columns, 5, indexes, 5);
+    return detail::sql::read_catalog(columns, server == Server::sqlite ? 5 : 6, indexes, 5);
 }
 
 } // namespace rowq::test

@@ -33,11 +33,10 @@ TEST(Backoff, NeverFallsIsCappedAndFiniteForAnyAttempt) {
     EXPECT_EQ((rowq::detail::Backoff{0ms, 300s}.delay(100'000)), 0ms);
 }
 
-TEST(AfterFailure, BacksOffWithJitterIfTheTableHasRetryAfter) {
+TEST(AfterFailure, BacksOffWithJitter) {
     const SubscriptionOptions options;
-    EXPECT_EQ(after_failure(with_delay, options, 3, 0), retry_after(4s));
-    EXPECT_EQ(after_failure(with_delay, options, 3, 0.5), retry_after(3s));
-    EXPECT_EQ(after_failure(without_delay, options, 3, 0.5), retry());
+    EXPECT_EQ(after_failure(options, 3, 0), retry_after(4s));
+    EXPECT_EQ(after_failure(options, 3, 0.5), retry_after(3s));
 }
 
 TEST(AfterUndecodable, DeadLetterElseDelayElseSkipByDefault) {

@@ -52,6 +52,9 @@ public:
     [[nodiscard]] virtual std::shared_ptr<TxState> open_transaction() { return nullptr; }
 
     Content content;
+    // If a handler sets this and the job is retried or dies, it is recorded in the row instead of
+    // the exception's message. It is not logged.
+    std::string failure_message;
 };
 
 // Thrown when a payload or row cannot be converted to the handler's parameter type.

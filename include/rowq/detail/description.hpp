@@ -31,6 +31,7 @@ enum class Role : std::uint8_t {
     locked_by,
     failed_at,
     last_error,
+    errors,
     created_at,
     order_by, // may be a column that has another role too
     data,

@@ -77,6 +77,7 @@ SettlementCalls settlement_calls(
     if (queue.name.empty()) inputs.queue = content.queue;
     inputs.id = content.id;
     inputs.due_at = settlement.due_at;
+    inputs.failure = settlement.failure.get();
     // If the claim took over an expired lease, a release restores one, as evidence of the crash.
     if (content.lease_expired) inputs.released_lease = inputs.now - queue.lease;
     inputs.refunds_attempt = !content.attempt_uncounted;

@@ -32,6 +32,8 @@ Statement mysql_columns(const Dialect& dialect, const Table& table) {
     text << "SELECT column_name, column_type, is_nullable = 'YES',"
             " COALESCE(generation_expression, '') <> '',"
             " IF(extra LIKE '%auto_increment%', 'identity', CAST(column_default AS char))"
+            ", CASE COALESCE(character_set_name, 'utf8mb4') WHEN 'utf8mb4' THEN 4"
+            " WHEN 'utf8mb3' THEN 3 WHEN 'utf8' THEN 3 ELSE 1 END AS rowq_bytes"
             " FROM information_schema.columns";
     where_table(text, table);
     text << " ORDER BY ordinal_position";

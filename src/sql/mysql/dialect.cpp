@@ -5,6 +5,7 @@
 #include "sql/column_type_checks.hpp"
 #include "sql/column_types.hpp"
 #include "sql/create_table.hpp"
+#include "sql/failure_columns.hpp"
 #include "sql/mysql/catalog.hpp"
 #include "sql/mysql/claim_plan.hpp"
 #include "sql/recommended_indexes.hpp"
@@ -55,6 +56,9 @@ public:
     QueuePlan plan(
         const Table& table, const Catalog& catalog, std::string_view dead_letter) const override {
         return mysql_plan({*this, table, catalog, dead_letter}, row_lock_cursor_);
+    }
+    Sql appended_error(const std::string& column) const override {
+        return mysql_appended_error(column);
     }
     Statement catalog_columns(const Table& table) const override {
         return mysql_columns(*this, table);

@@ -18,6 +18,7 @@ Statement postgres_columns(const Dialect& dialect, const Table& table) {
            " CASE WHEN a.attidentity <> '' THEN 'identity' ELSE COALESCE((SELECT pg_get_expr(adbin, 0)"
            " FROM pg_attrdef WHERE adrelid = a.attrelid AND adnum = a.attnum"
            " AND a.attgenerated = ''), t.typdefault) END"
+           ", CASE getdatabaseencoding() WHEN 'UTF8' THEN 4 ELSE 1 END"
            " FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid"
            " WHERE a.attrelid = to_regclass("
         << literal(dialect.quote_table(table.name()))

@@ -2,6 +2,7 @@
 #include "sql/column_type_checks.hpp"
 #include "sql/column_types.hpp"
 #include "sql/create_table.hpp"
+#include "sql/failure_columns.hpp"
 #include "sql/postgres/catalog.hpp"
 #include "sql/postgres/claim_plan.hpp"
 #include "sql/postgres/lists.hpp"
@@ -60,6 +61,9 @@ public:
     QueuePlan plan(
         const Table& table, const Catalog& catalog, std::string_view dead_letter) const override {
         return postgres_plan({*this, table, catalog, dead_letter});
+    }
+    Sql appended_error(const std::string& column) const override {
+        return postgres_appended_error(column);
     }
     Statement catalog_columns(const Table& table) const override {
         return postgres_columns(*this, table);

@@ -2,6 +2,7 @@
 // Timestamps are stored as text in the format of base/value_conversions.hpp.
 #include "sql/column_type_checks.hpp"
 #include "sql/create_table.hpp"
+#include "sql/failure_columns.hpp"
 #include "sql/sqlite/catalog.hpp"
 #include "sql/sqlite/claim_plan.hpp"
 #include "sql/sqlite/lists.hpp"
@@ -51,6 +52,9 @@ public:
     QueuePlan plan(
         const Table& table, const Catalog& catalog, std::string_view dead_letter) const override {
         return sqlite_plan({*this, table, catalog, dead_letter});
+    }
+    Sql appended_error(const std::string& column) const override {
+        return sqlite_appended_error(column);
     }
     Statement catalog_columns(const Table& table) const override {
         return sqlite_columns(*this, table);

@@ -1,0 +1,93 @@
+#include "exec/stderr_relay.hpp"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/ioctl.h>
+
+#include <array>
+#include <cerrno>
+#include <chrono>
+#include <condition_variable>
+#include <cstdint>
+#include <mutex>
+#include <string_view>
+#include <system_error>
+#include <thread>
+
+namespace rowq::cli {
+
+namespace {
+
+// Leaves room for the exit status within the 2,000 bytes of a recorded message.
+constexpr std::size_t max_stderr_tail = 1'900;
+
+// Discards the text if standard error is closed or its disk is full.
+void pass_to_stderr(std::string_view text) {
+    while (!text.empty()) {
+        const auto written = write(STDERR_FILENO, text.data(), text.size());
+        pollfd writable{STDERR_FILENO, POLLOUT, 0};
+        if (written >= 0)
+            text.remove_prefix(static_cast<std::size_t>(written));
+        else if (errno == EAGAIN)
+            poll(&writable, 1, -1);
+        else if (errno != EINTR)
+            return;
+    }
+}
+
+} // namespace
+
+struct StderrRelay::State {
+    Descriptor pipe;
+    std::mutex mutex; // guards what follows, and reads from the pipe
+    std::condition_variable progressed;
+    std::string tail;
+    std::uint64_t bytes_read = 0;
+    std::uint64_t bytes_passed = 0;
+
+    void copy_until_closed() {
+        std::array<char, 65'536> buffer{}; // a whole pipe, so that reads do not split lines
+        for (;;) {
+            pollfd readable{pipe.get(), POLLIN, 0};
+            if (poll(&readable, 1, -1) <= 0) continue;
+            std::unique_lock lock(mutex);
+            const auto size = read(pipe.get(), buffer.data(), buffer.size());
+            if (size == 0) return;
+            if (size < 0) continue;
+            const std::string_view text(buffer.data(), static_cast<std::size_t>(size));
+            bytes_read += text.size();
+            tail += text;
+            if (tail.size() > max_stderr_tail) tail.erase(0, tail.size() - max_stderr_tail);
+            lock.unlock();
+            pass_to_stderr(text);
+            lock.lock();
+            bytes_passed = bytes_read;
+            progressed.notify_all();
+        }
+    }
+};
+
+StderrRelay::StderrRelay() : state_(std::make_shared<State>()) {
+    std::array<int, 2> ends{};
+    if (pipe2(ends.data(), O_CLOEXEC) != 0)
+        throw std::system_error(errno, std::generic_category(), "a command cannot be started");
+    state_->pipe = Descriptor(ends[0]);
+    input_ = Descriptor(ends[1]);
+    fcntl(ends[0], F_SETFL, O_NONBLOCK);
+    std::thread([state = state_] { state->copy_until_closed(); }).detach();
+}
+
+std::string StderrRelay::finish(const std::function<bool()>& give_up) {
+    std::unique_lock lock(state_->mutex);
+    int unread = 0;
+    ioctl(state_->pipe.get(), FIONREAD, &unread);
+    const auto total = state_->bytes_read + static_cast<std::uint64_t>(unread);
+    const auto all_passed = [&] { return state_->bytes_passed >= total; };
+    while (!state_->progressed.wait_for(lock, std::chrono::milliseconds(500), all_passed)) {
+        if (give_up()) break;
+    }
+    auto tail = state_->tail.substr(0, state_->tail.find_last_not_of(" \t\r\n") + 1);
+    return state_->bytes_read > max_stderr_tail ? "..." + tail : tail;
+}
+
+} // namespace rowq::cli

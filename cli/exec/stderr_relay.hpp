@@ -1,0 +1,32 @@
+// Passes a command's standard error through and keeps its tail.
+#pragma once
+
+#include "file_descriptor.hpp"
+
+#include <functional>
+#include <memory>
+#include <string>
+
+namespace rowq::cli {
+
+// A thread copies from a pipe to this process's standard error, so that a slow reader cannot delay
+// the command's timeout. The thread outlives this object while a background process of the command
+// keeps the pipe open.
+class StderrRelay {
+public:
+    StderrRelay(); // throws std::system_error
+
+    // Returns the pipe's write end, for the command. Call once.
+    [[nodiscard]] Descriptor take_input() noexcept { return std::move(input_); }
+
+    // Waits until the output so far has been passed on, or until `give_up` returns true, and
+    // returns its tail. Does not wait for the pipe to be closed.
+    [[nodiscard]] std::string finish(const std::function<bool()>& give_up);
+
+private:
+    struct State;
+    std::shared_ptr<State> state_;
+    Descriptor input_;
+};
+
+} // namespace rowq::cli

@@ -1,0 +1,34 @@
+#include "admin/checked_table.hpp"
+
+#include "admin/stats_and_list.hpp"
+#include "claim/open_queue.hpp"
+#include "preflight/config_checks.hpp"
+
+#include <fmt/format.h>
+
+namespace rowq::detail::admin {
+
+sql::Catalog require_table(db::Database& database, const Table& table) {
+    auto catalog = read_columns(database, table);
+    if (!catalog.columns.empty()) return catalog;
+    const auto text = fmt::format("there is no table {} in {}", table.name(), database.name());
+    throw Error(ErrorCode::schema, text).at(table.name(), "");
+}
+
+Table checked_table(db::Database& database, Table table) {
+    const auto& dialect = sql::dialect_for(database.kind());
+    const auto catalog = require_table(database, table);
+    const std::string queue;
+    const SubscriptionOptions options;
+    const preflight::Request request{
+        .table = table, .queue = queue, .options = options, .lease = table.lease()};
+    try {
+        preflight::throw_errors(preflight::check_columns(request, dialect, catalog));
+    } catch (const Error& error) {
+        throw error.at(table.name(), "");
+    }
+    claim::apply_time_precision(dialect, catalog, table);
+    return table;
+}
+
+} // namespace rowq::detail::admin

@@ -1,0 +1,143 @@
+// Tests how the CLI records, shows, redrives and purges failed jobs.
+#include "cli/program_fixture.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <sstream>
+
+namespace rowq::test { namespace {
+
+class DeadJobs : public CliTest {
+protected:
+    std::string output(const std::string& command) const {
+        const auto ended = run(command);
+        EXPECT_EQ(ended.status, 0) << command << ": " << ended.err;
+        return ended.out;
+    }
+    [[nodiscard]] nlohmann::json object(const std::string& command) const {
+        return nlohmann::json::parse(output(command + " --json"));
+    }
+    // Returns "id:state:attempt " for each job that the command prints.
+    [[nodiscard]] std::string listed(const std::string& command) const {
+        std::istringstream printed(output(command + " --json"));
+        std::string text;
+        for (std::string line; std::getline(printed, line);) {
+            auto job = nlohmann::json::parse(line);
+            text +=
+                job["id"].dump() + ":" + job.value("state", "") + ":" + job["attempt"].dump() + " ";
+        }
+        return text;
+    }
+};
+ROWQ_CASES(DeadJobs, cases_of(ClaimStrategy::lease));
+
+TEST_P(DeadJobs, are_listed_shown_and_redriven_without_options) {
+    output("rowq push --queue mail x");
+    const auto ended = run(work(
+        R"(--queue mail --drain --max-attempts 2 --exec 'printf "a\0\377\033\302\233b\n" >&2; exit 75')"));
+    EXPECT_NE(ended.err.find("\377\033"), std::string::npos) << ended.err;
+    EXPECT_EQ(listed("rowq ls --state dead"), "1:dead:2 ");
+    EXPECT_EQ(listed("rowq ls --queue other"), "");
+    EXPECT_EQ(object("rowq ls").at("last_error"), "exit status 75: a????b");
+    EXPECT_EQ(object("rowq stats").at("dead"), 1);
+    session().run("UPDATE rowq_jobs SET payload = 'x\033[2J'");
+    EXPECT_NE(output("rowq show 1").find("x?[2J"), std::string::npos);
+    for (const std::string id : {"2", "1x"})
+        EXPECT_NE(run("rowq show " + id).err.find("no job"), std::string::npos);
+    EXPECT_EQ(output("rowq redrive --queue other; rowq redrive"), "0 moved\n1 moved\n");
+    EXPECT_EQ(listed("rowq show 1"), "1:due:1 ");
+    const auto job = object("rowq show 1");
+    EXPECT_EQ(job.at("errors").size(), 2U);
+    EXPECT_EQ(job.at("columns").at("queue"), "mail");
+}
+
+TEST_P(DeadJobs, init_keeps_done_jobs_if_asked) {
+    EXPECT_EQ(run("rowq init --keep-done").status, 1) << "the table exists without processed_at";
+    output("rowq init --table kept --keep-done; rowq push --table kept x");
+    const auto ended = run(work("--table kept --drain --exec true"));
+    EXPECT_EQ(ended.err.find("INDEX"), std::string::npos) << ended.err;
+    EXPECT_EQ(listed("rowq ls --table kept"), "1:done:1 ");
+    EXPECT_EQ(output("rowq purge --table kept --older-than 0s"), "1 deleted\n");
+}
+
+TEST_P(DeadJobs, a_table_from_an_earlier_init_still_works) {
+    session().run("CREATE TABLE earlier AS SELECT id, queue, priority, retry_after, attempt, "
+                  "locked_until, headers, payload, created_at FROM rowq_jobs");
+    if (GetParam().server == Server::postgres)
+        session().run("ALTER TABLE earlier ADD PRIMARY KEY (id)");
+    output("rowq --table earlier stats && rowq --table earlier init");
+    output(work("--table earlier --drain --exec true"));
+}
+
+TEST_P(DeadJobs, commands_respect_the_roles_of_an_existing_table) {
+    session().run("CREATE TABLE tasks (id integer PRIMARY KEY, status varchar(9), started bigint,"
+                  " tries integer, mine integer, queue varchar(9), due bigint,"
+                  " made bigint DEFAULT 1000, payload text)");
+    session().run(
+        "INSERT INTO tasks (id, status, started, tries, mine) VALUES"
+        " (1, 'new', NULL, 0, 1), (2, 'busy', 4000000000, 1, 1), (3, 'busy', 5, 1, 1),"
+        " (4, 'ok', NULL, 1, 1), (5, 'ok', 4000000000, 1, 1), (6, 'bad', 4000000000, 2, 1),"
+        " (7, 'bad', 5, 2, 1), (8, 'paused', 5, 0, 1), (9, 'bad', 5, 2, 0),"
+        " (10, 'ok', 5, 1, 0)");
+    folder.write("tasks.toml", R"([[table]]
+name = "tasks"
+id = "id"
+queue = "queue"
+null_queue = "default"
+status = { column = "status", pending = "new", running = "busy", done = "ok", dead = "bad" }
+locked_at = { column = "started", format = "epoch_seconds" }
+retry_after = { column = "due", format = "epoch_milliseconds" }
+created_at = { column = "made", format = "epoch_seconds" }
+attempt = { column = "tries", from = 0 }
+where = "mine = 1"
+order_by = "id"
+payload = "payload"
+)");
+    const std::string tasks = "rowq --config tasks.toml --table tasks ";
+    EXPECT_EQ(
+        listed(tasks + "ls --queue default"),
+        "1:due:1 2:running:1 3:due:2 4:done:1 5:done:1 6:dead:2 7:dead:2 8:other:1 ");
+    auto stats = object(tasks + "stats");
+    EXPECT_GT(stats.at("oldest_due_seconds"), 1e9);
+    stats.erase("oldest_due_seconds");
+    EXPECT_EQ(
+        stats.dump(), R"({"dead":2,"delayed":0,"done":2,"due":2,"queue":"default","running":1})");
+    EXPECT_EQ(output(tasks + "purge --older-than 1h"), "1 deleted\n");
+    EXPECT_EQ(output(tasks + "purge --older-than 1h --state dead"), "1 deleted\n");
+    EXPECT_EQ(output(tasks + "redrive --queue default"), "1 moved\n");
+    EXPECT_EQ(listed(tasks + "ls"), "1:due:1 2:running:1 3:due:2 5:done:1 6:due:1 8:other:1 ");
+    EXPECT_EQ(run(tasks + "show 9").status, 1);
+    session().run("ALTER TABLE tasks DROP COLUMN made");
+    for (const char* command : {"ls", "stats", "show 1", "redrive", "purge --older-than 1h"})
+        EXPECT_NE(
+            run(tasks + command).err.find("\"made\" for the role created_at"), std::string::npos);
+}
+
+class RecordedStderr : public DeadJobs {};
+ROWQ_CASES(RecordedStderr, cases_where([](const Case& c) {
+               return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(RecordedStderr, is_the_tail_and_does_not_wait_for_background_processes) {
+    output("rowq push x");
+    folder.write(
+        "job.sh", "(until [ -e go ] || [ ! -e job.sh ]; do sleep 0.02; done; echo late >&2) &\n"
+                  "head -c 10000000 /dev/zero >&2; echo end >&2; exit 3");
+    const auto worker = start("exec " + work("--max-attempts 1 --exec 'sh job.sh' 2>log"));
+    ASSERT_TRUE(eventually([&] { return listed("rowq ls") == "1:dead:1 "; }));
+    const auto message = object("rowq show 1").value("last_error", "");
+    EXPECT_TRUE(message.starts_with("exit status 3: ...?") && message.ends_with("?end")) << message;
+    folder.write("go", "");
+    EXPECT_TRUE(eventually_logs("late"));
+    EXPECT_EQ(lines("log").at(0).size(), 10'000'003U);
+}
+
+TEST_P(RecordedStderr, that_nobody_reads_does_not_prevent_the_timeout) {
+    output("rowq push x; mkfifo unread");
+    const auto worker =
+        start("exec " + work("-q --max-attempts 1 --timeout 300ms --exec 'yes >&2' 2<>unread"));
+    ASSERT_TRUE(eventually([&] { return listed("rowq ls") == "1:dead:1 "; }));
+    EXPECT_TRUE(object("rowq ls").value("last_error", "").starts_with("timed out after 300 ms"));
+}
+
+}} // namespace rowq::test

@@ -17,6 +17,7 @@ struct WorkOptions {
     std::string exec; // for sh -c
     std::optional<std::string> queue;
     std::size_t workers = 1;
+    bool row_json = false;
     std::optional<std::size_t> batch;
     std::optional<int> max_attempts;
     std::string dead_letter;

@@ -6,13 +6,18 @@
 
 #include <string>
 
-constexpr auto jobs =
-    rowq::table("jobs").id("id", rowq::generated).queue("queue").payload("payload");
+constexpr auto jobs = rowq::table("jobs")
+                          .id("id", rowq::uuid)
+                          .order_by("position")
+                          .queue("queue")
+                          .header_column("type")
+                          .payload("payload");
 
 int main() {
     support::sql(
-        "CREATE TABLE jobs (id INTEGER PRIMARY KEY, queue TEXT NOT NULL, payload TEXT NOT NULL);"
-        "CREATE INDEX jobs_claim ON jobs (queue, id);"
+        "CREATE TABLE jobs (position INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE,"
+        " queue TEXT NOT NULL, type TEXT NOT NULL, tenant INTEGER NOT NULL, payload TEXT NOT NULL);"
+        "CREATE INDEX jobs_claim ON jobs (queue, position, id);"
         "CREATE TABLE users (name TEXT PRIMARY KEY)");
     rowq::Broker broker{support::url};
     rowq::Publisher<std::string> welcome{broker, jobs, "welcome"};
@@ -24,7 +29,7 @@ int main() {
         const std::string insert = "INSERT INTO users VALUES ('" + name + "')";
         sqlite3_exec(db, "BEGIN IMMEDIATE", nullptr, nullptr, nullptr);
         sqlite3_exec(db, insert.c_str(), nullptr, nullptr, nullptr);
-        welcome.push(db, name);
+        welcome.push(db, name, {.headers = R"({"type":"SignedUp"})", .columns = {{"tenant", 7}}});
         sqlite3_exec(db, end, nullptr, nullptr, nullptr);
     };
     sign_up("ada", "COMMIT");
@@ -32,7 +37,10 @@ int main() {
     sqlite3_close(db);
 
     std::string greeted;
-    broker.subscribe(jobs, "welcome", [&](const std::string& name) { greeted += name; }).drain();
+    const auto greet = [&](const std::string& name, const rowq::Delivery& delivery) {
+        greeted += name + delivery.headers();
+    };
+    broker.subscribe(jobs, "welcome", greet).drain();
     broker.run();
-    support::expect(greeted == "ada", "only the committed job ran");
+    support::expect(greeted == R"(ada{"type":"SignedUp"})", "only the committed job ran");
 }

@@ -1,8 +1,10 @@
 // rowq push: enqueues jobs from an argument or standard input.
 #include "base/value_conversions.hpp"
 #include "commands/commands.hpp"
+#include "commands/push_target.hpp"
 #include "db/database.hpp"
 #include "line_spool.hpp"
+#include "publish/column_values.hpp"
 
 #include <rowq/publisher.hpp>
 
@@ -27,7 +29,11 @@ struct PushCommand {
     std::optional<std::int64_t> priority;
     std::string delay;
     std::vector<std::string> headers;
+    std::vector<std::string> columns;
+    std::optional<std::string> partition_key;
     std::string payload = "-";
+    bool has_payload_argument = false;
+    bool null_payload = false;
     bool lines = false;
 };
 
@@ -78,17 +84,27 @@ std::string id_line(const GlobalOptions& globals, const Id& id) {
     return object.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + '\n';
 }
 
+std::pair<std::string, std::string> split_assignment(const char* option, const std::string& text) {
+    const auto equals = text.find('=');
+    if (equals == std::string::npos || equals == 0)
+        throw UsageError(fmt::format("{}: \"{}\" is not of the form NAME=VALUE", option, text));
+    return {text.substr(0, equals), text.substr(equals + 1)};
+}
+
 PushOptions push_options(const PushCommand& command) {
     PushOptions options;
     options.priority = command.priority;
     if (!command.delay.empty()) options.delay = parse_duration("--delay", command.delay);
+    for (const auto& column : command.columns) {
+        const auto [name, value] = split_assignment("--set", column);
+        if (!options.columns.emplace(name, value).second)
+            throw UsageError(fmt::format("--set: column \"{}\" is given twice", name));
+    }
     if (command.headers.empty()) return options;
     nlohmann::json headers = nlohmann::json::object();
     for (const auto& header : command.headers) {
-        const auto equals = header.find('=');
-        if (equals == std::string::npos || equals == 0)
-            throw UsageError(fmt::format("--header: \"{}\" is not of the form NAME=VALUE", header));
-        headers[header.substr(0, equals)] = header.substr(equals + 1);
+        const auto [name, value] = split_assignment("--header", header);
+        headers[name] = value;
     }
     try {
         options.headers = headers.dump();
@@ -98,28 +114,93 @@ PushOptions push_options(const PushCommand& command) {
     }
 }
 
+void set_partition_key(PushOptions& options, const detail::Table& table, const std::string& key) {
+    if (!table.keyed())
+        throw UsageError("--partition-key: the table's description has no partition_key column");
+    if (!options.columns.emplace(table.column(detail::Role::partition_key), key).second)
+        throw UsageError("--partition-key and --set name the same column: use only one");
+}
+
+// If the queue column is also a header column, its header can take the place of --queue.
+std::string push_queue(const PushCommand& command, const detail::Table& table, std::string queue) {
+    if (command.queue || command.route) return queue;
+    for (const auto& header : command.headers) {
+        const auto [name, value] = split_assignment("--header", header);
+        if (name == table.filter_column() && table.is_header_column(name)) queue = value;
+    }
+    return queue;
+}
+
+// Without a payload column, a job is a JSON object of columns, which options can replace.
+std::string single_job(const PushCommand& command, bool is_row) {
+    if (command.lines || command.null_payload) return is_row ? "{}" : "";
+    if (!is_row) return single_payload(command);
+    const bool has_values =
+        !command.columns.empty() || !command.headers.empty() || command.partition_key;
+    const auto row = has_values && !command.has_payload_argument ? "" : single_payload(command);
+    return row.empty() ? "{}" : row;
+}
+
+// Called only after the insert has failed, because a trigger might have filled the columns.
+void report_missing_columns(const detail::Table& table, const std::vector<std::string>& missing) {
+    if (missing.empty()) return;
+    const bool lacks_id = std::ranges::count(missing, table.column(detail::Role::id)) > 0;
+    throw Error(
+        ErrorCode::publish,
+        fmt::format(
+            "nothing was pushed, because NOT NULL columns have no value: add --set {}=VALUE{}",
+            fmt::join(missing, "=VALUE --set "),
+            lacks_id ? "; for random ids, describe the id with format = \"uuid\"" : ""))
+        .at(table.name(), "");
+}
+
+void print_pushed_ids(LineSpool& ids) try {
+    for (std::size_t i = 0; i < ids.size(); ++i) print_line(ids.line(i));
+    flush_output();
+} catch (const std::exception& error) {
+    throw std::runtime_error(fmt::format(
+        "the jobs were pushed (do not push them again), but their ids were not printed: {}",
+        error.what()));
+}
+
 void run(const GlobalOptions& globals, const PushCommand& command) {
-    const auto options = push_options(command);
+    auto options = push_options(command);
     const auto route = resolve_route(globals, command.route, command.queue);
+    const detail::Table table(detail::Access::description(route.table));
+    const bool is_row = !table.has(detail::Role::payload);
+    if (command.partition_key) set_partition_key(options, table, *command.partition_key);
     auto lines = command.lines ? spool_standard_input(command) : LineSpool();
-    const auto payload = command.lines ? std::string() : single_payload(command);
+    const auto single = single_job(command, is_row);
+    const std::size_t count = command.lines ? lines.size() : 1;
+    const auto job = [&](std::size_t row) {
+        return command.lines ? lines.line(row) : std::string(single);
+    };
+
     Broker broker(without_file_creation(globals.db), BrokerOptions().clock(database_clock));
+    const std::shared_ptr database(detail::database_of(broker));
+    if (command.lines) database->shrink_cache();
+    PushTarget target(*database, detail::Access::description(route.table));
+    for (auto& [name, value] : options.columns) value = target.convert(name, value);
+    if (is_row && count > 0) target.bind_members(job(0));
     detail::PublisherCore publisher(
-        broker, detail::Access::description(route.table), route.queue, false);
-    if (command.lines) std::shared_ptr(detail::database_of(broker))->shrink_cache();
+        broker, target.description(), push_queue(command, table, route.queue), is_row);
+    const auto encode = [&](std::size_t row) {
+        if (is_row) return target.members_of(job(row), row);
+        return command.null_payload ? detail::single_value(Null{}) : encode_payload(job(row));
+    };
     LineSpool output; // printed only after the commit
-    publisher.push(
-        command.lines ? lines.size() : 1,
-        [&](std::size_t row) {
-            return encode_payload(command.lines ? lines.line(row) : std::string(payload));
-        },
-        options,
-        [&](std::size_t row, const Id& id) {
+    try {
+        publisher.push(count, encode, options, [&](std::size_t row, const Id& id) {
             if (row == 0) output = LineSpool();
             if (globals.json || !globals.quiet) output.append(id_line(globals, id));
         });
-    for (std::size_t i = 0; i < output.size(); ++i) print_line(output.line(i));
-    flush_output();
+    } catch (const Error& error) {
+        if (detail::is_missing_value(error))
+            report_missing_columns(
+                table, target.missing_columns(publisher.insert_statement(options).columns));
+        throw;
+    }
+    print_pushed_ids(output);
 }
 
 } // namespace
@@ -129,8 +210,10 @@ void add_push(CLI::App& app, const GlobalOptions& globals) {
     auto* push = app.add_subcommand("push", "Enqueue a payload, or standard input; prints the ids");
     push->footer(
         "Example:\n  rowq push '{\"to\": \"ada@example.org\"}' --delay 5m\n  ls *.jpg | rowq push --lines --queue images");
-    push->add_option(
-        "PAYLOAD", command->payload, "The job's payload; omit it or pass - to read standard input");
+    auto* payload = push->add_option(
+        "PAYLOAD", command->payload,
+        "The job's payload, or a JSON object of columns if the table has no payload column; "
+        "omit it or pass - to read standard input");
     auto* queue = push->add_option("--queue", command->queue, "Queue name. Default: default");
     push->add_option(
             "--route", command->route, "A route name from --config, instead of --table and --queue")
@@ -150,9 +233,19 @@ void add_push(CLI::App& app, const GlobalOptions& globals) {
             "--header", command->headers,
             "NAME=VALUE, may be repeated; workers get them as JSON in ROWQ_HEADERS")
         ->allow_extra_args(false);
-    push->add_flag(
+    push->add_option("--set", command->columns, "COLUMN=VALUE for another column, may be repeated")
+        ->allow_extra_args(false);
+    push->add_option(
+        "--partition-key", command->partition_key,
+        "Jobs with equal keys run one at a time, in order");
+    auto* lines = push->add_flag(
         "--lines", command->lines, "Enqueue one job per line of standard input, atomically");
-    push->callback([&globals, command] { run(globals, *command); });
+    push->add_flag("--null-payload", command->null_payload, "Enqueue a job whose payload is NULL")
+        ->excludes(payload, lines);
+    push->callback([&globals, command, payload] {
+        command->has_payload_argument = payload->count() > 0;
+        run(globals, *command);
+    });
 }
 
 } // namespace rowq::cli

@@ -90,6 +90,15 @@ std::vector<WorkSubscription> from_file(const GlobalOptions& globals) {
     return subscriptions;
 }
 
+// Makes the subscription deliver whole rows if it asks for them or the table has no payload.
+WorkSubscription with_input_format(WorkSubscription work) {
+    auto description = detail::Access::description(work.route.table);
+    if (!detail::Table(description).has(detail::Role::payload)) work.options.row_json = true;
+    description.row_json = work.options.row_json;
+    work.route.table = detail::Access::make<Table<void>>(description);
+    return work;
+}
+
 template <class Handler, class Codec>
 Subscription subscribe(
     Broker& broker, const WorkSubscription& work, const Handler& handler, const Codec& codec) {
@@ -102,14 +111,15 @@ Subscription subscribe(Broker& broker, const WorkSubscription& work, const Shell
     if (!work.options.batch)
         return subscribe(
             broker, work,
-            [shell](const std::string& payload, const Delivery& delivery) {
+            [shell](const ShellHandler::Payload& payload, const Delivery& delivery) {
                 return shell.run(payload, delivery);
             },
             nullptr);
-    const auto run_batch =
-        [shell](std::span<const std::string> payloads, std::span<const Delivery> deliveries) {
-            return shell.run_batch(payloads, deliveries);
-        };
+    const auto run_batch = [shell](
+                               std::span<const ShellHandler::Payload> payloads,
+                               std::span<const Delivery> deliveries) {
+        return shell.run_batch(payloads, deliveries);
+    };
     return subscribe(broker, work, run_batch, Utf8Text{}).batch(*work.options.batch);
 }
 
@@ -123,6 +133,7 @@ void add_subscription(
         watchdog, {.text = options.exec,
                    .grace = command.grace,
                    .is_stopping = [observer] { return observer->stopping(); },
+                   .row_json = options.row_json,
                    .timeout = options.timeout,
                    .stdout_to_stderr = globals.json,
                    .captures_stderr = table.records_failures()});
@@ -151,7 +162,7 @@ void run(const GlobalOptions& globals, const WorkCommand& command) {
         without_file_creation(globals.db),
         BrokerOptions().clock(database_clock).observer(observer).grace(grace));
     for (const auto& work : subscriptions)
-        add_subscription(broker, work, command, globals, watchdog, observer);
+        add_subscription(broker, with_input_format(work), command, globals, watchdog, observer);
     observer->when_output_fails([&broker] { broker.request_stop(); });
     std::atomic<bool> watchdog_died = false;
     {
@@ -234,6 +245,10 @@ void add_work(CLI::App& app, const GlobalOptions& globals) {
             "strict: a job that is backing off or dead blocks later ones. Implies --fifo unless\n"
             "--ordered-by-key is given. Default: as the table is described, or else relaxed")
         ->check(CLI::IsMember({"relaxed", "strict", "strict-skip-dead"}))
+        ->needs(exec);
+    work->add_flag(
+            "--row-json", options.row_json,
+            "Pass all columns as JSON instead of the payload. Default: only without a payload column")
         ->needs(exec);
     work->add_flag(
         "--drain", command->drain,

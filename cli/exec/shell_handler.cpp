@@ -1,6 +1,8 @@
 // Builds a command's input and environment, and maps its exit status to an outcome.
 #include "exec/shell_handler.hpp"
 
+#include "base/json_object.hpp"
+
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -46,8 +48,9 @@ bool ended_by_shutdown(const CommandResult& end, const Delivery& delivery) {
 
 } // namespace
 
-Outcome ShellHandler::run(const std::string& payload, const Delivery& delivery) const {
-    Command command = this->command(payload, delivery);
+Outcome ShellHandler::run(const Payload& payload, const Delivery& delivery) const {
+    Command command = this->command(payload.value_or(""), delivery);
+    if (options_.row_json) command.input += '\n';
     command.environment.emplace_back("ROWQ_ID", to_string(delivery.id()));
     command.environment.emplace_back("ROWQ_ATTEMPT", std::to_string(delivery.attempt()));
     command.environment.emplace_back("ROWQ_HEADERS", delivery.headers());
@@ -55,21 +58,25 @@ Outcome ShellHandler::run(const std::string& payload, const Delivery& delivery) 
 }
 
 Outcome ShellHandler::run_batch(
-    std::span<const std::string> payloads, std::span<const Delivery> deliveries) const {
-    using Json = nlohmann::ordered_json;
+    std::span<const Payload> payloads, std::span<const Delivery> deliveries) const {
+    using detail::quote_json;
     std::string lines;
     for (std::size_t i = 0; i < payloads.size(); ++i) {
         const auto& delivery = deliveries[i];
-        auto headers = Json::parse(delivery.headers(), nullptr, false);
-        if (headers.is_discarded()) headers = delivery.headers(); // pass invalid JSON as a string
-        const Json id = std::visit([](const auto& value) { return Json(value); }, delivery.id());
-        const Json row{
-            {"id", id},
-            {"attempt", delivery.attempt()},
-            {"queue", delivery.queue()},
-            {"headers", headers},
-            {"payload", payloads[i]}};
-        lines.append(row.dump(-1, ' ', false, Json::error_handler_t::replace)).append("\n");
+        auto headers = delivery.headers();
+        if (const auto members = detail::split_json_object(headers))
+            headers = detail::join_json_object(*members);
+        const auto id = to_string(delivery.id());
+        detail::JsonMembers job{
+            {"id", std::holds_alternative<std::string>(delivery.id()) ? quote_json(id) : id},
+            {"attempt", std::to_string(delivery.attempt())},
+            {"queue", quote_json(delivery.queue())},
+            {"headers", detail::is_valid_json(headers) ? headers : quote_json(headers)}};
+        if (options_.row_json)
+            job.push_back({"row", payloads[i].value()});
+        else
+            job.push_back({"payload", payloads[i] ? quote_json(*payloads[i]) : "null"});
+        lines.append(detail::join_json_object(job)).append("\n");
     }
     Command command = this->command(std::move(lines), deliveries.front());
     command.environment.emplace_back("ROWQ_ROWS", std::to_string(payloads.size()));

@@ -18,10 +18,13 @@ namespace rowq::cli {
 // Runs the command for each delivery; shared by the workers.
 class ShellHandler {
 public:
+    using Payload = std::optional<std::string>; // empty if the column is NULL
+
     struct Options {
         std::string text;                  // for sh -c
         std::chrono::milliseconds grace;   // time from the start of shutdown to SIGTERM
         std::function<bool()> is_stopping; // whether the broker is shutting down
+        bool row_json = false;             // each payload is a row as JSON
         std::optional<std::chrono::milliseconds> timeout;
         bool stdout_to_stderr = false;
         bool captures_stderr = false; // adds the tail of standard error to recorded failures
@@ -32,11 +35,11 @@ public:
 
     // Passes the payload on standard input and the metadata in the environment. Throws if the
     // command times out, is killed, or exits with a code that maps to no outcome.
-    [[nodiscard]] Outcome run(const std::string& payload, const Delivery& delivery) const;
+    [[nodiscard]] Outcome run(const Payload& payload, const Delivery& delivery) const;
 
     // Passes one line of JSON per job on standard input.
     [[nodiscard]] Outcome run_batch(
-        std::span<const std::string> payloads, std::span<const Delivery> deliveries) const;
+        std::span<const Payload> payloads, std::span<const Delivery> deliveries) const;
 
 private:
     [[nodiscard]] Command command(std::string input, const Delivery& first) const;

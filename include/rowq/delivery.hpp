@@ -60,7 +60,7 @@ public:
         return state_->content.partition_key;
     }
 
-    /// Returns the headers as JSON text, or "{}" if there are none.
+    /// Returns the headers as JSON text, including header columns, or "{}" if there are none.
     [[nodiscard]] const std::string& headers() const noexcept { return state_->content.headers; }
 
     /// Decodes the headers with DefaultCodec<T>. With <rowq/json.hpp>, T may be nlohmann::json or

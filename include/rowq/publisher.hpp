@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <functional>
 #include <initializer_list>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -40,11 +41,17 @@ struct PushOptions {
     std::optional<Timestamp> due_at = {};
     /// Lower values are claimed first. Requires a `priority` column. Default: 0.
     std::optional<std::int64_t> priority = {};
-    /// A JSON object; see Headers. Requires a `headers` column. Default: `{}`.
+    /// A JSON object; see Headers. A member named like a Table::header_column() fills that
+    /// column; other members require a `headers` column. Default: `{}`.
     std::optional<Headers> headers = {};
     /// Text or an integer. Requires a `partition_key` column. In row mode, set the row's member
     /// instead. Default: NULL.
     std::optional<Id> partition_key = {};
+    /// Values for other columns, the same for each job: `{{"tenant", 7}, {"kind", "email"}}`. The
+    /// database converts text to the column's type. Of the columns with a role, this may set header
+    /// columns, `partition_key`, `created_at`, `order_by` and, for a single job, `id`. Any other
+    /// role causes Error `invalid_config`, and an unknown column causes `schema`. Default: none.
+    std::map<std::string, Value> columns = {};
 };
 
 /// The statement that a publisher uses to insert one job.
@@ -94,7 +101,8 @@ private:
 /// Enqueues jobs of type T in one queue and wakes its subscriptions: those in this process and, on
 /// PostgreSQL, those in other processes.
 ///
-/// In row mode, T is the table's row type, and the database assigns a `generated` id.
+/// In row mode, T is the table's row type, and the database assigns a `generated` id. In payload
+/// mode, T may be a std::optional; std::nullopt writes a NULL payload.
 ///
 /// @par Lifetime
 /// The broker need not be started. After it is destroyed, push() throws `closed`.
@@ -107,7 +115,7 @@ public:
     /// @param queue Required if the table has a queue column; otherwise it must be empty.
     /// @param codec Encodes the payload. Default: DefaultCodec<T>.
     /// @throws Error `invalid_config` if `queue` breaks that rule, the payload column is missing,
-    ///   or the id is neither `generated` nor bound to a member.
+    ///   or the id is not `generated`, declared as a UUID or bound to a member.
     template <TableDescription TableType>
     Publisher(Broker& broker, const TableType& table, std::string_view queue = {}, C codec = {})
         : core_(broker, detail::Access::description(table), queue, detail::is_row_mode(table)),

@@ -74,6 +74,17 @@ constexpr void set_table(Description& d, std::string_view name) {
 inline constexpr const char* fifo_with_partition_key =
     "a partition key and fifo exclude each other: a FIFO group already runs one job at a time";
 
+// Rejects a second role for a column, unless it makes a header of a value that describes the job.
+constexpr void check_second_role(std::string_view table, std::string_view name, Role a, Role b) {
+    if ((a == Role::header_column) == (b == Role::header_column))
+        reject_column(table, name, "the column is named twice");
+    const Role other = a == Role::header_column ? b : a;
+    if (other != Role::id && other != Role::queue && other != Role::partition_key &&
+        other != Role::priority && other != Role::created_at && other != Role::data)
+        reject_column(
+            table, name, "a header column cannot hold the payload, the headers or the job's state");
+}
+
 constexpr void add_column(Description& d, Role role, std::string_view name, bool is_generated) {
     const std::string_view table = d.table.view();
     if (name.empty()) reject_column(table, name, "a column needs a name");
@@ -85,8 +96,8 @@ constexpr void add_column(Description& d, Role role, std::string_view name, bool
     }
     for (std::size_t i = 0; i < d.count; ++i) {
         if (d.columns[i].name.view() == name)
-            reject_column(table, name, "the column is named twice");
-        if (role != Role::data && d.columns[i].role == role)
+            check_second_role(table, name, d.columns[i].role, role);
+        if (role != Role::data && role != Role::header_column && d.columns[i].role == role)
             reject_column(table, name, "the role is given twice: another column has it");
     }
     if (role == Role::partition_key && d.fifo) reject_column(table, name, fifo_with_partition_key);
@@ -448,7 +459,26 @@ public:
         return with(detail::Role::headers, column, true);
     }
 
+    /// Adds a column to Delivery::headers() under its own name, unless it is NULL. In a push, the
+    /// header of that name fills the column. May be repeated, and needs no headers() column.
+    /// @param column May also be the id, queue, partition key, priority, created_at or order_by
+    ///   column, or be bound to a member.
+    [[nodiscard]] constexpr Table header_column(std::string_view column) const {
+        return with(detail::Role::header_column, column, true);
+    }
+
+    /// Gives handlers a JSON object of all columns in place of the payload. Subscriptions then need
+    /// no payload() column. They read the list of columns at startup. Payload mode only; cannot be
+    /// combined with CustomSql::fetch. Publishers are not affected.
+    [[nodiscard]] constexpr Table row_json() const {
+        static_assert(!row_mode, "row_json() replaces the payload: begin with rowq::table(name)");
+        Table next = *this;
+        next.description_.row_json = true;
+        return next;
+    }
+
     /// Sets the text, JSON or binary column that holds the encoded payload. Payload mode only.
+    /// If it may be NULL, use std::optional<T> as the job type of handlers and publishers.
     [[nodiscard]] constexpr Table payload(std::string_view column) const {
         static_assert(
             !row_mode,
@@ -520,9 +550,15 @@ public:
     [[nodiscard]] constexpr auto id(std::string_view column) const {
         return unbound_id(column, false);
     }
-    /// Sets an id column whose values the database assigns. Required to publish in payload mode.
+    /// Sets an id column whose values the database assigns.
     [[nodiscard]] constexpr auto id(std::string_view column, Generated) const {
         return unbound_id(column, true);
+    }
+    /// Sets an id column of UUIDs. Publishers generate a random one (version 4) for each job,
+    /// unless PushOptions::columns sets it.
+    /// @param format rowq::uuid or rowq::binary_uuid.
+    [[nodiscard]] constexpr auto id(std::string_view column, IdFormat format) const {
+        return with_format(format).unbound_id(column, false);
     }
     /// Sets the id column and binds it to a member of Row.
     template <class M, class R>
@@ -534,8 +570,19 @@ public:
     [[nodiscard]] constexpr auto id(std::string_view column, M R::*member, Generated) const {
         return bound_id(column, member, true);
     }
+    /// Binds an id column of UUIDs to a member that holds them as text. Publishers generate a
+    /// random UUID if the member is empty.
+    template <class M, class R>
+    [[nodiscard]] constexpr auto id(std::string_view column, M R::*member, IdFormat format) const {
+        return with_format(format).bound_id(column, member, false);
+    }
 
 private:
+    [[nodiscard]] constexpr TableWithoutId with_format(IdFormat format) const {
+        TableWithoutId next = *this;
+        next.description_.id_format = std::optional(format);
+        return next;
+    }
     [[nodiscard]] constexpr detail::Description with_id(
         std::string_view column, bool is_generated) const {
         detail::Description next = description_;

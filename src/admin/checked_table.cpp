@@ -15,9 +15,9 @@ sql::Catalog require_table(db::Database& database, const Table& table) {
     throw Error(ErrorCode::schema, text).at(table.name(), "");
 }
 
-Table checked_table(db::Database& database, Table table) {
+sql::Catalog checked_columns(db::Database& database, const Table& table) {
     const auto& dialect = sql::dialect_for(database.kind());
-    const auto catalog = require_table(database, table);
+    auto catalog = require_table(database, table);
     const std::string queue;
     const SubscriptionOptions options;
     const preflight::Request request{
@@ -27,7 +27,12 @@ Table checked_table(db::Database& database, Table table) {
     } catch (const Error& error) {
         throw error.at(table.name(), "");
     }
-    claim::apply_time_precision(dialect, catalog, table);
+    return catalog;
+}
+
+Table checked_table(db::Database& database, Table table) {
+    const auto catalog = checked_columns(database, table);
+    claim::apply_time_precision(sql::dialect_for(database.kind()), catalog, table);
     return table;
 }
 

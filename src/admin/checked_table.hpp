@@ -9,6 +9,9 @@ namespace rowq::detail::admin {
 // Returns the table's columns. Throws `schema` if the table does not exist.
 sql::Catalog require_table(db::Database& database, const Table& table);
 
+// Returns the table's columns. Throws like checked_table().
+[[nodiscard]] sql::Catalog checked_columns(db::Database& database, const Table& table);
+
 // Returns `table` adapted to the types of its columns. Throws the errors that a subscription would
 // get for missing or unsuitable columns.
 [[nodiscard]] Table checked_table(db::Database& database, Table table);

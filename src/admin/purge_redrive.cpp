@@ -26,10 +26,10 @@ namespace {
 constexpr std::int64_t ids_per_page = 100'000;
 constexpr std::size_t rows_per_transaction = 1'000;
 
-std::vector<Id> read_ids(const db::Result& result) {
+std::vector<Id> read_ids(const sql::Statement& statement, const db::Result& result) {
     std::vector<Id> ids;
     for (std::size_t i = 0; i < result.rows(); ++i) {
-        if (auto id = as_id(result.at(i, 0))) ids.push_back(std::move(*id));
+        if (auto id = query::decode_id(statement, result.at(i, 0))) ids.push_back(std::move(*id));
     }
     return ids;
 }
@@ -55,7 +55,7 @@ public:
             const auto& find =
                 inputs_.cursor == nullptr ? statements_.find : statements_.find_after;
             const auto page = query::fetch(database_, find, inputs_);
-            const auto ids = read_ids(page);
+            const auto ids = read_ids(find, page);
             change_all(ids);
             more = !ids.empty() && static_cast<std::int64_t>(page.rows()) == inputs_.limit;
             if (more) last_.id = ids.back();
@@ -91,7 +91,7 @@ private:
             std::vector<Id> locked_ids;
             for (const auto& locked :
                  transaction.run(calls_for(ids, std::span(&statements_.lock, 1)))) {
-                for (auto& id : read_ids(locked)) {
+                for (auto& id : read_ids(statements_.lock, locked)) {
                     // Accept only the requested ids: MySQL coerces '7b' to the integer 7.
                     if (requested_.empty() || requested_.contains(sql::lower(rowq::to_string(id))))
                         locked_ids.push_back(std::move(id));

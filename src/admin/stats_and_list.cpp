@@ -59,9 +59,10 @@ std::optional<std::int64_t> shown_attempt(
 }
 
 ListedRow read_listed_row(
-    const Table& table, const db::Result& result, std::size_t i, sql::JobScope scope) {
+    const Table& table, const sql::Statement& statement, const db::Result& result, std::size_t i,
+    sql::JobScope scope) {
     ListedRow row;
-    row.id = as_id(result.at(i, 0));
+    row.id = query::decode_id(statement, result.at(i, 0));
     row.queue = as_text(result.at(i, 1)).value_or("");
     row.state = as_text(result.at(i, 2)).value_or("");
     if (row.state != "done" && row.state != "dead")
@@ -104,7 +105,7 @@ std::vector<ListedRow> list(
     const auto result = query_table(database, table, statement, now, selection);
     std::vector<ListedRow> rows;
     for (std::size_t i = 0; i < result.rows(); ++i)
-        rows.push_back(read_listed_row(table, result, i, selection.scope));
+        rows.push_back(read_listed_row(table, statement, result, i, selection.scope));
     return rows;
 }
 
@@ -121,10 +122,13 @@ std::optional<JobDetails> find_job(
         sql::select_job(sql::dialect_for(database.kind()), table, catalog, selection.scope);
     auto result = query_table(database, table, statement, now, selection, id);
     if (result.rows() == 0) return std::nullopt;
-    JobDetails job{read_listed_row(table, result, 0, selection.scope), {}};
+    JobDetails job{read_listed_row(table, statement, result, 0, selection.scope), {}};
     std::size_t position = result.columns - catalog.columns.size();
-    for (const auto& column : catalog.columns)
+    for (const auto& column : catalog.columns) {
         job.columns.emplace_back(column.name, std::move(result.at(0, position++)));
+        if (&column == id_column && table.has_binary_ids() && job.summary.id)
+            job.columns.back().second = rowq::to_string(*job.summary.id);
+    }
     return job;
 }
 

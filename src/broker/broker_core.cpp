@@ -112,7 +112,7 @@ void BrokerCore::add(consume::SubscriptionConfig config) {
         reject("the table has a queue column: specify which queue to read");
     if (!config.table.has(Role::queue) && !config.queue.empty())
         reject("the table has no queue column: subscribe without a queue name");
-    if (!config.row_mode && !config.table.has(Role::payload))
+    if (!config.row_mode && !config.table.row_json() && !config.table.has(Role::payload))
         reject("the handler takes a payload, but the table's description has no payload column");
     if (queues_.contains({table, config.queue}))
         reject(

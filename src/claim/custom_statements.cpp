@@ -19,6 +19,11 @@ sql::CustomStatements custom_statements(
         sql::NamedParameter{"now", Parameter::now},
         sql::NamedParameter{"due_at", Parameter::due_at, table.time(Role::retry_after)},
         sql::NamedParameter{"destination", Parameter::destination}};
+    const auto build = [&](std::string_view text, std::span<const sql::NamedParameter> names) {
+        auto statement = sql::custom_statement(dialect, text, names);
+        statement.binary_ids = table.has_binary_ids();
+        return statement;
+    };
     sql::CustomStatements statements;
     const std::array<std::pair<Kind, std::string_view>, 5> texts{
         {{Kind::ack, custom.ack},
@@ -28,15 +33,13 @@ sql::CustomStatements custom_statements(
          {Kind::dead_letter, custom.dead_letter}}};
     for (const auto& [kind, text] : texts) {
         if (!text.empty())
-            statements.settlements.at(static_cast<std::size_t>(kind)) =
-                sql::custom_statement(dialect, text, known);
+            statements.settlements.at(static_cast<std::size_t>(kind)) = build(text, known);
     }
     const std::array of_renewal{
         sql::NamedParameter{"id", Parameter::id},
         sql::NamedParameter{"token", Parameter::token, table.time(Role::locked_until)},
         sql::NamedParameter{"expiry", Parameter::expiry, table.time(Role::locked_until)}};
-    if (!custom.renew.empty())
-        statements.renew = sql::custom_statement(dialect, custom.renew, of_renewal);
+    if (!custom.renew.empty()) statements.renew = build(custom.renew, of_renewal);
     if (!custom.fetch.empty())
         statements.fetch = sql::custom_fetch(dialect, table, catalog, custom.fetch);
     return statements;
@@ -47,12 +50,16 @@ void run_custom_fetch(
     const Queue& queue, std::span<const std::unique_ptr<ClaimedJob>> jobs,
     const ErrorCallback& report) try {
     std::vector<Id> ids;
-    for (const auto& job : jobs) ids.push_back(job->content.id);
+    for (const auto& job : jobs) {
+        ids.push_back(job->content.id);
+        job->content.not_fetched = true;
+    }
     auto contents = query::read_jobs(
         queue.database, queue.plan.custom.fetch.value(), {.ids = queue.dialect.list_of(ids)});
     for (const auto& job : jobs) {
         const auto content = contents.find(job->content.id);
         if (content == contents.end()) continue;
+        job->content.not_fetched = false;
         job->content.payload = std::move(content->second.payload);
         job->content.row = std::move(content->second.row);
     }

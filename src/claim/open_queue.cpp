@@ -4,6 +4,7 @@
 #include "claim/custom_statements.hpp"
 #include "claim/schema_tracker.hpp"
 #include "preflight/startup_checks.hpp"
+#include "query/json_columns.hpp"
 #include "sql/custom_sql.hpp"
 
 #include <utility>
@@ -70,6 +71,8 @@ Opened open_queue(
     preflight::throw_errors(checks.check_table());
     const auto& catalog = checks.catalog();
     Table table = request.table;
+    if (table.row_json() || table.has(Role::header_column))
+        table.set_json_columns(query::find_json_columns(database, table, catalog));
     if (request.options.ordered_by_key) table.order_by_key(request.options.key_order);
     table.set_max_attempts(request.options.max_attempts.value_or(0));
     apply_default_isolation(database, dialect, request, table);

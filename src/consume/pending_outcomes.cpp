@@ -25,7 +25,8 @@ struct HashColumnValue {
 
 std::size_t fingerprint_of(const Content& content) {
     const HashColumnValue hash;
-    std::size_t result = std::visit(hash, content.payload);
+    std::size_t result =
+        content.row_json_hash ? *content.row_json_hash : std::visit(hash, content.payload);
     const auto mix = [&](std::size_t part) { result = result * 1'000'003 + part; };
     mix(hash(content.headers));
     mix(hash(content.queue));

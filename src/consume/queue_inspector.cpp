@@ -40,7 +40,8 @@ void QueueInspector::report_invalid_ids(const query::Inputs& inputs) {
         if (auto rowid = as_text(found.at(i, 1))) rowids.push_back(std::move(*rowid));
     }
     auto text = fmt::format(
-        "rows skipped because their id is NULL or neither an integer nor text: {}", count);
+        "rows skipped because their id is NULL or {}: {}",
+        queue_.table.has_binary_ids() ? "not a binary UUID" : "neither an integer nor text", count);
     if (!rowids.empty()) text += fmt::format("; such as rowid {}", fmt::join(rowids, ", "));
     reporter_.report(
         {.kind = Event::Kind::undecodable, .count = static_cast<std::size_t>(count), .text = text});

@@ -57,6 +57,10 @@ Findings check_options(const Request& request, db::Kind kind) {
     if (!options.dead_letter.empty() &&
         options.dead_letter == (table.has(Role::queue) ? request.queue : table.name()))
         reject("the dead letter destination is the queue itself", "choose another queue or table");
+    if (table.row_json() && !options.custom.fetch.empty())
+        reject(
+            "row_json cannot be combined with a custom fetch query",
+            "describe the query's payload column instead");
     if (options.custom.lock.empty() != options.custom.unlock.empty())
         reject("custom lock and unlock statements must be set together");
     if (!options.custom.lock.empty() && table.strategy() != ClaimStrategy::advisory)

@@ -11,8 +11,9 @@ namespace rowq::detail {
 const sql::Statement& InsertCache::get(
     const sql::Dialect& dialect, const sql::InsertShape& shape, std::size_t rows) {
     const std::lock_guard lock(mutex_);
-    auto& insert =
-        inserts_[{shape.priority, shape.due_at, shape.headers, shape.partition_key, rows}];
+    auto& insert = inserts_[{
+        shape.priority, shape.due_at, shape.headers, shape.partition_key, shape.id, shape.columns,
+        rows}];
     if (!insert) insert = sql::insert_jobs(dialect, table_, shape, rows);
     return *insert;
 }

@@ -27,8 +27,8 @@ public:
 private:
     const Table& table_;
     std::mutex mutex_;
-    std::map<std::tuple<bool, bool, bool, bool, std::size_t>, std::optional<sql::Statement>>
-        inserts_;
+    using Key = std::tuple<bool, bool, bool, bool, bool, std::vector<std::string>, std::size_t>;
+    std::map<Key, std::optional<sql::Statement>> inserts_;
 };
 
 // Merges the single-row inserts of one push into multi-row inserts.

@@ -5,6 +5,7 @@
 #include "db/fork.hpp"
 #include "db/handler_transaction.hpp"
 #include "notify/notifier.hpp"
+#include "publish/column_values.hpp"
 #include "publish/multi_row_inserts.hpp"
 #include "query/bind.hpp"
 #include "sql/dialect.hpp"
@@ -14,7 +15,6 @@
 #include <rowq/publisher.hpp>
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <atomic>
@@ -37,12 +37,6 @@ constexpr std::chrono::hours max_push_delay(24 * 36'525);
 // multi-row insert stays within 1 MiB, the smallest max_allowed_packet in common use.
 constexpr std::size_t max_chunk_bytes = 1U << 19U;
 
-sql::InsertShape shape_of(const PushOptions& options) {
-    return {
-        options.priority.has_value(), options.delay || options.due_at, options.headers.has_value(),
-        options.partition_key.has_value()};
-}
-
 } // namespace
 
 // The jobs and options of one push.
@@ -63,8 +57,7 @@ struct PublisherCore::State {
     }
 
     [[nodiscard]] std::shared_ptr<db::Database> open() const;
-    [[nodiscard]] std::vector<Value> written_columns(std::vector<Value> row) const;
-    void check(const PushOptions& options) const;
+    [[nodiscard]] ColumnValues check(const PushOptions& options, std::size_t jobs) const;
     // A callback that runs the given work in one transaction.
     using RunTransaction = std::function<void(db::Database&, const db::Database::Work&)>;
     std::vector<Id> write(const Request& request, const RunTransaction& run);
@@ -89,7 +82,7 @@ std::shared_ptr<db::Database> PublisherCore::State::open() const {
         {ErrorCode::closed, "the publisher's broker was destroyed; nothing was written"});
 }
 
-void PublisherCore::State::check(const PushOptions& options) const {
+ColumnValues PublisherCore::State::check(const PushOptions& options, std::size_t jobs) const {
     process.check("publisher");
     const auto require_column = [&](bool given, Role role) {
         if (given && !table.has(role))
@@ -99,45 +92,33 @@ void PublisherCore::State::check(const PushOptions& options) const {
     };
     require_column(options.delay || options.due_at, Role::retry_after);
     require_column(options.priority.has_value(), Role::priority);
-    require_column(options.headers.has_value(), Role::headers);
+    require_column(options.headers && !table.has(Role::header_column), Role::headers);
     require_column(options.partition_key.has_value(), Role::partition_key);
     if (options.partition_key && row_mode)
         reject("in row mode, set the partition key in the row's member, not in the push options");
-    // Headers are stored verbatim, so this only checks that they are a JSON object.
-    if (options.headers &&
-        !nlohmann::json::parse(options.headers->text(), nullptr, false).is_object())
-        throw with_context({ErrorCode::header, "headers must be a JSON object"});
     if (options.delay && options.due_at)
         reject("the push options set both delay and due_at: use only one");
     const auto due = options.due_at.value_or(Timestamp{});
     if (options.delay.value_or(std::chrono::microseconds{0}) > max_push_delay ||
         due < Timestamp{} || due - max_push_delay > clock->now())
         reject("a job's due time must be between 1970 and 100 years from now");
-}
-
-// Returns the member values to insert, in description order, omitting generated columns.
-std::vector<Value> PublisherCore::State::written_columns(std::vector<Value> row) const {
-    std::vector<Value> written;
-    std::size_t member = 0;
-    for (const auto& column : table.columns()) {
-        if (!in_row(column.role)) continue;
-        auto& value = row.at(member++);
-        if (column.generated) continue;
-        const auto* text = std::get_if<std::string>(&value);
-        if (column.role == Role::id && text != nullptr && !is_text_id(*text))
-            throw Error(ErrorCode::publish, "a text id must be UTF-8 text without zero bytes");
-        written.push_back(std::move(value));
+    try {
+        return {table, queue, options, jobs};
+    } catch (const Error& error) {
+        throw with_context(error);
     }
-    return written;
 }
 
 // Executes one push: sends its rows in batches and collects their ids.
 class PublisherCore::Push {
 public:
-    Push(State& state, const sql::Dialect& dialect, const Request& request)
+    Push(
+        State& state, const sql::Dialect& dialect, const Request& request,
+        const ColumnValues& columns)
         : state_(state),
           request_(request),
-          inserts_(state.inserts, dialect, shape_of(request.options)) {
+          columns_(columns),
+          inserts_(state.inserts, dialect, columns.shape()) {
         if (inserts_.next_size(request.count) > 1) id_step_ = dialect.id_step();
     }
 
@@ -156,6 +137,7 @@ private:
 
     State& state_;
     const Request& request_;
+    const ColumnValues& columns_;
     MultiRowInserts inserts_;
     std::optional<sql::Statement> id_step_;
     std::int64_t step_ = 1;
@@ -204,7 +186,7 @@ std::vector<db::Call> PublisherCore::Push::calls(std::size_t& next) const {
     written.attempt = state_.table.first_attempt();
     written.status = state_.table.value(Status::pending);
     written.priority = request_.options.priority.value_or(0);
-    if (request_.options.headers) written.headers = request_.options.headers->text();
+    written.headers = columns_.headers();
     if (const auto& key = request_.options.partition_key) written.partition_key = parameter(*key);
     query::Inputs inputs;
     inputs.queue = state_.queue;
@@ -216,8 +198,7 @@ std::vector<db::Call> PublisherCore::Push::calls(std::size_t& next) const {
     rows.reserve(end - next);
     std::size_t bytes = 0;
     for (; next < end && bytes < max_chunk_bytes; ++next) {
-        auto values = request_.encode(next);
-        if (state_.row_mode) values = state_.written_columns(std::move(values));
+        auto values = columns_.of_job(request_.encode(next));
         written.values = values;
         inputs.now = state_.clock->now();
         inputs.due_at = inputs.now + request_.options.delay.value_or(std::chrono::microseconds{0});
@@ -253,7 +234,8 @@ void PublisherCore::Push::read_ids(db::Results results, std::span<const db::Call
                 throw Error(
                     ErrorCode::publish,
                     "the server returned no id for the job: check that no trigger skips the row, "
-                    "and that the id is generated (AUTO_INCREMENT on MySQL) or set in row mode");
+                    "and that the id is generated (AUTO_INCREMENT on MySQL), declared with the format "
+                    "uuid, or set by the push");
             if (request_.sink)
                 request_.sink(streamed_++, *id);
             else
@@ -264,8 +246,11 @@ void PublisherCore::Push::read_ids(db::Results results, std::span<const db::Call
 
 std::optional<Id> PublisherCore::Push::id_of(
     std::size_t row, const db::Call& call, const db::Result& result) const {
-    if (returns_ids()) return row < result.rows() ? as_id(result.at(row, 0)) : std::nullopt;
-    if (const auto* const given = inserts_.supplied_id(call, row)) return as_id(*given);
+    const auto& insert = inserts_.single_row();
+    if (returns_ids())
+        return row < result.rows() ? query::decode_id(insert, result.at(row, 0)) : std::nullopt;
+    if (const auto* const given = inserts_.supplied_id(call, row))
+        return query::decode_id(insert, *given);
     if (result.rows() == 0) return std::nullopt;
     const std::uint64_t id =
         read_unsigned(result.at(0, 0)) + row * static_cast<std::uint64_t>(step_);
@@ -274,14 +259,19 @@ std::optional<Id> PublisherCore::Push::id_of(
 }
 
 std::vector<Id> PublisherCore::State::write(const Request& request, const RunTransaction& run) {
-    check(request.options);
+    const auto columns = check(request.options, request.count);
     const auto database = open();
     if (request.count == 0) return {};
     try {
-        return Push(*this, sql::dialect_for(database->kind()), request).execute(*database, run);
+        return Push(*this, sql::dialect_for(database->kind()), request, columns)
+            .execute(*database, run);
     } catch (const Error& error) {
         const auto code = error.code() == ErrorCode::database ? ErrorCode::publish : error.code();
-        throw with_context({code, "publishing failed: " + error.text(), error.details()});
+        const auto text =
+            is_missing_value(error)
+                ? "a NOT NULL column has no value; supply one with PushOptions::columns (--set)"
+                : error.text();
+        throw with_context({code, "publishing failed: " + text, error.details()});
     }
 }
 
@@ -304,9 +294,10 @@ PublisherCore::PublisherCore(
         state_->reject("the table has no queue column: omit the queue name");
     if (!row_mode && !table.has(Role::payload))
         state_->reject("the table's description has no payload column to publish into");
-    if (!row_mode && !table.find(Role::id)->generated)
+    if (!row_mode && !table.find(Role::id)->generated && !table.id_format())
         state_->reject(
-            "the publisher cannot supply an id: mark the id column as generated, or use row mode");
+            "the publisher cannot supply an id: mark the id column as generated or as rowq::uuid, "
+            "or use row mode");
 }
 PublisherCore::PublisherCore(PublisherCore&&) noexcept = default;
 PublisherCore& PublisherCore::operator=(PublisherCore&& other) noexcept {
@@ -359,8 +350,7 @@ void PublisherCore::wake() const {
 }
 
 InsertStatement PublisherCore::insert_statement(const PushOptions& options) const {
-    state_->check(options);
-    const auto shape = shape_of(options);
+    const auto shape = state_->check(options, 1).shape();
     const auto& dialect = sql::dialect_for(state_->open()->kind());
     InsertStatement text{
         dialect.with_native_placeholders(sql::insert_jobs(dialect, state_->table, shape, 1).text()),

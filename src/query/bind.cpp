@@ -1,8 +1,10 @@
 // Binds statement parameters and decodes claimed rows.
 #include "query/bind.hpp"
 
+#include "base/uuid.hpp"
 #include "base/value_conversions.hpp"
 #include "base/worker_name.hpp"
+#include "query/json_columns.hpp"
 
 #include <rowq/error.hpp>
 
@@ -97,23 +99,34 @@ int read_attempt(const Value& value) {
                                                      : static_cast<int>(attempt);
 }
 
-void read_id(ClaimedRow& row, const Value& value) {
-    auto id = as_id(value);
+// Text that is not a UUID becomes NULL, which matches no row.
+void encode_binary_ids(const sql::Statement& statement, db::Call& call) {
+    for (std::size_t i = 0; i < statement.parameters.size(); ++i) {
+        const auto parameter = statement.parameters[i];
+        if (parameter != sql::Parameter::id && parameter != sql::Parameter::cursor_id) continue;
+        auto bytes = parse_uuid(as_text(call.parameters[i]).value_or(""));
+        call.parameters[i] = bytes ? Value(std::move(*bytes)) : Value();
+    }
+}
+
+void read_id(ClaimedRow& row, std::optional<Id> id) {
     row.has_id = id.has_value();
     if (id) row.content.id = std::move(*id);
 }
 
-void read_output(ClaimedRow& row, sql::Output output, Value& value, const TimeEncoding& token) {
+void read_output(
+    ClaimedRow& row, sql::Output output, Value& value, const sql::Statement& statement) {
     switch (output) {
-    case sql::Output::id: read_id(row, value); break;
+    case sql::Output::id: read_id(row, decode_id(statement, value)); break;
     case sql::Output::attempt: row.content.attempt = read_attempt(value); break;
     case sql::Output::crashed_attempt: // follows Output::attempt, and overrides it
         row.content.lease_expired = !std::holds_alternative<Null>(value);
         if (row.content.lease_expired) row.content.attempt = read_attempt(value);
         break;
-    case sql::Output::token: row.token = token.decode(value); break;
-    case sql::Output::headers:
-        if (auto text = as_text(value)) row.content.headers = std::move(*text);
+    case sql::Output::token: row.token = statement.token_encoding.decode(value); break;
+    case sql::Output::headers: // PHP encodes an empty map as []
+        if (auto text = as_text(value); text && *text != "[]")
+            row.content.headers = std::move(*text);
         break;
     case sql::Output::payload: row.content.payload = std::move(value); break;
     case sql::Output::data: row.content.row.push_back(std::move(value)); break;
@@ -127,6 +140,7 @@ void read_output(ClaimedRow& row, sql::Output output, Value& value, const TimeEn
     case sql::Output::seen: row.seen = as_integer(value).value_or(0); break;
     case sql::Output::priority: row.priority = std::move(value); break;
     case sql::Output::order: row.order = std::move(value); break;
+    case sql::Output::json_column: break;
     case sql::Output::version: row.version = std::move(value); break;
     }
 }
@@ -142,6 +156,7 @@ db::Call bind(const sql::Statement& statement, const Inputs& inputs) {
         const auto* time = std::get_if<Timestamp>(&call.parameters[i]);
         if (time != nullptr) call.parameters[i] = statement.time_encodings[i].encode(*time);
     }
+    if (statement.binary_ids) encode_binary_ids(statement, call);
     return call;
 }
 
@@ -160,10 +175,22 @@ db::Result fetch(db::Database& database, const sql::Statement& statement, const 
     return std::move(database.read(calls).front());
 }
 
+std::optional<Id> decode_id(const sql::Statement& statement, const Value& value) {
+    if (!statement.binary_ids) return as_id(value);
+    const auto* bytes = std::get_if<Bytes>(&value);
+    return bytes != nullptr ? std::optional<Id>(format_uuid(as_chars(*bytes))) : std::nullopt;
+}
+
 ClaimedRow read_claimed(const sql::Statement& statement, db::Result& result, std::size_t row) {
     ClaimedRow claimed;
     for (std::size_t i = 0; i < statement.outputs.size(); ++i)
-        read_output(claimed, statement.outputs[i], result.at(row, i), statement.token_encoding);
+        read_output(claimed, statement.outputs[i], result.at(row, i), statement);
+    if (!statement.json_columns) return claimed;
+    const auto& outputs = statement.outputs;
+    const auto first = static_cast<std::size_t>(
+        std::ranges::find(outputs, sql::Output::json_column) - outputs.begin());
+    if (first < outputs.size())
+        read_json_columns(*statement.json_columns, result.row(row).subspan(first), claimed.content);
     return claimed;
 }
 
@@ -193,7 +220,8 @@ Position position_of(const sql::Statement& statement, const db::Result& result, 
         const Value& value = result.at(row, i);
         if (statement.outputs[i] == sql::Output::priority) position.priority = value;
         if (statement.outputs[i] == sql::Output::order) position.order = value;
-        if (statement.outputs[i] == sql::Output::id) position.id = as_id(value).value_or(Id{});
+        if (statement.outputs[i] == sql::Output::id)
+            position.id = decode_id(statement, value).value_or(Id{});
     }
     return position;
 }

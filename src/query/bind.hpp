@@ -26,7 +26,7 @@ struct NewRow {
     Value status = {};
     std::string headers = "{}";
     Value partition_key = {};
-    // The payload or, in row mode, the members' values in order. bind() moves from them.
+    // The id if it is written, the payload or members, and extra columns. bind() moves from them.
     std::span<Value> values = {};
 };
 
@@ -93,6 +93,9 @@ using RunCall = std::function<db::Result(const db::Call&)>;
 // Runs one read-only statement and returns its result.
 [[nodiscard]] db::Result fetch(
     db::Database& database, const sql::Statement& statement, const Inputs& inputs);
+
+// Decodes a value of the id column from a result of `statement`. Empty if it is not a valid id.
+[[nodiscard]] std::optional<Id> decode_id(const sql::Statement& statement, const Value& value);
 
 // A decoded result row of a claim, or of any other statement that declares its outputs.
 struct ClaimedRow {

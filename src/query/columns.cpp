@@ -26,7 +26,8 @@ std::string_view payload_bytes(const Value& payload) {
     if (const auto* text = std::get_if<std::string>(&payload)) return *text;
     if (const auto* bytes = std::get_if<Bytes>(&payload))
         return {reinterpret_cast<const char*>(bytes->data()), bytes->size()};
-    if (std::holds_alternative<Null>(payload)) throw Undecodable("the payload is NULL");
+    if (std::holds_alternative<Null>(payload))
+        throw Undecodable("the payload is NULL: take it as a std::optional");
     throw Undecodable("the payload is neither text nor bytes");
 }
 

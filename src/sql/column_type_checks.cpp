@@ -20,6 +20,29 @@ bool must_be_nullable(Role role) {
            role == Role::failed_at;
 }
 
+// Checks the id column against its declared IdFormat. Returns whether that decides on its type.
+bool check_id_format(
+    const Table& table, const CatalogColumn& id, bool is_binary,
+    std::vector<std::string>& problems) {
+    const auto report = [&](std::string_view fix) {
+        problems.push_back(fmt::format("column \"{}\" is {}; {}", id.name, id.type, fix));
+    };
+    if (id.type.empty()) return false;
+    if (is_binary && !table.has_binary_ids())
+        report(fmt::format(
+            "if it holds UUIDs, describe it as id = {{ column = \"{0}\", format = \"binary_uuid\" }} "
+            "in TOML, or .id(\"{0}\", rowq::binary_uuid) in C++",
+            id.name));
+    else if (!is_binary && table.has_binary_ids())
+        report("the id format binary_uuid needs binary(16), bytea or BLOB: for a UUID or text "
+               "column, use the format uuid");
+    else if (
+        table.id_format() == uuid && !has_uuid_type(id) &&
+        (!is_text(id) || declared_length(id).value_or(36) < 36))
+        report("the id format uuid needs a UUID type or text of 36 characters: remove the format");
+    return is_binary || table.has_binary_ids();
+}
+
 // Checks columns against lists of accepted types. SQLite has type affinities instead.
 struct TypeCheck {
     const Table& table;
@@ -29,7 +52,10 @@ struct TypeCheck {
     // Requires one of `types`, which `expected` describes. A type without a length matches any.
     void need(Role role, std::initializer_list<std::string_view> types, std::string_view expected) {
         const auto* column = find(role);
-        if (column != nullptr && std::ranges::count(types, column->type) == 0 &&
+        if (column == nullptr) return;
+        const bool is_binary = column->type == "bytea" || column->type.ends_with("binary(16)");
+        if (role == Role::id && check_id_format(table, *column, is_binary, problems)) return;
+        if (std::ranges::count(types, column->type) == 0 &&
             std::ranges::count(types, without_length(column->type)) == 0)
             add(role, "is " + column->type, expected);
     }
@@ -161,7 +187,7 @@ std::string type_problem(const CatalogColumn& column, Role role) {
         return affinity_problem(column, role, "a column that may be NULL");
     switch (role) {
     case Role::id:
-        return type_contains(column, {"blob", "real", "floa", "doub"})
+        return type_contains(column, {"real", "floa", "doub"})
                    ? affinity_problem(column, role, "an INTEGER or TEXT column")
                    : "";
     case Role::priority:
@@ -174,18 +200,19 @@ std::string type_problem(const CatalogColumn& column, Role role) {
     case Role::created_at:
     case Role::processed_at: return time_problem(column, role);
     case Role::errors:
-    case Role::headers: // JSON has numeric affinity, but an object never looks like a number
+    case Role::payload:
+    case Role::headers: // JSON has numeric affinity, which changes only a bare number's spelling
         return keeps_text(column) || type_contains(column, {"json"})
                    ? ""
                    : affinity_problem(column, role, "a TEXT column");
     case Role::last_error:
-    case Role::payload:
         return keeps_text(column) ? "" : affinity_problem(column, role, "a TEXT or BLOB column");
     case Role::status:
     case Role::locked_by:
     case Role::order_by:
     case Role::queue:
     case Role::partition_key:
+    case Role::header_column:
     case Role::data: return {};
     }
     throw Error(ErrorCode::invalid_config, "internal error: unknown column role in a type check");
@@ -198,6 +225,11 @@ std::vector<std::string> sqlite_type_problems(const Table& table, const Catalog&
     for (const auto& described : table.columns()) {
         const auto* column = catalog.find(described.name);
         if (column == nullptr) continue;
+        // A column declared UUID can hold either text or bytes.
+        const bool is_binary = type_contains(*column, {"blob", "binary"}) ||
+                               (table.has_binary_ids() && type_contains(*column, {"uuid"}));
+        if (described.role == Role::id && check_id_format(table, *column, is_binary, problems))
+            continue;
         if (auto text = type_problem(*column, described.role); !text.empty())
             problems.push_back(std::move(text));
     }

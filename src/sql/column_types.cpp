@@ -44,6 +44,26 @@ bool is_text(const CatalogColumn& column) {
                  "longtext", "clob", "citext"});
 }
 
+ValueKind value_kind(const CatalogColumn& column) {
+    if (has_type_name(column, {"json", "jsonb"})) return ValueKind::json;
+    if (has_type_name(column, {"boolean", "bool"}) || lower(column.type) == "tinyint(1)")
+        return ValueKind::boolean;
+    if (has_type_name(column, {"numeric", "decimal", "bigint"})) return ValueKind::number;
+    if (column.type == "real") return ValueKind::float32; // SQLite's 64-bit type is "REAL"
+    if (has_type_name(column, {"timestamp", "datetime"})) return ValueKind::time;
+    if (has_type_name(column, {"date"})) return ValueKind::date;
+    return lower(column.type) == "binary(16)" ? ValueKind::uuid_bytes : ValueKind::plain;
+}
+
+bool has_uuid_type(const CatalogColumn& column) {
+    return has_type_name(column, {"uuid"}) || (is_text(column) && declared_length(column) == 36);
+}
+
+bool is_filled_by_database(const CatalogColumn& column) {
+    const auto value = lower(column.default_value.value_or("null"));
+    return column.computed || (value != "null" && !value.starts_with("null::"));
+}
+
 std::vector<std::string> enum_labels(const CatalogColumn& column) {
     std::vector<std::string> labels;
     const std::string& type = column.type; // enum('a','it''s')

@@ -19,6 +19,14 @@ namespace rowq::detail::sql {
 [[nodiscard]] bool is_integer(const CatalogColumn& column);
 [[nodiscard]] bool is_text(const CatalogColumn& column);
 
+[[nodiscard]] ValueKind value_kind(const CatalogColumn& column);
+
+// Whether the column has a UUID type, or a text type of exactly a UUID's length.
+[[nodiscard]] bool has_uuid_type(const CatalogColumn& column);
+
+// Whether the database supplies a value other than NULL if an insert omits the column.
+[[nodiscard]] bool is_filled_by_database(const CatalogColumn& column);
+
 // The values that an enum column accepts. Empty for other types.
 [[nodiscard]] std::vector<std::string> enum_labels(const CatalogColumn& column);
 

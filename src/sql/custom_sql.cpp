@@ -1,7 +1,7 @@
 // Tokenizes user-written SQL and substitutes its {name} parameters.
 #include "sql/custom_sql.hpp"
 
-#include "sql/text.hpp"
+#include "sql/table_sql.hpp"
 
 #include <rowq/error.hpp>
 
@@ -165,13 +165,14 @@ std::string unlock_in_claim(
 Statement custom_fetch(
     const Dialect& dialect, const Table& table, const Catalog& catalog, std::string_view text) {
     const std::array known{NamedParameter{"ids", Parameter::ids}};
+    const TableSql t{dialect, table, catalog};
     const std::string& id = table.column(Role::id);
     const auto* column = catalog.find(id);
     const auto around = dialect.list_elements(column == nullptr ? "text" : column->type);
     std::vector<ResultColumn> columns{{dialect.quote(id), Output::id}};
     for (const auto& fetched : table.fetched())
         columns.push_back(
-            {dialect.quote(fetched.name),
+            {t.readable(fetched.name),
              fetched.role == Role::payload ? Output::payload : Output::data});
     Sql writer;
     writer << "SELECT " << expressions(columns) << " FROM (";
@@ -179,10 +180,13 @@ Statement custom_fetch(
         dialect, text, [&](std::string_view plain) { writer << plain; },
         [&](std::string_view name) {
             if (name != known[0].name) throw_unknown_name(name, known);
-            writer << around.first << Parameter::ids << around.second;
+            if (table.has_binary_ids())
+                writer << t.binary_ids(Parameter::ids);
+            else
+                writer << around.first << Parameter::ids << around.second;
         });
     writer << ") AS rowq_fetched";
-    return writer.build(dialect, outputs(columns));
+    return t.statement(writer, outputs(columns));
 }
 
 } // namespace rowq::detail::sql

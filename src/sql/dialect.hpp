@@ -54,6 +54,12 @@ struct ListSyntax {
     std::string_view after;
 };
 
+// The SQL around an expression that converts between binary UUIDs and their text.
+struct BinaryUuidSyntax {
+    ListSyntax to_text;   // around a column
+    ListSyntax from_list; // around a list parameter; the result fits inside "IN (..)"
+};
+
 // The lexical rules that differ between databases, for scanning custom SQL.
 struct Syntax {
     bool hash_comments = false;     // "# text"
@@ -117,6 +123,10 @@ public:
     [[nodiscard]] virtual std::string list_of(
         std::span<const Id> ids, std::span<const Timestamp> tokens,
         const TimeEncoding& encoding) const = 0;
+
+    [[nodiscard]] virtual BinaryUuidSyntax binary_uuid_syntax() const noexcept = 0;
+    // Whether a JSON column returns a document such as 7 as a number instead of text.
+    [[nodiscard]] virtual bool stores_json_numbers() const noexcept { return false; }
 
     // Selects the server's current time. Empty if the database uses this host's clock.
     [[nodiscard]] virtual std::optional<Statement> server_clock() const { return {}; }

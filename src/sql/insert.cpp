@@ -1,8 +1,10 @@
 #include "sql/insert.hpp"
 
-#include "sql/text.hpp"
+#include "sql/table_sql.hpp"
 
 #include <rowq/error.hpp>
+
+#include <algorithm>
 
 namespace rowq::detail::sql {
 
@@ -18,7 +20,8 @@ std::optional<Parameter> written(
     };
     switch (column.role) {
     case Role::id:
-        return row_mode && !column.generated ? std::optional(Parameter::id) : std::nullopt;
+        return shape.id || (row_mode && !column.generated) ? std::optional(Parameter::id)
+                                                           : std::nullopt;
     case Role::queue: return Parameter::queue;
     case Role::priority: return given(shape.priority, Parameter::priority);
     case Role::retry_after: return given(shape.due_at, Parameter::due_at);
@@ -33,6 +36,7 @@ std::optional<Parameter> written(
     case Role::last_error:
     case Role::errors:
     case Role::order_by:
+    case Role::header_column:
     case Role::data:
     case Role::locked_until:
     case Role::processed_at: return std::nullopt;
@@ -45,9 +49,11 @@ std::optional<Parameter> written(
 std::vector<WrittenColumn> written_columns(const Table& table, const InsertShape& shape) {
     std::vector<WrittenColumn> columns;
     for (const auto& column : table.columns()) {
+        if (std::ranges::count(shape.columns, column.name) > 0) continue;
         if (const auto value = written(column, shape, !table.has(Role::payload)))
             columns.push_back({column.name, *value, column.time});
     }
+    for (const auto& name : shape.columns) columns.push_back({name, Parameter::data, {}});
     return columns;
 }
 
@@ -70,9 +76,10 @@ Statement insert_jobs(
         }
         text << ")";
     }
-    if (!dialect.returns_rows()) return text.build(dialect);
-    text << " RETURNING " << dialect.quote(table.column(Role::id));
-    return text.build(dialect, {Output::id});
+    const TableSql t{dialect, table};
+    if (!dialect.returns_rows()) return t.statement(text);
+    text << " RETURNING " << t.id;
+    return t.statement(text, {Output::id});
 }
 
 } // namespace rowq::detail::sql

@@ -11,6 +11,8 @@ struct InsertShape {
     bool due_at = false;
     bool headers = false;
     bool partition_key = false;
+    bool id = false;
+    std::vector<std::string> columns = {}; // written last, each as a Parameter::data
 };
 
 // True for parameters that all rows of a multi-row insert share.

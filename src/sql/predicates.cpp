@@ -13,7 +13,10 @@ Sql not_in_list(const Sql& value, ListSyntax syntax, const Sql& list) {
 }
 
 Sql id_not_in(const TableSql& t, Parameter list) {
-    Sql condition = not_in_list(t.id, t.dialect.id_not_listed(), list + t.list_suffix(Role::id));
+    Sql condition =
+        t.table.has_binary_ids()
+            ? not_in_list(t.id, {" NOT IN (", ")"}, t.binary_ids(list))
+            : not_in_list(t.id, t.dialect.id_not_listed(), list + t.list_suffix(Role::id));
     if (!t.dialect.probes_empty_lists()) return condition;
     return Sql("(") + list + " IS NULL OR " + condition + ")";
 }

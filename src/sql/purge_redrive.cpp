@@ -11,6 +11,8 @@ namespace {
 
 Sql in_bulk_batch(const TableSql& t) {
     const auto syntax = t.dialect.bulk_syntax();
+    if (syntax.rows == Parameter::ids && t.table.has_binary_ids())
+        return t.id + " IN (" + t.binary_ids(Parameter::ids) + ")";
     return Sql(t.id) + syntax.before + syntax.rows + syntax.after;
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "db/query.hpp"
+#include "table/json_columns.hpp"
 #include "table/time_encoding.hpp"
 
 #include <atomic>
@@ -33,7 +34,7 @@ enum class Parameter : std::uint8_t {
     attempt,            // integer
     headers,            // JSON text
     payload,            // text or bytes
-    data,               // row mode: the data columns, in the order of the description
+    data,               // the members of a row in description order, then extra columns
     version,            // the row's Output::version, as the claim returned it
     partition_key,      // a new job's partition key: text, integer or NULL
     partition_keys,     // list of the partition keys that a claim must skip
@@ -77,6 +78,7 @@ enum class Output : std::uint8_t {
     order,           // the value of Table::order_role(), unless that is the id
     version,         // text: PostgreSQL's ctid, valid until the row is updated
     crashed_attempt, // the attempt before this claim if the row had an expired lease, else NULL
+    json_column,     // consecutive: JsonColumns::headers, then JsonColumns::row
 };
 
 class Statement {
@@ -97,6 +99,9 @@ public:
     // How each parameter is encoded if it is a time. Empty if all use the default encoding.
     std::vector<TimeEncoding> time_encodings;
     TimeEncoding token_encoding; // of Output::token
+    // True if single ids are bound and returned as bytes. Lists of ids are always bound as text.
+    bool binary_ids = false;
+    std::shared_ptr<const JsonColumns> json_columns; // describes each Output::json_column
     // True if the statement takes session-level named locks (GET_LOCK), which must be released when
     // the transaction ends.
     bool takes_named_locks = false;

@@ -39,6 +39,18 @@ std::string TableSql::as_text(const std::string& expression) const {
     return "CAST(" + expression + " AS " + std::string(dialect.text_type()) + ")";
 }
 
+std::string TableSql::readable(std::string_view column_name) const {
+    if (!table.has_binary_ids() || column_name != table.column(Role::id))
+        return dialect.quote(column_name);
+    const auto [before, after] = dialect.binary_uuid_syntax().to_text;
+    return std::string(before).append(id).append(after);
+}
+
+Sql TableSql::binary_ids(Parameter list) const {
+    const auto [before, after] = dialect.binary_uuid_syntax().from_list;
+    return Sql(before) + list + after;
+}
+
 std::string TableSql::hinted(const CatalogIndex* index) const {
     if (index == nullptr || !dialect.index_features().hints) return name;
     return name + " FORCE INDEX (" + dialect.quote(index->name) + ")";
@@ -125,7 +137,7 @@ std::string TableSql::lock_key() const {
     std::vector<std::string> parts;
     for (const auto& part : table.lock_key()) {
         if (part.is_column)
-            parts.push_back("COALESCE(" + as_text(dialect.quote(part.text)) + ", '')");
+            parts.push_back("COALESCE(" + as_text(readable(part.text)) + ", '')");
         else
             parts.push_back(literal(part.text));
     }
@@ -144,11 +156,22 @@ ResultColumns TableSql::job_columns(bool counted, bool with_token) const {
     if (table.all_groups()) columns.push_back(group_column());
     if (table.keyed())
         columns.push_back({as_text(column(Role::partition_key)), Output::partition_key});
+    if (const auto& json = table.json_columns()) {
+        for (const auto& each : json->headers)
+            columns.push_back({readable(each.name), Output::json_column});
+        for (const auto& each : json->row)
+            columns.push_back({readable(each.name), Output::json_column});
+    }
+    if (table.row_json()) return columns;
     if (has(Role::payload)) {
-        columns.push_back({column(Role::payload), Output::payload});
+        const auto* found = find(Role::payload);
+        const bool may_be_number = dialect.stores_json_numbers() && found != nullptr &&
+                                   value_kind(*found) == ValueKind::json;
+        const std::string payload = column(Role::payload);
+        columns.push_back({may_be_number ? as_text(payload) : payload, Output::payload});
     } else {
         for (const auto& each : table.row_columns())
-            columns.push_back({dialect.quote(each), Output::data});
+            columns.push_back({readable(each), Output::data});
     }
     return columns;
 }

@@ -47,6 +47,10 @@ struct TableSql {
     // The type marker to put after the placeholder of a list that is compared with this column.
     [[nodiscard]] std::string_view list_suffix(Role role) const;
     [[nodiscard]] std::string as_text(const std::string& expression) const;
+    // A column as users see it: a binary id becomes UUID text.
+    [[nodiscard]] std::string readable(std::string_view column_name) const;
+    // The elements of a list of ids as bytes, for "IN (..)". Only for tables with binary ids.
+    [[nodiscard]] Sql binary_ids(Parameter list) const;
 
     [[nodiscard]] IndexChoice claim_index() const {
         return choose_claim_index(dialect, table, catalog);
@@ -85,7 +89,7 @@ struct TableSql {
     [[nodiscard]] std::string lock_key() const;
 
     // The columns that a claim returns: id, attempt, token if asked for, headers, group or
-    // partition key, then the payload or data columns. If the attempt was already `counted`, the
+    // partition key, JSON columns, then the payload or data columns. If the attempt was already `counted`, the
     // result subtracts it again.
     [[nodiscard]] ResultColumns job_columns(bool counted = false, bool with_token = false) const;
     // Adds the sort columns other than the id, so that a later claim can resume after the row.
@@ -97,6 +101,8 @@ struct TableSql {
     [[nodiscard]] Statement statement(const Sql& text, std::vector<Output> returned = {}) const {
         Statement built = text.build(dialect, std::move(returned));
         built.token_encoding = table.time(Role::locked_until);
+        built.binary_ids = table.has_binary_ids();
+        built.json_columns = table.json_columns();
         return built;
     }
     [[nodiscard]] Statement select(const ResultColumns& columns, const Sql& from) const {

@@ -14,10 +14,11 @@ std::string_view to_string(ClaimStrategy strategy) noexcept {
 }
 
 std::string_view to_string(Role role) noexcept {
-    static constexpr std::array names{
-        "id",           "queue",         "priority", "retry_after", "attempt",  "locked_until",
-        "processed_at", "partition_key", "headers",  "payload",     "status",   "locked_by",
-        "failed_at",    "last_error",    "errors",   "created_at",  "order_by", "data"};
+    static constexpr std::array names{"id",        "queue",         "priority",     "retry_after",
+                                      "attempt",   "locked_until",  "processed_at", "partition_key",
+                                      "headers",   "payload",       "status",       "locked_by",
+                                      "failed_at", "last_error",    "errors",       "created_at",
+                                      "order_by",  "header_column", "data"};
     return names.at(static_cast<std::size_t>(role));
 }
 
@@ -39,6 +40,8 @@ Value status_value(const std::optional<StatusCode>& code) {
 
 Table::Table(const Description& description)
     : name_(description.table.view()),
+      id_format_(description.id_format),
+      row_json_(description.row_json),
       condition_(description.filter.view()),
       fifo_(description.fifo),
       fifo_order_(description.fifo_order),
@@ -55,6 +58,9 @@ Table::Table(const Description& description)
         if (in_row(column.role)) row_columns_.push_back(columns_.back().name);
         if (column.role == Role::queue) filter_column_ = columns_.back().name;
     }
+    std::stable_partition(columns_.begin(), columns_.end(), [](const auto& column) {
+        return column.role != Role::header_column;
+    });
     std::ranges::transform(description.statuses, statuses_.begin(), status_value);
     set_lease(declared_lease_.value_or(std::chrono::seconds(30)));
 
@@ -99,6 +105,17 @@ ClaimStrategy Table::strategy() const noexcept {
 const TableColumn* Table::find(Role role) const noexcept {
     const auto found = std::ranges::find(columns_, role, &TableColumn::role);
     return found == columns_.end() ? nullptr : &*found;
+}
+
+const TableColumn* Table::find_named(std::string_view name) const noexcept {
+    const auto found = std::ranges::find(columns_, name, &TableColumn::name);
+    return found == columns_.end() ? nullptr : &*found;
+}
+
+bool Table::is_header_column(std::string_view name) const noexcept {
+    return std::ranges::any_of(columns_, [&](const auto& column) {
+        return column.role == Role::header_column && column.name == name;
+    });
 }
 
 const std::string& Table::column(Role role) const {

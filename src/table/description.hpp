@@ -1,11 +1,13 @@
 // The internal table description: maps roles to columns and holds a subscription's claim settings.
 #pragma once
 
+#include "table/json_columns.hpp"
 #include "table/time_encoding.hpp"
 
 #include <rowq/detail/description.hpp>
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -196,6 +198,22 @@ public:
     void use_custom_fetch();
     [[nodiscard]] const std::vector<TableColumn>& fetched() const noexcept { return fetched_; }
 
+    [[nodiscard]] std::optional<IdFormat> id_format() const noexcept { return id_format_; }
+    [[nodiscard]] bool has_binary_ids() const noexcept { return id_format_ == binary_uuid; }
+
+    // Whether handlers get the whole row as JSON in place of the payload.
+    [[nodiscard]] bool row_json() const noexcept { return row_json_; }
+    // Set when a subscription with header columns or row_json opens. Otherwise null.
+    [[nodiscard]] const std::shared_ptr<const JsonColumns>& json_columns() const noexcept {
+        return json_columns_;
+    }
+    void set_json_columns(JsonColumns columns) {
+        json_columns_ = std::make_shared<const JsonColumns>(std::move(columns));
+    }
+
+    // Finds a column's main role: its entries for header_column and order_by come last.
+    [[nodiscard]] const TableColumn* find_named(std::string_view name) const noexcept;
+    [[nodiscard]] bool is_header_column(std::string_view name) const noexcept;
     [[nodiscard]] const TableColumn* find(Role role) const noexcept;
     [[nodiscard]] bool has(Role role) const noexcept { return find(role) != nullptr; }
     [[nodiscard]] const std::string& column(Role role) const; // throws if no column has the role
@@ -208,6 +226,9 @@ public:
 
 private:
     std::string name_;
+    std::optional<IdFormat> id_format_;
+    bool row_json_ = false;
+    std::shared_ptr<const JsonColumns> json_columns_;
     std::vector<TableColumn> columns_;
     std::vector<std::string> row_columns_;
     std::vector<TableColumn> fetched_;

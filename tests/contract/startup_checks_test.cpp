@@ -139,7 +139,8 @@ class StartupOnSqlite : public Startup {};
 ROWQ_CASES(StartupOnSqlite, cases_of(Server::sqlite));
 
 TEST_P(StartupOnSqlite, a_payload_column_that_turns_text_into_numbers_is_refused) {
-    session().run("ALTER TABLE jobs DROP COLUMN payload; ALTER TABLE jobs ADD COLUMN payload JSON");
+    session().run(
+        "ALTER TABLE jobs DROP COLUMN payload; ALTER TABLE jobs ADD COLUMN payload NUMERIC");
     const auto error = refused(jobs());
     ASSERT_TRUE(error);
     EXPECT_EQ(error->code(), ErrorCode::schema);

@@ -227,10 +227,10 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
 }
 
 std::string_view to_string(detail::sql::Output output) noexcept {
-    static constexpr std::array<std::string_view, 16> names{
-        "id",       "attempt",     "token",   "headers",        "payload",       "data",
-        "lock",     "key",         "seen",    "queue",          "partition key", "awaited",
-        "priority", "retry_after", "version", "crashed attempt"};
+    static constexpr std::array<std::string_view, 17> names{
+        "id",       "attempt",     "token",   "headers",         "payload",       "data",
+        "lock",     "key",         "seen",    "queue",           "partition key", "awaited",
+        "priority", "retry_after", "version", "crashed attempt", "json column"};
     return names.at(static_cast<std::size_t>(output));
 }
 

@@ -22,12 +22,15 @@ struct Content {
     int attempt = 0;
     bool lease_expired = false;     // the claim took over an expired lease
     bool attempt_uncounted = false; // the claim counted no attempt, so the job must not run
+    bool not_fetched = false;       // the custom fetch query returned no row
     std::string queue;
     std::optional<std::string> partition_key; // as text
     std::string headers = "{}";
     Value payload;
     // Row mode: the values of the bound columns, in description order.
     std::vector<Value> row;
+    // With row_json, a hash of the columns that stay the same from one attempt to the next.
+    std::optional<std::size_t> row_json_hash = {};
 };
 
 class DeliveryState {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <rowq/fifo_order.hpp>
+#include <rowq/id_format.hpp>
 #include <rowq/isolation.hpp>
 #include <rowq/time_format.hpp>
 
@@ -33,7 +34,8 @@ enum class Role : std::uint8_t {
     last_error,
     errors,
     created_at,
-    order_by, // may be a column that has another role too
+    order_by,      // may be a column that has another role too
+    header_column, // likewise; any number of columns may have this role
     data,
 };
 
@@ -58,7 +60,8 @@ struct Column {
     Role role = Role::data;
     bool generated = false;
     TimeFormat format = TimeFormat::timestamp;
-    bool is_lease_start = false; // declared as locked_at
+    bool is_lease_start = false;   // declared as locked_at
+    bool infers_generated = false; // TOML omits `generated`, so `rowq push` asks the catalog
 };
 
 enum class Status : std::uint8_t { pending, running, done, dead };
@@ -85,6 +88,8 @@ struct Description {
     bool fifo = false;
     FifoOrder fifo_order = FifoOrder::relaxed;
     std::optional<Isolation> isolation = {};
+    std::optional<IdFormat> id_format = {};
+    bool row_json = false;
     std::array<Column, max_columns> columns{};
     std::size_t count = 0;
 };

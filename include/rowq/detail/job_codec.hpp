@@ -19,8 +19,17 @@ namespace rowq::detail {
 template <class T>
 using Encoder = std::function<std::vector<Value>(const T&)>;
 
+// The type that a codec converts. For std::optional<T> it is T, and std::nullopt stands for NULL.
+template <class T>
+struct PayloadOf : std::type_identity<T> {};
+template <class T>
+struct PayloadOf<std::optional<T>> : std::type_identity<T> {};
+template <class T>
+using DefaultCodecOf = DefaultCodec<typename PayloadOf<T>::type>;
+
 template <class T, class C>
-concept HasCodec = !std::is_null_pointer_v<C> || !std::is_base_of_v<MissingCodec, DefaultCodec<T>>;
+concept HasCodec =
+    !std::is_null_pointer_v<C> || !std::is_base_of_v<MissingCodec, DefaultCodecOf<T>>;
 
 inline constexpr const char* missing_codec =
     "the table is in payload mode, but the job type has no codec: include <rowq/json.hpp> and "
@@ -45,9 +54,15 @@ template <class T>
 // Decodes the payload, or moves it out of `content` if it needs no conversion.
 template <class T, class C>
 [[nodiscard]] T decode_payload(const C& codec, Content& content) {
-    constexpr bool is_raw = std::is_same_v<T, std::string> || std::is_same_v<T, Bytes>;
-    if constexpr (is_raw && std::is_same_v<C, DefaultCodec<T>>) {
-        if (auto* same = std::get_if<T>(&content.payload)) return std::move(*same);
+    if (content.not_fetched)
+        throw Undecodable("the custom fetch query returned no row for this job");
+    if constexpr (IsOptional<T>::value) {
+        if (std::holds_alternative<Null>(content.payload)) return std::nullopt;
+    }
+    using Payload = typename PayloadOf<T>::type;
+    constexpr bool is_raw = std::is_same_v<Payload, std::string> || std::is_same_v<Payload, Bytes>;
+    if constexpr (is_raw && std::is_same_v<C, DefaultCodec<Payload>>) {
+        if (auto* same = std::get_if<Payload>(&content.payload)) return std::move(*same);
     }
     return decoded([&]() -> T { return codec.decode(payload_bytes(content.payload)); });
 }
@@ -55,7 +70,7 @@ template <class T, class C>
 template <class T, class C>
 [[nodiscard]] auto payload_decoder([[maybe_unused]] C codec) {
     if constexpr (std::is_null_pointer_v<C>)
-        return payload_decoder<T>(DefaultCodec<T>{});
+        return payload_decoder<T>(DefaultCodecOf<T>{});
     else
         return [codec = std::move(codec)](Content& content) {
             return decode_payload<T>(codec, content);
@@ -64,7 +79,11 @@ template <class T, class C>
 
 template <class T, class C>
 [[nodiscard]] Encoder<T> payload_encoder([[maybe_unused]] C codec) {
-    if constexpr (std::is_null_pointer_v<C>) {
+    if constexpr (IsOptional<T>::value) {
+        return [encode = payload_encoder<typename T::value_type>(std::move(codec))](const T& job) {
+            return job ? encode(*job) : single_value(Null{});
+        };
+    } else if constexpr (std::is_null_pointer_v<C>) {
         return [](const T& job) { return single_value(DefaultCodec<T>{}.encode(job)); };
     } else {
         return [codec = std::move(codec)](const T& job) { return single_value(codec.encode(job)); };

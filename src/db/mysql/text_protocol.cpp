@@ -1,6 +1,7 @@
 // Scans MySQL statements, substitutes their parameters and decodes text results.
 #include "db/mysql/text_protocol.hpp"
 
+#include "base/uuid.hpp"
 #include "base/value_conversions.hpp"
 #include "db/errors.hpp"
 #include "db/mysql_literal.hpp"
@@ -24,8 +25,10 @@ namespace rowq::detail::db {
 namespace {
 
 // Placeholder suffixes that mark a list parameter, as in "?1...". "..." is a list of values and
-// "(...)" a list of pairs; "u" means that quoted digits are unsigned numbers.
-constexpr std::array<std::string_view, 4> list_marks{"...", "(...)", "u...", "u(...)"};
+// "(...)" a list of pairs; "u" means that quoted digits are unsigned numbers, and "x" that quoted
+// UUIDs are bytes.
+constexpr std::array<std::string_view, 6> list_marks{"...",    "(...)", "u...",
+                                                     "u(...)", "x...",  "x(...)"};
 
 bool is_space_or_control(char c) { return static_cast<unsigned char>(c) <= ' ' || c == '\x7f'; }
 
@@ -104,13 +107,25 @@ void scan_placeholders(
     on_text(statement.substr(begin));
 }
 
+void append_list_string(std::string& text, std::string_view quoted, char conversion) {
+    const auto content = quoted.substr(1, quoted.size() - 2);
+    if (conversion == 'u')
+        text +=
+            content.find_first_not_of("0123456789") == std::string_view::npos ? content : quoted;
+    else if (const auto bytes = parse_uuid(content))
+        append_mysql_bytes(text, as_chars(*bytes));
+    else
+        text += quoted;
+}
+
 void append_list(std::string& text, std::string_view list, std::string_view mark) {
-    while (mark.starts_with('u') && !list.empty()) {
+    while ((mark.starts_with('u') || mark.starts_with('x')) && !list.empty()) {
         const auto token = list.substr(0, std::max<std::size_t>(quoted_or_comment(list).size(), 1));
         list.remove_prefix(token.size());
-        const bool digits = token.size() > 2 && token.front() == '\'' &&
-                            token.find_first_not_of("0123456789", 1) == token.size() - 1;
-        text += digits ? token.substr(1, token.size() - 2) : token;
+        if (token.size() > 2 && token.front() == '\'' && !text.ends_with('X'))
+            append_list_string(text, token, mark.front());
+        else
+            text += token;
     }
     text += list;
 }

@@ -1,6 +1,7 @@
 #include "db/postgres/result_decoding.hpp"
 
 #include "base/unique_handle.hpp"
+#include "base/uuid.hpp"
 #include "base/value_conversions.hpp"
 #include "db/postgres/type_oids.hpp"
 
@@ -68,13 +69,8 @@ Timestamp from_server_days(std::int32_t days) {
 }
 
 std::string uuid_text(std::string_view content) {
-    if (content.size() != 16) throw_invalid_value(pg::uuid);
-    std::string text;
-    for (std::size_t i = 0; i < 16; ++i) {
-        if (i == 4 || i == 6 || i == 8 || i == 10) text += '-';
-        fmt::format_to(std::back_inserter(text), "{:02x}", static_cast<unsigned char>(content[i]));
-    }
-    return text;
+    if (content.size() != uuid_size) throw_invalid_value(pg::uuid);
+    return format_uuid(content);
 }
 
 // Converts a binary `numeric` to text. Its digits are in base 10,000, and `weight` is the exponent

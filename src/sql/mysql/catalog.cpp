@@ -80,6 +80,15 @@ Statement mysql_unsafe_settings(
     return text.build(dialect);
 }
 
+Statement mariadb_json_columns(const Table& table) {
+    return {
+        "SELECT SUBSTR(check_clause, 12, CHAR_LENGTH(check_clause) - 12)"
+        " FROM information_schema.check_constraints WHERE check_clause LIKE 'json_valid(%)'"
+        " AND table_name = " +
+        literal(table.relation()) + " AND constraint_schema = " +
+        (table.schema().empty() ? "DATABASE()" : literal(table.schema()))};
+}
+
 std::string mysql_database(const Table& table) {
     return "LOWER(" + (table.schema().empty() ? "DATABASE()" : literal(table.schema())) + ")";
 }

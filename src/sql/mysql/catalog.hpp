@@ -15,4 +15,7 @@ namespace rowq::detail::sql {
 // Returns an SQL expression for the name of the table's database, in lower case.
 [[nodiscard]] std::string mysql_database(const Table& table);
 
+// Selects the quoted names of the JSON columns, which MariaDB's catalog reports as longtext.
+[[nodiscard]] Statement mariadb_json_columns(const Table& table);
+
 } // namespace rowq::detail::sql

@@ -53,6 +53,13 @@ public:
 
     ListSyntax not_listed() const noexcept override { return {" NOT IN (", "...)"}; }
 
+    BinaryUuidSyntax binary_uuid_syntax() const noexcept override {
+        return {
+            {"LOWER(INSERT(INSERT(INSERT(INSERT(HEX(",
+             "), 21, 0, '-'), 17, 0, '-'), 13, 0, '-'), 9, 0, '-'))"},
+            {"", "x..."}};
+    }
+
     QueuePlan plan(
         const Table& table, const Catalog& catalog, std::string_view dead_letter) const override {
         return mysql_plan({*this, table, catalog, dead_letter}, row_lock_cursor_);
@@ -78,7 +85,9 @@ public:
     std::string list_of(std::span<const Id> ids) const override;
     // "u" makes the driver write list elements as unsigned numbers. rowq holds ids from 2^63 and
     // partition keys as text, which IN would compare with the column inexactly, as doubles.
+    // "x" makes it write UUIDs as bytes.
     std::string_view list_suffix(std::string_view type) const noexcept override {
+        if (type.ends_with("binary(16)")) return "x";
         return type.starts_with("bigint") && type.find("unsigned") != std::string_view::npos ? "u"
                                                                                              : "";
     }

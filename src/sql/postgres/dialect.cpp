@@ -58,6 +58,14 @@ public:
     ListSyntax not_listed() const noexcept override { return {" <> ALL(CAST(", " AS text[]))"}; }
     ListSyntax id_not_listed() const noexcept override { return {" <> ALL(", ")"}; }
 
+    BinaryUuidSyntax binary_uuid_syntax() const noexcept override {
+        return {
+            {"overlay(overlay(overlay(overlay(encode(",
+             ", 'hex') PLACING '-' FROM 21 FOR 0) PLACING '-' FROM 17 FOR 0)"
+             " PLACING '-' FROM 13 FOR 0) PLACING '-' FROM 9 FOR 0)"},
+            {"SELECT decode(replace(unnest(CAST(", " AS text[])), '-', ''), 'hex')"}};
+    }
+
     QueuePlan plan(
         const Table& table, const Catalog& catalog, std::string_view dead_letter) const override {
         return postgres_plan({*this, table, catalog, dead_letter});

@@ -26,11 +26,15 @@ private:
 };
 
 std::vector<std::string> privileges_on_queue(
-    const Dialect& dialect, const Table& table, std::string_view dead_letter) {
+    const Dialect& dialect, const Table& table, const Catalog& catalog,
+    std::string_view dead_letter) {
     Needed needed(dialect, table.name());
     for (const auto& column : table.columns()) needed.add("SELECT", column.name);
     for (const auto& part : table.lock_key()) {
         if (part.is_column) needed.add("SELECT", part.text);
+    }
+    if (table.row_json()) {
+        for (const auto& column : catalog.columns) needed.add("SELECT", column.name);
     }
     bool updates = false;
     const auto update = [&](Role role) {
@@ -70,7 +74,7 @@ std::vector<std::string> privileges_to_move(
 Statement postgres_missing_privileges(
     const Dialect& dialect, const Table& table, const Catalog& catalog,
     std::string_view dead_letter) {
-    auto needed = privileges_on_queue(dialect, table, dead_letter);
+    auto needed = privileges_on_queue(dialect, table, catalog, dead_letter);
     if (!dead_letter.empty() && !table.has(Role::queue)) {
         const auto more = privileges_to_move(dialect, table, catalog, dead_letter);
         needed.insert(needed.end(), more.begin(), more.end());

@@ -67,7 +67,10 @@ Sql postgres_lookup_list(const Sql& rows) {
            ", generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list";
 }
 
-Sql postgres_id_list(const TableSql& t) { return typed_list(t, Parameter::ids, Role::id); }
+Sql postgres_id_list(const TableSql& t) {
+    if (t.table.has_binary_ids()) return "ARRAY(" + t.binary_ids(Parameter::ids) + ")";
+    return typed_list(t, Parameter::ids, Role::id);
+}
 
 // Skips rows locked by other sessions so that they do not delay the other renewals. Skipped rows
 // are returned with their old token.

@@ -75,6 +75,11 @@ CandidateScan candidates(const TableSql& t) {
     return scan;
 }
 
+// The id that an element of json_each() stands for.
+std::string listed_id(const TableSql& t, const std::string& element = "value") {
+    return t.table.has_binary_ids() ? "rowq_uuid_bytes(" + element + ")" : element;
+}
+
 // CROSS JOIN fixes the join order, so SQLite does one lookup by id per list element.
 Statement recheck(const TableSql& t) {
     auto columns = t.job_columns();
@@ -82,8 +87,8 @@ Statement recheck(const TableSql& t) {
     const std::string group = t.table.all_groups() ? "rowq_row." + t.column(Role::queue) : "";
     const Sql is_head = t.table.fifo() ? t.id + " = " + head_id(t, group) : Sql();
     return t.select(
-        columns, "(SELECT value AS rowq_id FROM json_each(" + Parameter::ids + ")) CROSS JOIN " +
-                     t.name + (group.empty() ? "" : " AS rowq_row") +
+        columns, "(SELECT " + listed_id(t) + " AS rowq_id FROM json_each(" + Parameter::ids +
+                     ")) CROSS JOIN " + t.name + (group.empty() ? "" : " AS rowq_row") +
                      where(
                          {t.id + " = rowq_id", in_queue(t, group), is_claimable(t), is_head,
                           follows_no_dead_job(t, group, group.empty() ? "" : "rowq_row")}));
@@ -91,8 +96,8 @@ Statement recheck(const TableSql& t) {
 
 Statement update_listed(const TableSql& t, const Sql& assignments) {
     return t.statement(
-        "UPDATE " + t.name + " SET " + assignments + " WHERE " + t.id +
-        " IN (SELECT value FROM json_each(" + Parameter::ids + "))");
+        "UPDATE " + t.name + " SET " + assignments + " WHERE " + t.id + " IN (SELECT " +
+        listed_id(t) + " FROM json_each(" + Parameter::ids + "))");
 }
 
 // Takes no locks: SQLite has a single writer, and file locks are acquired later.
@@ -118,8 +123,8 @@ Statement renew(const TableSql& t) {
         "WITH rowq_ids AS MATERIALIZED (SELECT key, value FROM json_each(" + Parameter::ids +
             ")), rowq_tokens AS MATERIALIZED (SELECT key, value FROM json_each(" +
             Parameter::tokens + ")) UPDATE " + t.name + " SET " + lease + " = " +
-            t.lease_time(Parameter::expiry) + " WHERE (" + t.id + ", " + lease +
-            ") IN (SELECT i.value, t.value FROM rowq_ids AS i JOIN rowq_tokens AS t" +
+            t.lease_time(Parameter::expiry) + " WHERE (" + t.id + ", " + lease + ") IN (SELECT " +
+            listed_id(t, "i.value") + ", t.value FROM rowq_ids AS i JOIN rowq_tokens AS t" +
             " ON t.key = i.key) RETURNING " + t.id + ", " + lease,
         {Output::id, Output::token});
 }
@@ -149,7 +154,9 @@ QueuePlan sqlite_plan(TableSql t) {
     // The catalog lists the rowid order as a pseudo-index. An id that is the rowid is always valid.
     const auto rowid = std::ranges::find(t.catalog.indexes, "(rowid)", &CatalogIndex::name);
     const bool has_rowid = rowid != t.catalog.indexes.end();
-    if (!has_rowid || rowid->columns.front() != t.table.column(Role::id))
+    if (t.table.has_binary_ids())
+        t.valid_id = "(typeof(" + t.id + ") = 'blob' AND length(" + t.id + ") > 0)";
+    else if (!has_rowid || rowid->columns.front() != t.table.column(Role::id))
         t.valid_id = "rowq_is_id(" + t.id + ")";
     const Sql queues =
         "SELECT key AS rowq_number, value AS rowq_group FROM json_each(" + Parameter::ids + ")";

@@ -44,9 +44,14 @@ public:
         return {" IN (SELECT value FROM json_each(", Parameter::ids, "))", "", ""};
     }
 
+    bool stores_json_numbers() const noexcept override { return true; }
     bool probes_empty_lists() const noexcept override { return true; }
     ListSyntax not_listed() const noexcept override {
         return {" NOT IN (SELECT value FROM json_each(", "))"};
+    }
+
+    BinaryUuidSyntax binary_uuid_syntax() const noexcept override {
+        return {{"rowq_uuid_text(", ")"}, {"SELECT rowq_uuid_bytes(value) FROM json_each(", ")"}};
     }
 
     QueuePlan plan(

@@ -1,0 +1,143 @@
+#include "commands/push_target.hpp"
+
+#include "admin/checked_table.hpp"
+#include "base/json_object.hpp"
+#include "base/uuid.hpp"
+#include "base/value_conversions.hpp"
+#include "global_options.hpp"
+#include "sql/column_types.hpp"
+#include "sql/dialect.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <span>
+
+namespace rowq::cli {
+
+using detail::Role;
+using detail::ValueKind;
+
+namespace {
+
+detail::JsonMembers sorted_row_members(std::string_view row, std::size_t index) {
+    auto members = detail::split_json_object(row);
+    if (!members)
+        throw UsageError(fmt::format(
+            "job {} is not a JSON object: the table's description has no payload column, so pass "
+            "{{\"COLUMN\": VALUE, ..}} or use --set",
+            index + 1));
+    std::ranges::sort(*members, {}, &detail::JsonMember::name);
+    return std::move(*members);
+}
+
+} // namespace
+
+PushTarget::PushTarget(detail::db::Database& database, const detail::Description& description)
+    : description_(description),
+      catalog_(detail::admin::checked_columns(database, detail::Table(description))) {
+    const auto& dialect = detail::sql::dialect_for(database.kind());
+    for (auto& column : std::span(description_.columns).first(description_.count))
+        complete(column, dialect);
+}
+
+void PushTarget::complete(detail::Column& column, const detail::sql::Dialect& dialect) {
+    const auto& actual = find(std::string(column.name.view()));
+    // The server would round to the nearest second, which delays some jobs and runs others early.
+    if (detail::is_time(column.role) && column.format == TimeFormat::timestamp &&
+        dialect.time_precision(actual) == 0)
+        column.format = TimeFormat::whole_seconds;
+    const bool has_default = detail::sql::is_filled_by_database(actual);
+    if (column.role == Role::id) {
+        if (column.generated && !column.infers_generated) return;
+        // MySQL cannot return a UUID that a default has generated.
+        const bool database_assigns = column.generated && has_default && dialect.returns_rows();
+        if (!description_.id_format && !database_assigns && detail::sql::has_uuid_type(actual))
+            description_.id_format = uuid;
+        column.generated = !description_.id_format; // any other id is written only if it is given
+    } else if (column.infers_generated && column.role != Role::partition_key) {
+        column.generated = has_default;
+    }
+}
+
+const detail::sql::CatalogColumn& PushTarget::find(const std::string& name) const {
+    if (const auto* column = catalog_.find(name)) return *column;
+    std::vector<std::string> names;
+    for (const auto& column : catalog_.columns) names.push_back(column.name);
+    throw UsageError(fmt::format(
+        "table {} has no column \"{}\"; its columns are {}", description_.table.view(), name,
+        fmt::join(names, ", ")));
+}
+
+Value PushTarget::convert(const std::string& name, Value value) const {
+    const auto& column = find(name);
+    const auto kind = detail::sql::value_kind(column);
+    const auto* text = std::get_if<std::string>(&value);
+    if (text == nullptr) return value;
+    if (kind == ValueKind::boolean && (*text == "true" || *text == "false")) return *text == "true";
+    if (const auto number = detail::as_integer(value); number && detail::sql::is_integer(column))
+        return *number;
+    if (kind == ValueKind::time && text->find_first_of("TZ+") != std::string::npos) {
+        if (const auto time = detail::parse_timestamp(*text)) return *time;
+    }
+    const bool is_id =
+        name == description_.columns.front().name.view(); // the publisher converts it
+    if (kind == ValueKind::uuid_bytes && !is_id) {
+        const auto bytes = detail::parse_uuid(*text);
+        if (bytes && bytes->size() == detail::uuid_size) return *bytes;
+    }
+    return value;
+}
+
+void PushTarget::bind_members(std::string_view first_row) {
+    const detail::Table table(description_);
+    for (const auto& member : sorted_row_members(first_row, 0)) {
+        keys_.push_back(find(member.name).name);
+        const auto* described = table.find_named(member.name);
+        if (described == nullptr || described->role == Role::header_column ||
+            described->role == Role::order_by)
+            detail::add_column(description_, Role::data, member.name, false);
+        else if (!detail::in_row(described->role))
+            throw UsageError(fmt::format(
+                "column \"{}\" has the role {}: leave it out of the JSON object", member.name,
+                described->role_name()));
+    }
+    for (auto& column : std::span(description_.columns).first(description_.count)) {
+        if (!detail::in_row(column.role)) continue;
+        members_.emplace_back(column.name.view());
+        const bool given = std::ranges::count(keys_, members_.back()) > 0;
+        if (given || column.role != Role::id) column.generated = !given;
+    }
+}
+
+std::vector<Value> PushTarget::members_of(std::string_view row, std::size_t index) const {
+    const auto given = sorted_row_members(row, index);
+    if (!std::ranges::equal(given, keys_, {}, &detail::JsonMember::name))
+        throw UsageError(fmt::format(
+            "job {} sets other columns than job 1, so nothing was pushed: use the same keys in each line",
+            index + 1));
+    std::vector<Value> values;
+    for (const auto& name : members_) {
+        const auto member = std::ranges::find(given, name, &detail::JsonMember::name);
+        if (member == given.end() || member->json == "null")
+            values.emplace_back();
+        else if (detail::sql::value_kind(find(name)) == ValueKind::json)
+            values.emplace_back(member->json);
+        else
+            values.push_back(convert(name, detail::column_value(*member)));
+    }
+    return values;
+}
+
+std::vector<std::string> PushTarget::missing_columns(
+    const std::vector<std::string>& written) const {
+    std::vector<std::string> missing;
+    for (const auto& column : catalog_.columns) {
+        if (!column.nullable && !detail::sql::is_filled_by_database(column) &&
+            std::ranges::count(written, column.name) == 0)
+            missing.push_back(column.name);
+    }
+    return missing;
+}
+
+} // namespace rowq::cli

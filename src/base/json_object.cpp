@@ -1,0 +1,83 @@
+#include "base/json_object.hpp"
+
+#include "base/value_conversions.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+
+namespace rowq::detail {
+
+namespace {
+
+std::string_view without_json_space(std::string_view text) {
+    constexpr std::string_view space = " \t\r\n";
+    text.remove_prefix(std::min(text.find_first_not_of(space), text.size()));
+    return text.substr(0, text.find_last_not_of(space) + 1);
+}
+
+// Removes a name or value and the separator after it from the inside of a valid object.
+std::string_view take_json_element(std::string_view& rest) {
+    std::size_t end = 0;
+    bool in_string = false;
+    for (std::size_t depth = 0; end < rest.size(); ++end) {
+        const char c = rest[end];
+        if (c == '\\') ++end;
+        if (c == '"') in_string = !in_string;
+        if (in_string) continue;
+        if (c == '{' || c == '[') ++depth;
+        if (c == '}' || c == ']') --depth;
+        if (depth == 0 && (c == ':' || c == ',')) break;
+    }
+    const auto element = without_json_space(rest.substr(0, end));
+    rest.remove_prefix(std::min(end + 1, rest.size()));
+    return element;
+}
+
+std::string unquote_json(std::string_view text) {
+    return nlohmann::json::parse(text).get<std::string>();
+}
+
+} // namespace
+
+// nlohmann-json would skip a byte order mark and stop at a NUL byte.
+bool is_valid_json(std::string_view text) {
+    return !text.starts_with('\xef') && text.find('\0') == std::string_view::npos &&
+           nlohmann::json::accept(text);
+}
+
+std::string quote_json(std::string_view text) {
+    return nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
+std::optional<JsonMembers> split_json_object(std::string_view text) {
+    text = without_json_space(text);
+    if (!text.starts_with('{') || !is_valid_json(text)) return std::nullopt;
+    JsonMembers members;
+    for (auto rest = without_json_space(text.substr(1, text.size() - 2)); !rest.empty();) {
+        auto name = unquote_json(take_json_element(rest));
+        members.push_back({std::move(name), std::string(take_json_element(rest))});
+    }
+    return members;
+}
+
+std::string join_json_object(const JsonMembers& members) {
+    std::string text = "{";
+    for (const auto& [name, json] : members) {
+        if (text.size() > 1) text += ',';
+        text.append(quote_json(name)).append(":").append(json);
+    }
+    std::erase_if(text, [](char c) { return c == '\n' || c == '\r'; }); // never inside a string
+    text += '}';
+    return text;
+}
+
+Value column_value(const JsonMember& member) {
+    const std::string& json = member.json;
+    if (json == "null") return Null{};
+    if (json == "true" || json == "false") return json == "true";
+    if (const auto number = parse_number<std::int64_t>(json)) return *number;
+    return json.starts_with('"') ? unquote_json(json) : json;
+}
+
+} // namespace rowq::detail

@@ -1,0 +1,24 @@
+// Generates UUIDs, and converts between their text and their bytes.
+#pragma once
+
+#include <rowq/value.hpp>
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace rowq::detail {
+
+inline constexpr std::size_t uuid_size = 16;
+
+// Returns a version 4 UUID. It comes from the kernel, so forked processes never repeat one.
+[[nodiscard]] Bytes random_uuid();
+
+// Returns the canonical text of 16 bytes. Other lengths become plain hexadecimal, so that every
+// value of a binary id column is a usable id.
+[[nodiscard]] std::string format_uuid(std::string_view bytes);
+
+// The reverse of format_uuid(). Ignores case and hyphens. Empty if the text is not hexadecimal.
+[[nodiscard]] std::optional<Bytes> parse_uuid(std::string_view text);
+
+} // namespace rowq::detail

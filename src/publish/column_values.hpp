@@ -1,0 +1,48 @@
+// Works out which columns a push writes, and their values for each job.
+#pragma once
+
+#include "sql/insert.hpp"
+#include "table/description.hpp"
+
+#include <rowq/publisher.hpp>
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace rowq::detail {
+
+// Combines a push's header columns, extra columns and ids with the data of its jobs.
+class ColumnValues {
+public:
+    // Throws `header` or `invalid_config` if the options do not fit the table. `table` must outlive
+    // this object.
+    ColumnValues(
+        const Table& table, std::string_view queue, const PushOptions& options, std::size_t jobs);
+
+    [[nodiscard]] const sql::InsertShape& shape() const noexcept { return shape_; }
+    // The JSON for the headers column, without the members that have their own columns.
+    [[nodiscard]] const std::string& headers() const noexcept { return headers_; }
+
+    // Turns a job's payload or members into query::NewRow::values. Throws `publish` for a bad id.
+    [[nodiscard]] std::vector<Value> of_job(std::vector<Value> encoded) const;
+
+private:
+    void split_headers(const std::string& text, std::string_view queue);
+    void check_settable(const std::string& name) const;
+    void set(const std::string& name, Value value);
+    [[nodiscard]] Value job_id(Value given) const;
+
+    const Table& table_;
+    bool row_mode_;
+    sql::InsertShape shape_;
+    std::string headers_ = "{}";
+    std::optional<Value> id_;
+    std::vector<Value> extra_; // in the order of shape_.columns
+};
+
+// Whether the database rejected an insert because a NOT NULL column had no value.
+[[nodiscard]] bool is_missing_value(const Error& error);
+
+} // namespace rowq::detail

@@ -4,7 +4,7 @@ MAKEFLAGS += --no-print-directory
 .NOTPARALLEL:
 .PHONY: build setup demo test test-all test-rest test-slow torture fuzz matrix bench bench-long \
 	bench-counts bench-build check check-static check-files check-asan check-tsan \
-	check-asan-slow check-tsan-slow docs format clean help
+	check-asan-slow check-tsan-slow test-frameworks docs format clean help
 
 # Runs the tier $(2) of the preset $(1) against private servers. ONLY=regex narrows it.
 export ONLY
@@ -35,12 +35,18 @@ test-all:  ## everything: .ci/run, then test-rest
 	@ROWQ_REQUIRE=all $(MAKE) test-rest
 
 test-rest:  ## the stages that .ci/run omits
-	@tools/stages test-slow torture check-asan-slow check-tsan-slow check-files bench-build
+	@tools/stages test-slow test-frameworks torture check-asan-slow check-tsan-slow check-files \
+		bench-build
 
 test-slow:  ## the tests that `make test` omits, except torture
 	@tools/setup test
 	@tools/build dev
 	@$(call run,dev,slow) --exclude Torture
+
+test-frameworks:  ## share a table with Laravel, Symfony Messenger and Delayed Job
+	@tools/setup frameworks
+	@tools/build dev rowq_cli
+	@tools/servers run -- tests/frameworks/run "$$ONLY"
 
 torture:  ## kill and pause workers in every cell; SECONDS=600 sets the length of each test
 	@tools/setup test
@@ -104,4 +110,4 @@ clean:  ## delete everything that was built
 	rm -rf build
 
 help:  ## list these targets
-	@sed -nE 's/^([a-z-]+):[^#]*## (.*)/  make \1|\2/p' Makefile | while IFS='|' read -r name text; do printf '%-19s %s\n' "$$name" "$$text"; done
+	@sed -nE 's/^([a-z-]+):[^#]*## (.*)/  make \1|\2/p' Makefile | while IFS='|' read -r name text; do printf '%-23s %s\n' "$$name" "$$text"; done

@@ -1,6 +1,8 @@
 // The Database implementation for PostgreSQL, MySQL and MariaDB.
 #include "db/server_database.hpp"
 
+#include "db/moved_rows.hpp"
+
 #include <rowq/error.hpp>
 
 #include <utility>
@@ -50,9 +52,12 @@ Server ServerDatabase::server() {
 Results ServerDatabase::transact(const Work& work, Limits limits) {
     for (bool again = false;; again = true) {
         try {
-            const auto connection = pool_.acquire({}, limits.spare);
-            Transaction transaction(*connection, {.begin = true, .commit = true, .limits = limits});
-            return work(transaction);
+            return retry_on_moved_row([&] {
+                const auto connection = pool_.acquire({}, limits.spare);
+                Transaction transaction(
+                    *connection, {.begin = true, .commit = true, .limits = limits});
+                return work(transaction);
+            });
         } catch (const Error& error) {
             // Retry once on a new connection: after a failover, the URL may lead to a new primary.
             if (!again && error.cause() == ErrorCause::read_only) continue;

@@ -78,6 +78,9 @@ void StartupChecks::read_catalog() try {
     }
     const auto indexes = read(dialect_.catalog_indexes(request_.table));
     catalog_ = sql::read_catalog(columns.values, columns.columns, indexes.values, indexes.columns);
+    const auto partitioning = read(dialect_.catalog_partitioning(request_.table));
+    catalog_.partitioned = partitioning.rows() > 0;
+    catalog_.ids_may_repeat = catalog_.partitioned && as_integer(partitioning.at(0, 0)) == 0;
 } catch (const Error& error) {
     const auto grant = dialect_.schema_usage_grant(request_.table);
     if (error.cause() != ErrorCause::permission_denied || grant.empty()) throw;

@@ -41,6 +41,9 @@ struct CatalogIndex {
 struct Catalog {
     std::vector<CatalogColumn> columns;
     std::vector<CatalogIndex> indexes;
+    // From Dialect::catalog_partitioning(). Only the startup checks fill these in.
+    bool partitioned = false;
+    bool ids_may_repeat = false; // partitioned, and no constraint makes the id alone unique
     [[nodiscard]] const CatalogColumn* find(std::string_view column) const noexcept;
 };
 

@@ -117,6 +117,10 @@ public:
     // The catalog queries whose results read_catalog() parses.
     [[nodiscard]] virtual Statement catalog_columns(const Table& table) const = 0;
     [[nodiscard]] virtual Statement catalog_indexes(const Table& table) const = 0;
+    // Returns a row if the table is partitioned: the number of unique indexes on the id alone.
+    [[nodiscard]] virtual std::optional<Statement> catalog_partitioning(const Table&) const {
+        return {};
+    }
 
     // Encodes a list of ids, or of their lease tokens, as one text parameter.
     [[nodiscard]] virtual std::string list_of(std::span<const Id> ids) const = 0;

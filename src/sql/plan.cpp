@@ -82,7 +82,8 @@ std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
     list.add("finding unfinished jobs", inspection.unfinished);
     list.add("finding invalid ids", inspection.invalid_ids);
     list.add("finding blocked FIFO groups", inspection.dead_heads);
-    if (const auto* keys = std::get_if<AdvisoryPlan>(&claim)) list.add("unlock", keys->unlock);
+    if (const auto* keys = std::get_if<AdvisoryPlan>(&claim))
+        list.add_all("unlock", keys->unlock, keys->unlock_all);
     list.add("renew", custom.renew);
     list.add("fetch", custom.fetch);
     for (const auto& each : custom.settlements) list.add("a custom settlement", each);

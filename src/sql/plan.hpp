@@ -122,7 +122,9 @@ struct AdvisoryPlan {
     ClaimQuery claim;
     std::variant<TryEachKey, FilterFreeKeys> method;
     Statement unlock;
-    std::optional<TwoSteps> two_steps = {}; // set if the table has an attempt column
+    std::optional<TwoSteps> two_steps = {};   // set if the table has an attempt column
+    bool rows_can_move = false;               // see db/moved_rows.hpp
+    std::optional<Statement> unlock_all = {}; // set if rows can move, except for custom locks
 };
 
 // The row-lock and advisory strategies on SQLite.

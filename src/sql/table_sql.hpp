@@ -18,6 +18,7 @@ struct TableSql {
     std::string valid_id = {}; // a condition that excludes rows with undecodable ids, or empty
     std::string name = dialect.quote_table(table.name());
     std::string id = dialect.quote(table.column(Role::id));
+    Sql unique_id = {}; // a condition that raises an error if Parameter::id is ambiguous, or empty
 
     [[nodiscard]] bool has(Role role) const noexcept { return table.has(role); }
     [[nodiscard]] bool uses(ClaimStrategy strategy) const { return table.strategy() == strategy; }

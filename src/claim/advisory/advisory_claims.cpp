@@ -9,6 +9,7 @@
 #include "claim/skipped_rows.hpp"
 #include "claim/unclaimable_rows.hpp"
 #include "db/conflict_retry.hpp"
+#include "db/moved_rows.hpp"
 #include "sql/custom_sql.hpp"
 
 #include <algorithm>
@@ -103,6 +104,11 @@ private:
     [[nodiscard]] bool has_custom_unlock() const { return !queue_.table.key_lock().unlock.empty(); }
     [[nodiscard]] bool is_unlocked(const db::Results& results) const;
     void close_after_failed_unlock(WatchedSession& session, const Id& id) const;
+    void release_stray_locks(WatchedSession& session, const Error& error) const;
+    // If so, the unlock cannot be sent with the settlement, which may have to be repeated.
+    [[nodiscard]] bool expects_conflicts() const {
+        return queue_.table.isolation() || plan_.rows_can_move;
+    }
     void release_key(db::Connection& connection, const Value& lock) const;
     [[nodiscard]] ClaimedRow read(db::Result& result);
     void count_candidates(ClaimedRow& none, db::Connection& connection, std::int64_t limit) const;
@@ -173,6 +179,14 @@ bool AdvisoryClaims::is_unlocked(const db::Results& results) const {
 void AdvisoryClaims::close_after_failed_unlock(WatchedSession& session, const Id& id) const {
     session.discard();
     if (callbacks_.error) callbacks_.error(queue_.located(failed_unlock_error(), id));
+}
+
+// A failed claim may have left an advisory lock behind. Closing the session releases it, but rows
+// move between partitions too often to reconnect each time.
+void AdvisoryClaims::release_stray_locks(WatchedSession& session, const Error& error) const {
+    const bool reusable = plan_.unlock_all && db::is_moved_row(error) && !session->in_transaction();
+    if (!reusable || session->try_run({std::array{query::bind(*plan_.unlock_all, {})}, {}}).error)
+        session.discard();
 }
 
 // Returns true if one row may have caused the error. The next claim then identifies that row.
@@ -256,8 +270,10 @@ ClaimResult AdvisoryClaims::claim_first(const std::stop_token& stop) {
     constexpr int max_tries = 4;
     for (int tries = 1;; ++tries) {
         try {
-            return claim_on(
-                {queue_.database.pool()->acquire_spare(acquire_mutex_, stop), monitor_}, stop);
+            return db::retry_on_moved_row([&] {
+                return claim_on(
+                    {queue_.database.pool()->acquire_spare(acquire_mutex_, stop), monitor_}, stop);
+            });
         } catch (const Error& error) {
             if (suspect_row(error) && tries < max_tries) continue;
             if (has_custom_unlock() && error.sqlstate() == sql::failed_unlock_sqlstate)
@@ -305,8 +321,11 @@ ClaimResult AdvisoryClaims::claim_from(
     std::optional<ClaimedRow> row;
     try {
         row = lock_first_free(scan, *session, std::move(found), stop, claimed.blocked);
+    } catch (const Error& error) {
+        release_stray_locks(session, error);
+        throw;
     } catch (...) {
-        session.discard(); // a failed statement may have left an advisory lock behind
+        session.discard();
         throw;
     }
     if (!row) return claimed;
@@ -331,8 +350,8 @@ std::optional<ClaimResult> AdvisoryClaims::settle_and_claim(
     FinishedJob finished, std::stop_token stop) {
     const Id& id = finished.held->content.id;
     const auto kind = finished.settlement.kind;
-    if (queue_.database.pool()->waiting() > 0 || queue_.table.isolation() ||
-        finished.held->wrote() || claims_in_two_steps())
+    if (queue_.database.pool()->waiting() > 0 || expects_conflicts() || finished.held->wrote() ||
+        claims_in_two_steps())
         return SessionClaims::settle_and_claim(std::move(finished), std::move(stop));
     WatchedSession session;
     db::RunResult claimed;
@@ -402,7 +421,7 @@ void AdvisoryClaims::settle_and_unlock(
     auto session = holder.take_session(queue_, kind);
     const std::array unlocking{unlock(holder.lock.value())};
     db::RunResult settled, freed;
-    if (queue_.table.isolation() || session->in_transaction()) {
+    if (expects_conflicts() || session->in_transaction()) {
         settled = settle_on(*session, held, settling, lock_wait);
         freed = session->try_run({unlocking, {}});
     } else {

@@ -2,6 +2,7 @@
 
 #include "base/value_conversions.hpp"
 #include "db/conflict_retry.hpp"
+#include "db/moved_rows.hpp"
 
 #include <array>
 #include <span>
@@ -30,7 +31,7 @@ RowLocks::Locked RowLocks::lock(db::Connection& session, std::size_t n, bool in_
     for (;;) {
         auto scan = cursor_.begin();
         bool full_scan = true;
-        auto results = db::retry_on_conflict(queue_.database, [&] {
+        const auto try_lock = [&] {
             if (session.in_transaction() && !std::exchange(in_transaction, false))
                 session.rollback();
             if (uses<Plan::GroupWithHead>()) {
@@ -41,7 +42,9 @@ RowLocks::Locked RowLocks::lock(db::Connection& session, std::size_t n, bool in_
             if (uses<Plan::GroupThenHead>()) return lock_group_then_head(session);
             if (uses<Plan::FindThenLock>()) return find_then_lock(session, scan);
             return session.run(calls(scan, n), {.begin = true, .limits = queue_.limits()});
-        });
+        };
+        auto results = db::retry_on_conflict(
+            queue_.database, [&] { return db::retry_on_moved_row(try_lock); });
         if (results.back().rows() > 0 || !scan.after())
             return {read(results, scan, full_scan), full_scan};
     }

@@ -1,5 +1,7 @@
 #include "db/postgres/error.hpp"
 
+#include "db/moved_rows.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -121,7 +123,9 @@ Error statement_error(const PGresult& response, bool preparing) {
                         (is_stale_statement(response) && !invalid_sql);
     details.cause = migrated ? ErrorCause::conflict : cause_of(state);
     const bool schema = migrated || invalid_sql || is_one_of(state, schema_mismatches);
-    const auto why = reason(state);
+    const bool moved =
+        state == "40001" && field(response, PG_DIAG_SOURCE_FUNCTION) == "heapam_tuple_lock";
+    const auto why = moved ? moved_row_reason : reason(state);
     return {
         schema ? ErrorCode::schema : ErrorCode::database,
         fmt::format("PostgreSQL refused the statement{}{}", why.empty() ? "" : ": ", why),

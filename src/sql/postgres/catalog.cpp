@@ -1,5 +1,6 @@
 #include "sql/postgres/catalog.hpp"
 
+#include "sql/postgres/partitions.hpp"
 #include "sql/text.hpp"
 
 namespace rowq::detail::sql {
@@ -27,6 +28,7 @@ Statement postgres_columns(const Dialect& dialect, const Table& table) {
 }
 
 // Reports any column order other than ASC NULLS LAST as descending, because it too forces a sort.
+// If all partitions have an index of their own with the same definition, reports one of those too.
 Statement postgres_indexes(const Dialect& dialect, const Table& table) {
     Sql text;
     text << "SELECT CAST(c.relname AS text), k.position, CAST(a.attname AS text),"
@@ -38,9 +40,15 @@ Statement postgres_indexes(const Dialect& dialect, const Table& table) {
             " WITH ORDINALITY AS k(number, position)"
             " LEFT JOIN pg_attribute a ON a.attrelid = i.indrelid"
             " AND a.attnum = k.number AND k.number > 0"
-            " WHERE i.indrelid = to_regclass("
+            " WHERE i.indexrelid = ANY(ARRAY(WITH rowq_leaves AS ("
+         << postgres_leaves(dialect, table)
+         << ") SELECT min(indexrelid) FROM pg_index WHERE indrelid = ANY(ARRAY(TABLE rowq_leaves))"
+            " AND indisvalid AND NOT (SELECT relispartition FROM pg_class WHERE oid = indexrelid)"
+            " GROUP BY substring(pg_get_indexdef(indexrelid) FROM ' USING .*')"
+            " HAVING count(DISTINCT indrelid) = (SELECT count(*) FROM rowq_leaves)"
+            " UNION ALL SELECT indexrelid FROM pg_index WHERE indrelid = to_regclass("
          << literal(dialect.quote_table(table.name()))
-         << ") AND i.indisvalid AND k.position <= i.indnkeyatts ORDER BY 1, 2";
+         << "))) AND i.indisvalid AND k.position <= i.indnkeyatts ORDER BY 1, 2";
     return text.build(dialect);
 }
 

@@ -7,6 +7,7 @@
 #include "sql/postgres/due_rows.hpp"
 #include "sql/postgres/fifo.hpp"
 #include "sql/postgres/lists.hpp"
+#include "sql/postgres/partitions.hpp"
 #include "sql/postgres/settle_and_renew.hpp"
 #include "sql/settlement.hpp"
 
@@ -85,7 +86,8 @@ Statement claim_leases(const TableSql& t, SelectDue select) {
     return t.statement(
         "WITH rowq_due AS MATERIALIZED (" + select(t, selected, skip_locked) +
             "), rowq_taken AS (UPDATE " + t.name + " SET " + t.set_lease() + " FROM " +
-            postgres_lookup_list("rowq_due") + " WHERE " + t.id + postgres_is_listed +
+            postgres_lookup_list("rowq_due") +
+            where({t.id + postgres_is_listed, postgres_require_unique_id(t, "rowq_id")}) +
             " RETURNING " + job.definitions + ", " + order.definitions + ") SELECT " + job.names +
             " FROM rowq_taken ORDER BY " + order.names,
         outputs(columns));
@@ -117,8 +119,8 @@ Sql try_key(const TableSql& t) {
     return "CASE WHEN " +
            custom_lock(t.dialect, lock, "rowq_lock", "pg_try_advisory_lock(rowq_lock)") +
            " THEN COALESCE((SELECT true FROM " + t.name + " WHERE " + t.id + " = rowq_id AND (" +
-           conjunction({key_hash(t) + " = rowq_lock", in_queue(t), is_claimable(t)}) +
-           ") IS TRUE FOR UPDATE SKIP LOCKED), " +
+           conjunction({key_hash(t) + " = rowq_lock", in_queue(t), is_claimable(t)}) + ") IS TRUE" +
+           (t.catalog.ids_may_repeat ? " LIMIT 1" : "") + " FOR UPDATE SKIP LOCKED), " +
            unlock_in_claim(t.dialect, unlock, "pg_advisory_unlock(rowq_lock)") + ") END";
 }
 
@@ -136,14 +138,19 @@ Sql awaited_locks(const TableSql& t) {
 Statement claim_key(const TableSql& t, SelectDue select, bool counts) {
     const auto columns = t.with_sort_key(t.job_columns(counts));
     const auto job = aliased(columns, &ResultColumn::expression, 'c');
+    const Sql only_due = t.catalog.ids_may_repeat
+                             ? " AND (" + conjunction({in_queue(t), is_claimable(t)}) + ") IS TRUE"
+                             : Sql();
     // UPDATE and FOR UPDATE see the row's latest version. A plain SELECT would see the snapshot.
     const Sql read = counts ? "UPDATE " + t.name + " SET " + t.set_next_attempt() +
                                   " FROM rowq_tried" +
-                                  where({t.id + " = rowq_id", is_not_last_attempt(t)}) +
+                                  where(
+                                      {t.id + " = rowq_id", is_not_last_attempt(t),
+                                       postgres_require_unique_id(t, "rowq_id")}) +
                                   " RETURNING " + job.definitions
                             : "SELECT " + job.definitions + " FROM " + t.name +
                                   " AS rowq_row JOIN rowq_tried ON rowq_row." + t.id +
-                                  " = rowq_id FOR UPDATE OF rowq_row";
+                                  " = rowq_id" + only_due + " FOR UPDATE OF rowq_row";
     auto returned = outputs(columns);
     returned.insert(returned.begin(), {Output::lock, Output::seen, Output::awaited});
     return t.statement(
@@ -166,6 +173,9 @@ AdvisoryPlan advisory_plan(const TableSql& t) {
         .method = AdvisoryPlan::TryEachKey{},
         .unlock = custom.empty() ? t.statement("SELECT pg_advisory_unlock(" + Parameter::lock + ")")
                                  : custom_unlock(t.dialect, custom, "bigint")};
+    plan.rows_can_move = t.catalog.partitioned;
+    if (plan.rows_can_move && custom.empty())
+        plan.unlock_all = t.statement("SELECT 1 FROM pg_advisory_unlock_all()");
     if (counts)
         plan.two_steps = AdvisoryPlan::TwoSteps{
             {{}, claim_key(t, postgres_due_rows, false)},
@@ -181,13 +191,22 @@ ClaimPlan claim_plan(const TableSql& t) {
 
 }} // namespace ::postgres
 
-QueuePlan postgres_plan(const TableSql& t) {
+QueuePlan postgres_plan(TableSql t) {
+    // A lease token identifies the row. A ctid does not, because it is unique only in its partition.
+    if (!t.uses(ClaimStrategy::lease))
+        t.unique_id = postgres_require_unique_id(
+            t, Sql(Parameter::id) + (t.table.locks_separately() ? postgres_saved_ctid : ""));
     const Sql queues = "SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST(" +
                        Parameter::ids + " AS " +
                        postgres_widest_type(t.catalog.find(t.table.filter_column())) +
                        "[])) WITH ORDINALITY AS rowq_listed(rowq_group, rowq_place)";
     ResultColumns row_columns;
     if (t.table.locks_separately()) row_columns.push_back(postgres::save_ctid());
+    if (t.table.locks_separately() && t.catalog.ids_may_repeat) // or it might save the wrong ctid
+        row_columns.push_back(
+            {"(SELECT 1 FROM " + t.name + " AS rowq_same WHERE " + t.id + " = " + t.name + "." +
+                 t.id + ")",
+             Output::seen});
     return {
         postgres::claim_plan(t), postgres_settlement_plan(t),
         inspection_plan(t, select_due_queues(t, queues), row_columns)};

@@ -10,6 +10,6 @@ namespace rowq::detail::sql {
 inline constexpr std::string_view postgres_saved_ctid =
     " AND ctid = CAST(NULLIF(current_setting('rowq.row'), '') AS tid)";
 
-[[nodiscard]] QueuePlan postgres_plan(const TableSql& t);
+[[nodiscard]] QueuePlan postgres_plan(TableSql t);
 
 } // namespace rowq::detail::sql

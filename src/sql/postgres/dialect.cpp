@@ -6,6 +6,7 @@
 #include "sql/postgres/catalog.hpp"
 #include "sql/postgres/claim_plan.hpp"
 #include "sql/postgres/lists.hpp"
+#include "sql/postgres/partitions.hpp"
 #include "sql/postgres/privileges.hpp"
 #include "sql/text.hpp"
 
@@ -79,6 +80,16 @@ public:
     Statement catalog_indexes(const Table& table) const override {
         return postgres_indexes(*this, table);
     }
+    std::optional<Statement> catalog_partitioning(const Table& table) const override {
+        return postgres_partitioning({*this, table});
+    }
+    std::vector<std::string> schema_warnings(
+        const Table& table, const Catalog& catalog) const override {
+        auto warnings = Dialect::schema_warnings(table, catalog);
+        for (auto& warning : postgres_partition_warnings({*this, table, catalog}))
+            warnings.push_back(std::move(warning));
+        return warnings;
+    }
     std::string list_of(std::span<const Id> ids) const override { return postgres_list(ids); }
     std::string list_of(
         std::span<const Id>, std::span<const Timestamp> tokens,
@@ -93,13 +104,14 @@ public:
     }
     // For an empty table all indexes look equally cheap, so a lookup by id may scan a whole index.
     std::optional<Statement> analyze_if_stale(const Table& table) const override {
-        const std::string name = quote_table(table.name());
-        return Statement(
-            "DO " + literal(
-                        "BEGIN IF (SELECT reltuples BETWEEN 0 AND 100 AND "
-                        "pg_stat_get_live_tuples(oid) > 1000 AND pg_has_role(relowner, 'USAGE') "
-                        "FROM pg_class WHERE oid = to_regclass(" +
-                        literal(name) + ")) THEN ANALYZE (SKIP_LOCKED) " + name + "; END IF; END"));
+        const std::string block =
+            "DECLARE stale regclass; BEGIN FOR stale IN SELECT oid FROM pg_class WHERE oid = ANY(ARRAY(" +
+            postgres_leaves(*this, table) + ") || CAST(to_regclass(" +
+            literal(quote_table(table.name())) +
+            ") AS oid)) AND relkind = 'r' AND reltuples BETWEEN 0 AND 100"
+            " AND pg_stat_get_live_tuples(oid) > 1000 AND pg_has_role(relowner, 'USAGE')"
+            " LOOP EXECUTE format('ANALYZE (SKIP_LOCKED) %s', stale); END LOOP; END";
+        return Statement("DO " + literal(block));
     }
     std::optional<Statement> check_constraints() const override {
         return Statement("SET CONSTRAINTS ALL IMMEDIATE");

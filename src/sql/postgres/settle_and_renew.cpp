@@ -78,12 +78,14 @@ Statement postgres_renew(const TableSql& t) {
     const std::string lease = t.column(Role::locked_until);
     const Sql held = "SELECT rowq_id, rowq_token FROM " + t.name + " AS rowq_row JOIN " +
                      listed_leases(t) + " ON " + has_listed_lease(t);
+    const Sql is_free =
+        t.catalog.ids_may_repeat ? has_listed_lease(t) : Sql(t.id + postgres_is_listed);
     return t.statement(
         "WITH rowq_free AS MATERIALIZED (" + held +
             " FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE " + t.name + " SET " +
             lease + " = " + t.lease_time(Parameter::expiry) + " FROM " +
-            postgres_lookup_list("rowq_free") + " WHERE " + t.id + postgres_is_listed +
-            " RETURNING rowq_id, " + lease + ") TABLE rowq_renewed UNION ALL " + held +
+            postgres_lookup_list("rowq_free") + " WHERE " + is_free + " RETURNING rowq_id, " +
+            lease + ") TABLE rowq_renewed UNION ALL " + held +
             " WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM rowq_renewed))",
         {Output::id, Output::token});
 }
@@ -98,9 +100,10 @@ SettlementPlan postgres_settlement_plan(const TableSql& t) {
 
 Statement postgres_update_unlocked(
     const TableSql& t, const Sql& assignments, const Sql& condition) {
+    const Sql recheck = t.catalog.ids_may_repeat ? " AND (" + condition + ") IS TRUE" : Sql();
     return t.statement(
         "UPDATE " + t.name + " SET " + assignments + " WHERE " + t.id + " = ANY(ARRAY(SELECT " +
-        t.id + " FROM " + t.name + " WHERE " + condition + skip_locked + "))");
+        t.id + " FROM " + t.name + " WHERE " + condition + skip_locked + "))" + recheck);
 }
 
 } // namespace rowq::detail::sql

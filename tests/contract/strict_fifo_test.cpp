@@ -1,4 +1,5 @@
 // Strict FIFO order: no job overtakes a head that is delayed, backing off or dead.
+#include "admin/purge_redrive.hpp"
 #include "sql/recommended_indexes.hpp"
 #include "support/matrix.hpp"
 
@@ -91,7 +92,7 @@ protected:
                             : shape.reads == Reads::all_groups
                                 ? consumer.subscribe(events(), fifo_all, handler)
                                 : consumer.subscribe(events(), handler).ordered_by_key(shape.order);
-        subscription.workers(2).backoff(20ms, 20ms).poll_interval(5ms).drain();
+        subscription.workers(2).max_attempts(3).backoff(20ms, 20ms).poll_interval(5ms).drain();
         consumer.run();
         return runs;
     }
@@ -120,6 +121,17 @@ TEST_P(StrictFifo, a_dead_job_blocks_the_rest_of_its_group_until_it_is_revived) 
         EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "\"a\" is blocked by dead job " + id));
         set_dead(2, false);
         EXPECT_EQ(drain(), "23");
+    });
+}
+
+TEST_P(StrictFifo, a_head_that_dies_runs_first_after_a_redrive) {
+    for_each_shape(FifoOrder::strict, [&] {
+        EXPECT_EQ(drain(3), "111");
+        EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "\"a\" is blocked by dead job"));
+        const auto db = detail::db::open_database(database().url(), {});
+        const detail::Table table(detail::Access::description(events()));
+        EXPECT_EQ(detail::admin::redrive(*db, table, {}, {}, [](std::int64_t) {}), 1);
+        EXPECT_EQ(drain(), "123");
     });
 }
 

@@ -30,8 +30,10 @@ BulkStatements bulk_change(
         t.name + where({in_bulk_batch(t), condition}) + t.dialect.bulk_syntax().locking;
     BulkStatements statements{
         find(""), find(t.id + " > " + Parameter::cursor_id), t.select(id, locked), {}};
+    // A row in another partition may have the same id. IS TRUE keeps this a lookup by id.
+    const Sql recheck = condition.empty() ? condition : "(" + condition + ") IS TRUE";
     for (const auto& change : changes)
-        statements.change.push_back(t.statement(change + " WHERE " + in_bulk_batch(t)));
+        statements.change.push_back(t.statement(change + where({in_bulk_batch(t), recheck})));
     return statements;
 }
 

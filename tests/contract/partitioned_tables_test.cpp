@@ -1,4 +1,5 @@
 // Partitioned PostgreSQL tables: rows that move, ids that repeat, and partitions that come and go.
+#include "admin/purge_redrive.hpp"
 #include "sql/postgres/notify_trigger.hpp"
 #include "support/matrix.hpp"
 
@@ -271,6 +272,29 @@ TEST_P(PartitionUpkeep, the_notify_trigger_and_a_dead_letter_table_work) {
     ASSERT_TRUE(eventually_settled(Outcome::Kind::dead_letter));
     EXPECT_EQ(session().number("SELECT count(*) FROM failed"), 1);
     EXPECT_EQ(count(), 0);
+}
+
+TEST_P(PartitionUpkeep, purge_and_redrive_spare_other_rows_with_the_same_id) {
+    partition(by_status);
+    session().run(
+        "INSERT INTO jobs (id, status, retry_after, account) SELECT 1, generate_series(1, 3), now(), ''");
+    const auto db = detail::db::open_database(database().url(), {});
+    const detail::Table table(detail::Access::description(with_status()));
+    EXPECT_EQ(detail::admin::purge(*db, table, {}, [](std::int64_t) {}), 1);
+    EXPECT_EQ(detail::admin::redrive(*db, table, {}, {}, [](std::int64_t) {}), 1);
+    EXPECT_EQ(session().rows("SELECT status FROM jobs ORDER BY 1"), (Rows{{"0"}, {"1"}}));
+}
+
+TEST_P(PartitionUpkeep, leases_are_renewed) {
+    partition(by_status);
+    add({.id = 1});
+    Broker consumer = broker();
+    const auto handler = [&](const std::string&) {
+        EXPECT_TRUE(eventually_reported(Event::Kind::renewed));
+    };
+    consumer.subscribe(with_status(), "q", handler).lease(1s).drain();
+    consumer.run();
+    EXPECT_EQ(count("status = 2 AND attempt = 2"), 1);
 }
 
 TEST_P(PartitionUpkeep, stale_statistics_of_a_partition_are_refreshed) {

@@ -38,6 +38,7 @@ constexpr std::size_t max_skipped_rows = 100;
 struct TrackedLock {
     InFlightLocks::Entry entry;
     db::FileLock file;
+    db::FileLock row = {}; // held in addition if `file` locks a FIFO group
 };
 
 class FileLockClaim final : public DetachedClaim {
@@ -85,6 +86,7 @@ private:
         ClaimResult& claimed);
     void claim_heads(std::size_t n, const std::stop_token& stop, ClaimResult& claimed);
     [[nodiscard]] std::uint64_t number_of(const ClaimedRow& candidate) const;
+    [[nodiscard]] std::uint64_t row_number_of(const ClaimedRow& candidate) const;
     struct ScanLimits {
         std::size_t rows;
         std::size_t& skipped; // number of rows skipped so far
@@ -248,6 +250,10 @@ std::uint64_t FileLockClaims::number_of(const ClaimedRow& candidate) const {
         const auto& group = queue_.name.empty() ? candidate.content.queue : queue_.name;
         return lock_number({"group:", table_, "\n", folded(group)});
     }
+    return row_number_of(candidate);
+}
+
+std::uint64_t FileLockClaims::row_number_of(const ClaimedRow& candidate) const {
     return lock_number({"row:", table_, "\n", rowq::to_string(candidate.content.id)});
 }
 
@@ -259,6 +265,14 @@ TrackedLock FileLockClaims::try_lock(const ClaimedRow& candidate, bool& blocked)
     blocked |= waits;
     if (!lock.entry) return {};
     auto file = queue_.database.file_locks()->try_lock(number);
+    // A worker without FIFO order does not look at the group's lock.
+    if (file && queue_.table.fifo()) {
+        auto row = queue_.database.file_locks()->try_lock(row_number_of(candidate));
+        if (row)
+            lock.row = std::move(*row);
+        else
+            file.reset();
+    }
     blocked |= !file;
     if (file) lock.file = std::move(*file);
     return lock;

@@ -1,6 +1,9 @@
 // The options that all commands share, and the error for an invalid command line.
 #pragma once
 
+#include <rowq/detail/description.hpp>
+
+#include <map>
 #include <memory>
 #include <stdexcept>
 #include <string>
@@ -18,6 +21,9 @@ struct GlobalOptions {
     bool quiet = false;
     bool verbose = false;
     mutable std::shared_ptr<const Config> loaded_config; // see load_config()
+    // The results of describe(), which copies of this object share.
+    using Descriptions = std::map<std::string, detail::Description>;
+    std::shared_ptr<Descriptions> described_tables = std::make_shared<Descriptions>();
 };
 
 // An invalid command line. The CLI exits with code 2.

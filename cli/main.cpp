@@ -80,6 +80,8 @@ int run(int argc, char** argv) {
     rowq::cli::add_stats(app, globals);
     rowq::cli::add_redrive(app, globals);
     rowq::cli::add_purge(app, globals);
+    rowq::cli::add_migrate(app, globals);
+    rowq::cli::add_register(app, globals);
     try {
         app.parse(argc, argv);
         return 0;

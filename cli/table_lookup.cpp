@@ -1,8 +1,9 @@
-// Resolves --db, --table, --queue and --route, using --config or the catalog.
+// Resolves --db, --table, --queue and --route, using --config, the registration or the catalog.
 #include "table_lookup.hpp"
 
 #include "admin/stats_and_list.hpp"
 #include "config.hpp"
+#include "control/registry.hpp"
 #include "query/server_clock.hpp"
 #include "sql/create_table.hpp"
 #include "sql/dialect.hpp"
@@ -37,15 +38,10 @@ const Config& load_config(const GlobalOptions& globals) {
     return *globals.loaded_config;
 }
 
-detail::Description describe(const GlobalOptions& globals, const std::string& key) {
-    if (!globals.config.empty()) {
-        const auto& tables = load_config(globals).tables;
-        const auto found = tables.find(globals.table);
-        if (found != tables.end() && !key.empty())
-            throw UsageError(
-                "--key: this table is described by --config; set lock_key there instead");
-        if (found != tables.end()) return found->second;
-    }
+namespace {
+
+detail::Description describe_recommended_table(
+    const GlobalOptions& globals, const std::string& key) {
     detail::sql::InitOptions options;
     options.table = globals.table;
     options.strategy = detail::ClaimStrategy::row_lock;
@@ -71,18 +67,49 @@ detail::Description describe(const GlobalOptions& globals, const std::string& ke
                 "there is no table {} in {}: create it with \"rowq init\", or name another with --table",
                 globals.table, database->name()));
     const bool has_lease = catalog.find("locked_until") != nullptr;
-    if (!key.empty() && has_lease)
-        throw UsageError(fmt::format(
-            "--key: {} uses the lease strategy, which has no lock key; leave --key out, or create the "
-            "table with rowq init --claim advisory",
-            globals.table));
-    if (!key.empty()) {
-        options.strategy = detail::ClaimStrategy::advisory;
-        options.lock_key = key;
+    detail::control::Schema schema(*database, globals.table);
+    const auto registered = detail::control::look_up_registration(schema).registration;
+    // If the table has lost its lease column, other commands still work and a broker refuses it.
+    const auto strategy = detail::control::parse_claim(registered ? registered->claim : "");
+    if (registered && strategy && (has_lease || strategy != detail::ClaimStrategy::lease)) {
+        options.strategy = *strategy;
+        options.lock_key = registered->lock_key;
+        options.fifo_order = registered->fifo_order;
     } else if (has_lease) {
         options.strategy = detail::ClaimStrategy::lease;
     }
+    if (!key.empty() && options.strategy == detail::ClaimStrategy::lease)
+        throw UsageError(fmt::format(
+            "--key: {} uses the lease strategy, which has no lock key; leave --key out, or {}",
+            globals.table,
+            registered ? fmt::format(
+                             "stop the table's workers and run \"{}\"",
+                             detail::control::replace_command(globals.table, {"advisory", key}))
+                       : "create the table with rowq init --claim advisory"));
+    if (!key.empty()) {
+        options.strategy = detail::ClaimStrategy::advisory;
+        options.lock_key = key;
+        options.fifo_order.reset();
+    }
     return detail::sql::init_description(detail::sql::with_existing_columns(options, catalog));
+}
+
+} // namespace
+
+detail::Description describe(const GlobalOptions& globals, const std::string& key) {
+    if (!globals.config.empty()) {
+        const auto& tables = load_config(globals).tables;
+        const auto found = tables.find(globals.table);
+        if (found != tables.end() && !key.empty())
+            throw UsageError(
+                "--key: this table is described by --config; set lock_key there instead");
+        if (found != tables.end()) return found->second;
+    }
+    if (!key.empty()) return describe_recommended_table(globals, key);
+    auto& known = *globals.described_tables;
+    if (!known.contains(globals.table))
+        known.emplace(globals.table, describe_recommended_table(globals, key));
+    return known.at(globals.table);
 }
 
 std::string resolve_queue(

@@ -14,7 +14,7 @@
 namespace rowq::cli {
 
 // Adjusts a connection URL so that a missing SQLite file is an error instead of being created,
-// unless the URL sets `mode`. Used by every command except init.
+// unless the URL sets `mode`. Used by every command except init and migrate.
 [[nodiscard]] std::string without_file_creation(const std::string& url);
 
 [[nodiscard]] std::shared_ptr<detail::db::Database> open_database(const GlobalOptions& globals);
@@ -26,8 +26,8 @@ namespace rowq::cli {
 [[nodiscard]] const Config& load_config(const GlobalOptions& globals);
 
 // Returns the table's description from --config if it is there. Otherwise assumes the recommended
-// schema, infers the claim strategy from the columns and `key`, and throws Error `schema` if the
-// table does not exist.
+// schema with the registered claim settings, or infers them from the columns. `key` overrides them.
+// Throws Error `schema` if the table does not exist.
 [[nodiscard]] detail::Description describe(
     const GlobalOptions& globals, const std::string& key = {});
 

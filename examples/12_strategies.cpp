@@ -29,6 +29,10 @@ int main() {
     const auto handler = [&](const std::string&) { ++done; };
 
     rowq::Broker broker{support::url};
+    // Optional: refuse workers that would claim from table c without this lock key.
+    rowq::migrate(broker);
+    rowq::register_table(broker, by_key);
+
     broker.subscribe(by_row_lock, handler).workers(2).drain();
     broker.subscribe(by_lease, handler).workers(2).drain();
     broker.subscribe(by_key, handler).workers(2).poll_interval(20ms).drain();

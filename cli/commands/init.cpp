@@ -1,8 +1,11 @@
-// rowq init: creates the recommended table or prints its DDL.
+// rowq init: creates and registers the recommended table, or prints the SQL that does.
 #include "admin/init.hpp"
 
 #include "admin/stats_and_list.hpp"
-#include "commands/commands.hpp"
+#include "base/sanitize_text.hpp"
+#include "commands/setup_options.hpp"
+#include "control/migrations.hpp"
+#include "control/registry.hpp"
 #include "sql/create_table.hpp"
 
 #include <rowq/error.hpp>
@@ -19,21 +22,14 @@ namespace rowq::cli {
 namespace {
 
 struct InitCommand {
-    std::string strategy = "lease";
-    std::string key;
+    ClaimOptions claim;
+    DdlOptions ddl;
     bool trigger = false;
     bool keep_done = false;
-    bool print = false;
 };
 
 detail::sql::InitOptions init_options(const GlobalOptions& globals, const InitCommand& command) {
-    detail::sql::InitOptions options;
-    options.table = globals.table;
-    if (command.strategy == "row-lock") options.strategy = detail::ClaimStrategy::row_lock;
-    if (command.strategy == "advisory") options.strategy = detail::ClaimStrategy::advisory;
-    if (!command.key.empty() && options.strategy != detail::ClaimStrategy::advisory)
-        throw UsageError("--key: only the advisory strategy has a lock key; add --claim advisory");
-    options.lock_key = command.key.empty() ? "{id}" : command.key;
+    auto options = command.claim.for_table(globals.table);
     options.notify_trigger = command.trigger;
     options.keep_done = command.keep_done;
     return options;
@@ -58,7 +54,7 @@ void check_created(detail::db::Database& database, const detail::sql::InitOption
                 ErrorCode::schema,
                 fmt::format(
                     "--key: {} has no column {}; the table was created or already existed, so "
-                    "give workers a key that uses its columns",
+                    "repeat init with a key that uses its columns",
                     options.table, part.text));
     }
     if (!difference.empty())
@@ -70,26 +66,41 @@ void check_created(detail::db::Database& database, const detail::sql::InitOption
                 options.table, difference));
 }
 
+// Control tables are optional, so a user who may create only the job table gets a warning. That is
+// not enough for --fifo, which has no effect unless it is registered.
+void register_created(
+    detail::db::Database& database, const detail::sql::InitOptions& options,
+    std::chrono::milliseconds lock_timeout) try {
+    detail::control::Schema schema(database, options.table, lock_timeout);
+    detail::control::migrate(schema);
+    detail::control::register_table(schema, detail::Table(detail::sql::init_description(options)));
+} catch (const Error& error) {
+    if (error.cause() != ErrorCause::permission_denied || options.fifo_order) throw;
+    print_error(fmt::format(
+        "rowq: warning: cannot register the table, so give all workers the same settings: {}\n",
+        detail::on_one_line(error.what())));
+}
+
 void run(const GlobalOptions& globals, const InitCommand& command) {
     if (!globals.config.empty())
         throw UsageError("init creates the recommended table and takes no --config");
     const auto options = init_options(globals, command);
-    const auto database = detail::db::open_database(globals.db, {});
+    const auto database = command.ddl.open(globals.db);
     const auto& dialect = detail::sql::dialect_for(database->kind());
     if (command.trigger && !dialect.notify())
         throw UsageError(fmt::format(
             "--trigger: {} has nothing like PostgreSQL's NOTIFY; leave --trigger out, and workers find new jobs by polling",
             dialect.name()));
-    if (command.print) {
-        for (const auto& statement : dialect.init_ddl(options))
-            globals.json ? print_json({{"ddl", statement}}) : print_line(statement + ";");
+    if (command.ddl.print) {
+        print_ddl(globals, detail::admin::init_sql(*database, options));
     } else {
-        detail::admin::init(*database, options);
+        detail::admin::init(*database, options, command.ddl.lock_timeout);
         check_created(*database, options);
+        register_created(*database, options, command.ddl.lock_timeout);
         if (globals.json)
-            print_json({{"table", options.table}, {"database", database->name()}});
+            print_json({{"table", options.table}, {"database", database_name(globals)}});
         else if (!globals.quiet)
-            print_line(fmt::format("{} is ready in {}", options.table, database->name()));
+            print_line(fmt::format("{} is ready in {}", options.table, database_name(globals)));
     }
     flush_output();
 }
@@ -98,22 +109,17 @@ void run(const GlobalOptions& globals, const InitCommand& command) {
 
 void add_init(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<InitCommand>();
-    auto* init = app.add_subcommand(
-        "init", "Create the recommended table and its claim index; safe to repeat");
+    auto* init =
+        app.add_subcommand("init", "Create and register the recommended table; safe to repeat");
     init->footer(
         "Example:\n  rowq init --db postgresql://localhost/app\n  rowq init --claim row-lock --print");
-    init->add_option(
-            "--claim", command->strategy, "Claim strategy: lease (default), row-lock or advisory")
-        ->check(CLI::IsMember({"lease", "row-lock", "advisory"}));
-    init->add_option(
-        "--key", command->key,
-        "Advisory lock key, e.g. \"account-{queue}\"; pass the same key to rowq work");
+    command->claim.add_to(*init, "Claim strategy. Default: lease");
     init->add_flag(
         "--trigger", command->trigger,
         "PostgreSQL: add a trigger that wakes workers when any program inserts a job");
     init->add_flag(
         "--keep-done", command->keep_done, "Keep finished jobs until rowq purge deletes them");
-    init->add_flag("--print", command->print, "Print the DDL without connecting to the database");
+    command->ddl.add_to(*init);
     init->callback([&globals, command] { run(globals, *command); });
 }
 

@@ -225,7 +225,7 @@ void add_work(CLI::App& app, const GlobalOptions& globals) {
         "--grace", command->grace,
         "How long running commands may continue after SIGINT or SIGTERM. Default: 30s");
     add("--key", command->key,
-        "Advisory lock key, e.g. \"account-{account}\"; jobs with equal keys run one at a time");
+        "Advisory lock key, e.g. \"account-{account}\". Default: as registered");
     work->add_flag(
             "--fifo", command->fifo,
             "Run the queue's jobs one at a time, in order, across all workers that use --fifo")

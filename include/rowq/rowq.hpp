@@ -2,5 +2,6 @@
 #pragma once
 
 #include <rowq/broker.hpp>
+#include <rowq/control.hpp>
 #include <rowq/json.hpp>
 #include <rowq/publisher.hpp>

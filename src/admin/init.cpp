@@ -1,35 +1,50 @@
 #include "admin/init.hpp"
 
-#include "admin/stats_and_list.hpp"
+#include "control/migrations.hpp"
+#include "control/registry.hpp"
+#include "sql/recommended_indexes.hpp"
 
 #include <rowq/error.hpp>
 
-#include <array>
-#include <thread>
-
 namespace rowq::detail::admin {
 
-// Concurrent attempts to create a table can collide in the server's catalog. The loser retries and
-// finds that the table exists.
-void init(db::Database& database, const sql::InitOptions& options) {
-    using namespace std::chrono_literals;
-    const auto& dialect = sql::dialect_for(database.kind());
-    const Table table(sql::init_description(options));
-    for (int attempt = 1;; ++attempt) {
+namespace {
+
+// On MySQL the indexes are part of CREATE TABLE, which does nothing if the table exists.
+void add_missing_indexes(control::Schema& schema, const sql::Dialect& dialect, const Table& table) {
+    if (sql::index_advice(dialect, table, schema.job_table_catalog()).empty()) return;
+    for (const auto& statement : sql::required_indexes_ddl(dialect, table)) {
         try {
-            const auto statements = dialect.init_ddl(
-                sql::with_existing_columns(options, read_columns(database, table)));
-            for (const auto& statement : statements) {
-                const db::Query query(statement);
-                static_cast<void>(database.write(std::array{db::Call{&query, {}}}));
-            }
-            return;
+            schema.write(statement);
         } catch (const Error& error) {
-            const bool collided = error.cause() == ErrorCause::duplicate || error.retryable();
-            if (!collided || attempt == 20) throw error.at(options.table, "");
+            if (error.cause() != ErrorCause::duplicate) throw;
         }
-        std::this_thread::sleep_for(20ms);
     }
+}
+
+} // namespace
+
+void init(
+    db::Database& database, const sql::InitOptions& options,
+    std::chrono::milliseconds lock_timeout) {
+    const auto& dialect = sql::dialect_for(database.kind());
+    control::Schema schema(database, options.table, lock_timeout);
+    const auto adapted = sql::with_existing_columns(options, schema.job_table_catalog());
+    const Table table = sql::indexed_init_table(dialect, adapted);
+    control::prepare_for_creation(schema, table);
+    for (const auto& statement : dialect.init_ddl(adapted)) schema.write(statement);
+    if (table.fifo()) add_missing_indexes(schema, dialect, table);
+}
+
+std::vector<std::string> init_sql(db::Database& database, const sql::InitOptions& options) {
+    const control::Schema schema(database, options.table);
+    const auto settings = control::registration_of(Table(sql::init_description(options)));
+    auto statements = control::migration_sql(schema);
+    statements.push_back(schema.statements().delete_registration_if_dropped());
+    for (auto& statement : sql::dialect_for(database.kind()).init_ddl(options))
+        statements.push_back(std::move(statement));
+    statements.push_back(schema.statements().insert_registration(settings, false));
+    return statements;
 }
 
 } // namespace rowq::detail::admin

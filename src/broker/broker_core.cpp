@@ -149,7 +149,8 @@ std::size_t BrokerCore::needed_connections() const noexcept {
 }
 
 // Runs the startup checks of a subscription, throws their errors and reports their warnings.
-std::unique_ptr<consume::Consumer> BrokerCore::open(const consume::SubscriptionConfig& config) try {
+std::unique_ptr<consume::Consumer> BrokerCore::open(
+    const consume::SubscriptionConfig& config, control::RegistrationCheck& registrations) try {
     auto opened = claim::open_queue(
         *database_, *options_.clock, sql::dialect_for(database_->kind()),
         {.table = config.table,
@@ -159,6 +160,9 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(const consume::SubscriptionC
          .options = *config.options,
          .lease = config.options->lease.value_or(
              config.table.declared_lease().value_or(options_.lease))});
+    const auto findings = registrations.check(config.table);
+    preflight::throw_errors(findings);
+    opened.warnings.insert(opened.warnings.end(), findings.begin(), findings.end());
     opened.queue.gate = gates_.try_emplace(config.table.name(), opened.queue.gate).first->second;
     auto consumer = std::make_unique<consume::Consumer>(
         config, std::move(opened.queue),
@@ -181,7 +185,8 @@ void BrokerCore::start() {
                                                         : "the broker has stopped: make a new one");
     if (options_.pool_size == 0) database_->reserve(needed_connections());
     broker::Consumers opened;
-    for (const auto& config : subscriptions_) opened.push_back(open(config));
+    control::RegistrationCheck registrations(*database_);
+    for (const auto& config : subscriptions_) opened.push_back(open(config, registrations));
     consumers_ = std::move(opened);
     router_.emplace(*database_, *options_.observer, consumers_);
     started_ = true;

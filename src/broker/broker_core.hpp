@@ -5,6 +5,7 @@
 #include "claim/lease/lease_renewer.hpp"
 #include "claim/settle/group_commit_settler.hpp"
 #include "consume/consumer.hpp"
+#include "control/registration_check.hpp"
 #include "db/database.hpp"
 #include "db/fork.hpp"
 #include "notify/notifier.hpp"
@@ -59,7 +60,7 @@ private:
     enum class State { fresh, started, stopped };
 
     [[nodiscard]] std::unique_ptr<consume::Consumer> open(
-        const consume::SubscriptionConfig& config);
+        const consume::SubscriptionConfig& config, control::RegistrationCheck& registrations);
     void stop_and_wait();
     void stop_if_drained() noexcept;
     [[nodiscard]] std::size_t needed_connections() const noexcept;

@@ -49,7 +49,16 @@ Description init_description(const InitOptions& options) {
     if (options.keep_done) table = table.processed_at("processed_at");
     if (options.strategy == ClaimStrategy::lease) table = table.locked_until("locked_until");
     if (options.strategy == ClaimStrategy::advisory) table = table.lock_key(options.lock_key);
+    if (options.fifo_order) table = table.fifo(*options.fifo_order);
     return Access::description(table);
+}
+
+// Without partial indexes, those for reading all FIFO groups differ from those for reading one, but
+// serve both.
+Table indexed_init_table(const Dialect& dialect, const InitOptions& options) {
+    Table table(init_description(options));
+    if (table.fifo() && !dialect.index_features().partial) table.read_all_groups();
+    return table;
 }
 
 // A low fillfactor leaves room for HOT updates, which avoid index writes. Lease claims update all
@@ -74,18 +83,18 @@ std::vector<std::string> postgres_create_table(const Dialect& dialect, const Ini
     text += ", autovacuum_vacuum_scale_factor = 0.02,"
             " autovacuum_vacuum_threshold = 1000, autovacuum_analyze_scale_factor = 0.02,"
             " autovacuum_vacuum_cost_delay = 0)";
-    std::vector<std::string> statements{std::move(text), claim_index_ddl(dialect, table)};
+    auto statements = required_indexes_ddl(dialect, table);
+    statements.insert(statements.begin(), std::move(text));
     if (options.notify_trigger)
         statements.push_back(postgres_notify_trigger_ddl(dialect, options.table));
     return statements;
 }
 
 // The binary collation makes queue names sensitive to case and accents, as on other databases. The
-// index is declared inline because MySQL has no CREATE INDEX IF NOT EXISTS.
+// indexes are declared inline because MySQL has no CREATE INDEX IF NOT EXISTS.
 std::vector<std::string> mysql_create_table(
     const Dialect& dialect, const InitOptions& options, std::size_t max_name) {
-    const Table table(init_description(options));
-    const auto index = claim_index(dialect, table);
+    const Table table = indexed_init_table(dialect, options);
     std::string text = "CREATE TABLE IF NOT EXISTS " + dialect.quote_table(options.table) +
                        " (\n"
                        "    id bigint NOT NULL AUTO_INCREMENT PRIMARY KEY,\n"
@@ -97,10 +106,12 @@ std::vector<std::string> mysql_create_table(
     text += outcome_columns(options, "datetime(6)", "json");
     text += "    headers json NOT NULL DEFAULT ('{}'),\n"
             "    payload longtext NOT NULL,\n"
-            "    created_at datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),\n"
-            "    INDEX " +
-            dialect.quote(index_name(table.relation(), index.suffix, max_name)) + " " +
-            index.columns + "\n) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin";
+            "    created_at datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6))";
+    for (const auto& index : required_indexes(dialect, table))
+        text += ",\n    INDEX " +
+                dialect.quote(index_name(table.relation(), index.suffix, max_name)) + " " +
+                index.columns;
+    text += "\n) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin";
     return {std::move(text)};
 }
 
@@ -122,7 +133,9 @@ std::vector<std::string> sqlite_create_table(const Dialect& dialect, const InitO
             "    payload TEXT NOT NULL,\n"
             "    created_at TEXT NOT NULL DEFAULT " +
             now + "\n)";
-    return {std::move(text), claim_index_ddl(dialect, Table(init_description(options)))};
+    auto statements = required_indexes_ddl(dialect, Table(init_description(options)));
+    statements.insert(statements.begin(), std::move(text));
+    return statements;
 }
 
 } // namespace rowq::detail::sql

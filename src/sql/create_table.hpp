@@ -12,6 +12,9 @@ namespace rowq::detail::sql {
 // version of `rowq init`. Changes nothing if the catalog is empty.
 [[nodiscard]] InitOptions with_existing_columns(InitOptions options, const Catalog& catalog);
 
+// The table whose required_indexes() `rowq init` creates.
+[[nodiscard]] Table indexed_init_table(const Dialect& dialect, const InitOptions& options);
+
 // The implementations of Dialect::init_ddl().
 [[nodiscard]] std::vector<std::string> postgres_create_table(
     const Dialect& dialect, const InitOptions& options);

@@ -26,6 +26,7 @@ struct InitOptions {
     bool notify_trigger = false;          // add a NOTIFY trigger, if the database has notifications
     bool keep_done = false;               // add processed_at, so that finished jobs stay
     std::vector<Role> omitted_roles = {}; // see with_existing_columns()
+    std::optional<FifoOrder> fifo_order = {};
 };
 
 struct Version {

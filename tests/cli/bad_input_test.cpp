@@ -190,6 +190,12 @@ TEST_P(BadInput, options) {
     refused("rowq purge --older-than 1h", 2, "processed_at");
     refused("rowq init --claim best", 2, "--claim");
     refused("rowq init --key x", 2, "--key");
+    refused("rowq init --claim advisory --fifo", 2, "--fifo");
+    refused("rowq migrate --lock-timeout 0s", 2, "--lock-timeout");
+    refused("rowq register --fifo", 2, "--claim");
+    refused("rowq register --remove --claim lease", 2, "--remove");
+    refused("rowq register --claim lease --table nothing", 1, "no table nothing");
+    refused("rowq register --claim advisory --key '{nope}' --replace", 1, "nope");
 }
 
 TEST_P(BadInput, table_option_conflicts_with_config_file) {
@@ -209,7 +215,8 @@ TEST_P(BadInput, standard_input_that_cannot_be_read) {
 
 // Reads the options from --help, so that new options are covered automatically.
 TEST_P(BadInput, options_with_empty_values) {
-    for (const std::string command : {"init", "push", "work", "ls", "stats", "redrive", "purge"}) {
+    for (const std::string command :
+         {"init", "migrate", "register", "push", "work", "ls", "stats", "redrive", "purge"}) {
         std::istringstream help(run("rowq --help; rowq " + command + " --help").out);
         std::set<std::string> options;
         for (std::string word; help >> word;) {
@@ -248,7 +255,8 @@ TEST_P(BadInput, worker_stops_when_events_cannot_be_written) {
 
 TEST_P(BadInput, help_is_no_error) {
     for (const std::string command :
-         {"", "init", "push", "work", "ls", "show", "stats", "redrive", "purge"}) {
+         {"", "init", "migrate", "register", "push", "work", "ls", "show", "stats", "redrive",
+          "purge"}) {
         const auto ended = run("rowq " + command + " --help");
         EXPECT_EQ(ended.status, 0);
         EXPECT_NE(ended.out.find("rowq"), std::string::npos);

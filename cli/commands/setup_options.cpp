@@ -1,0 +1,71 @@
+#include "commands/setup_options.hpp"
+
+#include "control/registration.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+namespace rowq::cli {
+
+void ClaimOptions::add_to(CLI::App& command, const std::string& claim_help) {
+    command.add_option("--claim", claim_, claim_help)
+        ->check(CLI::IsMember({"lease", "row-lock", "advisory"}));
+    command.add_option("--key", key_, "Advisory lock key, e.g. \"account-{queue}\". Default: {id}");
+    command.add_flag(
+        "--fifo", fifo_, "Make all workers run each queue's jobs one at a time, in order");
+    command
+        .add_option(
+            "--fifo-order", fifo_order_,
+            "Whether a failed or dead job blocks its queue; implies --fifo. Default: strict")
+        ->check(CLI::IsMember({"relaxed", "strict", "strict-skip-dead"}));
+}
+
+detail::sql::InitOptions ClaimOptions::for_table(const std::string& table) const {
+    detail::sql::InitOptions options;
+    options.table = table;
+    options.strategy = detail::control::parse_claim(claim_.value_or("")).value_or(options.strategy);
+    options.lock_key = key_.value_or("{id}");
+    if (fifo_ || fifo_order_) options.fifo_order = parse_fifo_order(fifo_order_.value_or("strict"));
+    const bool advisory = options.strategy == detail::ClaimStrategy::advisory;
+    if (options.lock_key.empty()) throw UsageError("--key: the key is empty");
+    if (key_ && !advisory)
+        throw UsageError("--key: only the advisory strategy has a lock key; add --claim advisory");
+    if (options.fifo_order && advisory)
+        throw UsageError(
+            "--fifo: the advisory strategy keeps no order; use --claim lease or --claim row-lock");
+    return options;
+}
+
+void DdlOptions::add_to(CLI::App& command) {
+    command.add_flag("--print", print, "Print the SQL without connecting to the database");
+    command.add_option_function<std::string>(
+        "--lock-timeout",
+        [this](const std::string& given) {
+            lock_timeout = parse_duration("--lock-timeout", given);
+            if (lock_timeout.count() < 1 || lock_timeout > std::chrono::hours(24))
+                throw UsageError("--lock-timeout must be between 1ms and 24h");
+        },
+        "How long a statement may wait for another session's lock. Default: 10s");
+}
+
+std::unique_ptr<detail::db::Database> DdlOptions::open(std::string url) const {
+    // SQLite can already wait for a lock while it opens the file.
+    if (url.starts_with("sqlite:") && url.find("busy_timeout=") == std::string::npos)
+        url += fmt::format(
+            "{}busy_timeout={}", url.find('?') == std::string::npos ? '?' : '&',
+            lock_timeout.count());
+    detail::db::Options options;
+    options.statement_timeout += lock_timeout;
+    return detail::db::open_database(url, options);
+}
+
+std::string database_name(const GlobalOptions& globals) {
+    return detail::db::open_database(globals.db, {})->name();
+}
+
+void print_ddl(const GlobalOptions& globals, const std::vector<std::string>& statements) {
+    for (const auto& statement : statements)
+        globals.json ? print_json({{"ddl", statement}}) : print_line(statement + ";");
+}
+
+} // namespace rowq::cli

@@ -1,0 +1,45 @@
+// The options that init, migrate and register share.
+#pragma once
+
+#include "commands/commands.hpp"
+#include "sql/dialect.hpp"
+
+#include <rowq/control.hpp>
+
+namespace rowq::cli {
+
+// --claim, --key, --fifo and --fifo-order.
+class ClaimOptions {
+public:
+    void add_to(CLI::App& command, const std::string& claim_help);
+
+    [[nodiscard]] bool has_claim() const noexcept { return claim_.has_value(); }
+    [[nodiscard]] bool empty() const noexcept { return !claim_ && !key_ && !fifo_ && !fifo_order_; }
+
+    // Fills in the defaults. Throws UsageError for an invalid combination.
+    [[nodiscard]] detail::sql::InitOptions for_table(const std::string& table) const;
+
+private:
+    std::optional<std::string> claim_;
+    std::optional<std::string> key_;
+    std::optional<std::string> fifo_order_;
+    bool fifo_ = false;
+};
+
+// --print and --lock-timeout.
+struct DdlOptions {
+    bool print = false;
+    std::chrono::milliseconds lock_timeout = default_lock_timeout;
+
+    void add_to(CLI::App& command);
+
+    // Opens the database with timeouts that suit `lock_timeout`. May create a SQLite file.
+    [[nodiscard]] std::unique_ptr<detail::db::Database> open(std::string url) const;
+};
+
+// The name of --db for output, without the options that DdlOptions::open() adds.
+[[nodiscard]] std::string database_name(const GlobalOptions& globals);
+
+void print_ddl(const GlobalOptions& globals, const std::vector<std::string>& statements);
+
+} // namespace rowq::cli

@@ -1,0 +1,83 @@
+// Workers that claim from one table in different ways can run the same job at the same time.
+// rowq's optional control tables record the right way, so that a broker can refuse any other.
+//
+// All functions here are thread safe and use the broker's connections, so call them before the
+// broker stops. They throw Error `connect` or `database` if the database fails or refuses.
+#pragma once
+
+#include <rowq/any_table.hpp>
+#include <rowq/fifo_order.hpp>
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace rowq {
+
+class Broker;
+
+/// How long rowq waits by default for another session's lock on a control table.
+inline constexpr std::chrono::milliseconds default_lock_timeout{10'000};
+
+/// The options of migrate() and migration_sql().
+struct MigrateOptions {
+    /// A job table, which need not exist yet. The control tables are created in its schema.
+    std::string table = "rowq_jobs";
+    /// How long each statement may wait for a lock: 1 ms to 24 h. MySQL and MariaDB round up to
+    /// whole seconds. The broker's statement timeout applies as well.
+    std::chrono::milliseconds lock_timeout = default_lock_timeout;
+};
+
+/// What migrate() found and did.
+struct MigrateResult {
+    int version = 0;               ///< of the control tables, after the call
+    int known_version = 0;         ///< less than `version` if a newer rowq migrated the tables
+    std::vector<int> applied = {}; ///< the steps that this call ran; empty if none was needed
+};
+
+/// Creates or upgrades the control tables. Never changes a job table.
+///
+/// Safe to repeat, to run concurrently and to run while workers are active. After a failure or a
+/// crash, the next call completes the work. Only reads if the tables are up to date.
+///
+/// @throws Error `invalid_config` for invalid options; cause `lock_not_available` after the lock
+///   timeout; cause `permission_denied` if the user may not create or use the tables.
+MigrateResult migrate(Broker& broker, const MigrateOptions& options = {});
+
+/// Returns the idempotent statements of all migration steps, for other tools. Does not connect.
+[[nodiscard]] std::vector<std::string> migration_sql(
+    Broker& broker, const MigrateOptions& options = {});
+
+/// The settings on which all workers of a table must agree.
+struct Registration {
+    std::string claim;                        ///< "lease", "row-lock" or "advisory"
+    std::string lock_key = {};                ///< the template; empty unless `claim` is "advisory"
+    std::optional<FifoOrder> fifo_order = {}; ///< empty if FIFO is not required
+
+    bool operator==(const Registration&) const = default;
+};
+
+/// The options of register_table().
+struct RegisterOptions {
+    /// Overwrites a different registration. Stop the table's workers first: they check the
+    /// registration only when they start.
+    bool replace = false;
+};
+
+/// Records the claim strategy, lock key and FIFO order of `table`. From then on, Broker::start()
+/// throws `invalid_config` for a subscription that conflicts with them. Safe to repeat.
+///
+/// @throws Error `schema` if the table, a column of its lock key or the control tables (see
+///   migrate()) are missing; `invalid_config` if it is registered differently, without `replace`.
+void register_table(Broker& broker, const AnyTable& table, const RegisterOptions& options = {});
+
+/// Removes the registration of a table, which need not exist. Returns false if there was none.
+bool unregister_table(Broker& broker, std::string_view table);
+
+/// Returns a table's registration, or std::nullopt if it has none or there are no control tables.
+/// @throws Error `schema` if the registration has settings that this version does not know.
+[[nodiscard]] std::optional<Registration> find_registration(Broker& broker, std::string_view table);
+
+} // namespace rowq

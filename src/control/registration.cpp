@@ -1,0 +1,75 @@
+#include "control/registration.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+
+namespace rowq::detail::control {
+
+namespace {
+
+// Indexed by ClaimStrategy.
+constexpr std::array<std::string_view, 3> claim_names{"row-lock", "lease", "advisory"};
+
+std::string shell_word(std::string_view text) {
+    const auto is_plain = [](char c) {
+        return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_' || c == '.';
+    };
+    if (std::ranges::all_of(text, is_plain)) return std::string(text);
+    std::string word = "'";
+    for (const char c : text) {
+        if (c == '\'') word += "'\\'";
+        word += c;
+    }
+    return word + "'";
+}
+
+} // namespace
+
+Registration registration_of(const Table& table) {
+    Registration settings{std::string(claim_names.at(static_cast<std::size_t>(table.strategy())))};
+    for (const auto& part : table.lock_key())
+        settings.lock_key += part.is_column ? fmt::format("{{{}}}", part.text) : part.text;
+    if (table.fifo()) settings.fifo_order = table.fifo_order();
+    return settings;
+}
+
+std::optional<ClaimStrategy> parse_claim(std::string_view name) noexcept {
+    const auto* found = std::ranges::find(claim_names, name);
+    if (found == claim_names.end()) return std::nullopt;
+    return static_cast<ClaimStrategy>(found - claim_names.begin());
+}
+
+std::string summary(const Registration& settings) {
+    if (!settings.lock_key.empty())
+        return fmt::format(
+            "the {} strategy and lock key \"{}\"", settings.claim, settings.lock_key);
+    if (!settings.fifo_order)
+        return fmt::format("the {} strategy and no FIFO order", settings.claim);
+    return fmt::format(
+        "the {} strategy and FIFO order {}", settings.claim, to_string(*settings.fifo_order));
+}
+
+std::string command_for(std::string_view subcommand, std::string_view table) {
+    return fmt::format("rowq {} --table {}", subcommand, shell_word(table));
+}
+
+std::string replace_command(std::string_view table, const Registration& wanted) {
+    std::string command = command_for("register", table) + " --claim " + wanted.claim;
+    if (!wanted.lock_key.empty()) command += " --key " + shell_word(wanted.lock_key);
+    if (wanted.fifo_order) command.append(" --fifo-order ").append(to_string(*wanted.fifo_order));
+    return command + " --replace";
+}
+
+Error conflict_error(
+    std::string_view table, const Registration& registered, const Registration& wanted) {
+    const auto text = fmt::format(
+        "the table is registered with {}, which conflicts with {}: use the registered settings, "
+        "or stop the table's workers and run \"{}\"",
+        summary(registered), summary(wanted), replace_command(table, wanted));
+    return Error(ErrorCode::invalid_config, text).at(table, "");
+}
+
+} // namespace rowq::detail::control

@@ -1,0 +1,27 @@
+// Converts registrations to and from table descriptions, and words the messages about them.
+#pragma once
+
+#include "table/description.hpp"
+
+#include <rowq/control.hpp>
+
+namespace rowq::detail::control {
+
+[[nodiscard]] Registration registration_of(const Table& table);
+
+// Parses Registration::claim. Empty for an unknown name.
+[[nodiscard]] std::optional<ClaimStrategy> parse_claim(std::string_view name) noexcept;
+
+// For example, "the lease strategy and FIFO order strict".
+[[nodiscard]] std::string summary(const Registration& settings);
+
+// A shell command line, such as "rowq migrate --table jobs".
+[[nodiscard]] std::string command_for(std::string_view subcommand, std::string_view table);
+
+// The shell command line that changes the table's registration to `wanted`.
+[[nodiscard]] std::string replace_command(std::string_view table, const Registration& wanted);
+
+[[nodiscard]] Error conflict_error(
+    std::string_view table, const Registration& registered, const Registration& wanted);
+
+} // namespace rowq::detail::control

@@ -1,0 +1,98 @@
+#include "control/registry.hpp"
+
+#include "base/value_conversions.hpp"
+
+#include <fmt/format.h>
+
+namespace rowq::detail::control {
+
+namespace {
+
+[[noreturn]] void throw_schema_error(const Schema& schema, const std::string& text) {
+    throw Error(ErrorCode::schema, text).at(schema.job_table(), "");
+}
+
+std::optional<Registration> read_registration(Schema& schema) {
+    const auto rows = schema.read(schema.statements().select_registration());
+    if (rows.rows() == 0) return std::nullopt;
+    const auto order = as_text(rows.at(0, 2));
+    Registration found{
+        as_text(rows.at(0, 0)).value_or(""), as_text(rows.at(0, 1)).value_or(""),
+        parse_fifo_order(order.value_or(""))};
+    const auto strategy = parse_claim(found.claim);
+    const bool advisory = strategy == ClaimStrategy::advisory;
+    if (!strategy || advisory == found.lock_key.empty() ||
+        (order && (advisory || !found.fifo_order)))
+        throw_schema_error(
+            schema,
+            fmt::format(
+                "the table is registered in {} with settings that this version of rowq does not "
+                "support: upgrade rowq, or run \"{} --remove\"",
+                sql::registrations_table, command_for("register", schema.job_table())));
+    return found;
+}
+
+void check_job_table(Schema& schema, const Table& table) {
+    const auto catalog = schema.job_table_catalog();
+    if (catalog.columns.empty())
+        throw_schema_error(
+            schema,
+            fmt::format("there is no table {}: create it before registering it", table.name()));
+    for (const auto& part : table.lock_key()) {
+        if (part.is_column && catalog.find(part.text) == nullptr)
+            throw_schema_error(
+                schema,
+                fmt::format(
+                    "the table has no column \"{}\" for the lock key: add it, or correct the key",
+                    part.text));
+    }
+}
+
+} // namespace
+
+std::optional<Registration> find_registration(Schema& schema) {
+    if (schema.locate(sql::registrations_table) == TableAccess::missing) return std::nullopt;
+    return read_registration(schema);
+}
+
+Lookup look_up_registration(Schema& schema) try {
+    const auto access = schema.locate(sql::registrations_table);
+    if (access != TableAccess::readable) return {.denied = access == TableAccess::denied};
+    return {.registration = read_registration(schema)};
+} catch (const Error& error) {
+    if (error.cause() != ErrorCause::permission_denied || error.code() == ErrorCode::connect) throw;
+    return {.denied = true};
+}
+
+void register_table(Schema& schema, const Table& table, const RegisterOptions& options) {
+    check_job_table(schema, table);
+    if (schema.locate(sql::registrations_table) == TableAccess::missing)
+        throw_schema_error(
+            schema,
+            fmt::format(
+                "registering a table needs rowq's control tables: run \"{}\", or call rowq::migrate()",
+                command_for("migrate", table.name())));
+    const auto wanted = registration_of(table);
+    if (options.replace || !read_registration(schema))
+        schema.write(schema.statements().insert_registration(wanted, options.replace));
+    // Of several concurrent registrations, the first insert wins.
+    const auto stored = read_registration(schema);
+    if (stored && *stored != wanted) throw conflict_error(table.name(), *stored, wanted);
+}
+
+bool unregister_table(Schema& schema) {
+    return schema.locate(sql::registrations_table) != TableAccess::missing &&
+           schema.write(schema.statements().delete_registration()) > 0;
+}
+
+void prepare_for_creation(Schema& schema, const Table& table) {
+    const auto wanted = registration_of(table);
+    if (look_up_registration(schema).registration.value_or(wanted) == wanted) return;
+    // The statement checks again, because another process may have created the table by now.
+    if (schema.job_table_catalog().columns.empty())
+        schema.write(schema.statements().delete_registration_if_dropped());
+    const auto stored = read_registration(schema);
+    if (stored && *stored != wanted) throw conflict_error(table.name(), *stored, wanted);
+}
+
+} // namespace rowq::detail::control

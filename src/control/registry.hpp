@@ -1,0 +1,26 @@
+// Reads and writes the registration of a Schema's job table.
+#pragma once
+
+#include "control/registration.hpp"
+#include "control/schema.hpp"
+
+namespace rowq::detail::control {
+
+// See the functions of the same names in <rowq/control.hpp>. Only the claim settings of `table`
+// are used, not its columns.
+[[nodiscard]] std::optional<Registration> find_registration(Schema& schema);
+void register_table(Schema& schema, const Table& table, const RegisterOptions& options = {});
+bool unregister_table(Schema& schema);
+
+struct Lookup {
+    std::optional<Registration> registration = {};
+    bool denied = false; // the control tables exist, but the user may not read them
+};
+// Like find_registration(), but a missing privilege is no error: control tables are optional.
+[[nodiscard]] Lookup look_up_registration(Schema& schema);
+
+// Call before creating `table`. Removes the registration that a dropped table of that name has
+// left behind. Throws `invalid_config` if the table exists and is registered differently.
+void prepare_for_creation(Schema& schema, const Table& table);
+
+} // namespace rowq::detail::control

@@ -1,0 +1,79 @@
+#include "control/schema.hpp"
+
+#include "base/value_conversions.hpp"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <thread>
+
+namespace rowq::detail::control {
+
+using namespace std::chrono_literals;
+
+Schema::Schema(
+    db::Database& database, std::string_view job_table, std::chrono::milliseconds lock_timeout)
+    : database_(database),
+      job_table_(job_table),
+      lock_timeout_(lock_timeout),
+      statements_(database.kind(), job_table) {
+    if (lock_timeout < 1ms || lock_timeout > 24h)
+        throw Error(ErrorCode::invalid_config, "the lock timeout must be between 1 ms and 24 h");
+}
+
+TableAccess Schema::locate(std::string_view control_table) {
+    const auto found = read(statements_.locate(control_table));
+    statements_.set_schema(as_text(found.at(0, 0)).value_or(""));
+    const auto readable = as_bool(found.at(0, 1));
+    if (!readable) return TableAccess::missing;
+    return *readable ? TableAccess::readable : TableAccess::denied;
+}
+
+sql::Catalog Schema::job_table_catalog() {
+    const auto& dialect = sql::dialect_for(database_.kind());
+    const Table table(Access::description(rowq::table(job_table_).id("id")));
+    const auto columns = read(dialect.catalog_columns(table).query().text());
+    const auto indexes = read(dialect.catalog_indexes(table).query().text());
+    return sql::read_catalog(columns.values, columns.columns, indexes.values, indexes.columns);
+}
+
+db::Result Schema::read(const std::string& statement) try {
+    const db::Query query(statement);
+    return std::move(database_.read(std::array{db::Call{&query, {}}}, limits()).back());
+} catch (const Error& error) {
+    throw explained(error);
+}
+
+// Concurrent attempts to create a table can collide in the server's catalog. The loser retries and
+// finds that the table exists.
+std::int64_t Schema::write(const std::string& statement) {
+    constexpr int max_attempts = 20;
+    const db::Query query(statement);
+    for (int attempt = 1;; ++attempt) {
+        try {
+            return database_.write(std::array{db::Call{&query, {}}}, limits()).back().affected;
+        } catch (const Error& error) {
+            const auto cause = error.cause();
+            const bool transient = cause == ErrorCause::duplicate ||
+                                   (error.retryable() && cause != ErrorCause::lock_not_available);
+            if (!transient || attempt == max_attempts) throw explained(error);
+        }
+        std::this_thread::sleep_for(20ms);
+    }
+}
+
+db::Limits Schema::limits() const {
+    if (database_.kind() == db::Kind::sqlite) return {.response = lock_timeout_};
+    return {.lock = lock_timeout_};
+}
+
+Error Schema::explained(const Error& error) const {
+    if (error.cause() != ErrorCause::lock_not_available) return error.at(job_table_, "");
+    const auto text = fmt::format(
+        "another session held a lock for longer than the lock timeout of {} ms: try again when "
+        "its transaction has ended",
+        lock_timeout_.count());
+    return Error(error.code(), text, error.details()).at(job_table_, "");
+}
+
+} // namespace rowq::detail::control

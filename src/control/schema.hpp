@@ -1,0 +1,45 @@
+// Runs statements in the schema of a job table, with a lock timeout.
+#pragma once
+
+#include "db/database.hpp"
+#include "sql/control_tables.hpp"
+
+namespace rowq::detail::control {
+
+enum class TableAccess : std::uint8_t { missing, denied, readable };
+
+// Each schema has its own control tables, so that all users and all spellings of a job table's name
+// lead to the same ones. No state is kept in a session, which suits transaction poolers.
+//
+// Not thread safe.
+class Schema {
+public:
+    // Does not connect. Throws `invalid_config` for an invalid name or timeout.
+    Schema(
+        db::Database& database, std::string_view job_table,
+        std::chrono::milliseconds lock_timeout = default_lock_timeout);
+
+    [[nodiscard]] const std::string& job_table() const noexcept { return job_table_; }
+    [[nodiscard]] const sql::ControlSql& statements() const noexcept { return statements_; }
+
+    // Looks for a control table, and points statements() at the schema where it belongs.
+    [[nodiscard]] TableAccess locate(std::string_view control_table);
+
+    // The job table's columns and indexes. There are no columns if the table does not exist.
+    [[nodiscard]] sql::Catalog job_table_catalog();
+
+    [[nodiscard]] db::Result read(const std::string& statement);
+    // Commits one idempotent statement, and returns the number of rows that it changed.
+    std::int64_t write(const std::string& statement);
+
+private:
+    [[nodiscard]] db::Limits limits() const;
+    [[nodiscard]] Error explained(const Error& error) const;
+
+    db::Database& database_;
+    std::string job_table_;
+    std::chrono::milliseconds lock_timeout_;
+    sql::ControlSql statements_;
+};
+
+} // namespace rowq::detail::control

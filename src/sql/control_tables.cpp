@@ -1,0 +1,147 @@
+#include "sql/control_tables.hpp"
+
+#include "db/mysql_literal.hpp"
+#include "sql/text.hpp"
+
+#include <fmt/format.h>
+
+namespace rowq::detail::sql {
+
+ControlSql::ControlSql(db::Kind kind, std::string_view job_table)
+    : kind_(kind), dialect_(dialect_for(kind)) {
+    const Table table(Access::description(rowq::table(job_table).id("id")));
+    static_cast<void>(dialect_.quote_table(job_table)); // throws if a part is too long
+    schema_ = table.schema();
+    relation_ = table.relation();
+}
+
+// To change the control tables, append a step. Never edit one that has been released.
+// - Each statement must be idempotent. Migrations take no lock and use no transaction, because
+//   MySQL commits DDL implicitly, so a statement can run twice or concurrently.
+// - A step may only add, because older versions of rowq keep using the tables.
+std::vector<Migration> ControlSql::migrations() const {
+    std::vector<Migration> steps;
+    const auto add = [&](std::string_view table, std::vector<std::string> statements) {
+        const int version = static_cast<int>(steps.size()) + 1;
+        statements.push_back(fmt::format(
+            "INSERT INTO {} (version) VALUES ({}){}", qualified(migrations_table), version,
+            on_duplicate("version", "")));
+        steps.push_back({version, table, std::move(statements)});
+    };
+    const auto time = pick(
+        "timestamptz NOT NULL DEFAULT now()", "datetime NOT NULL DEFAULT (UTC_TIMESTAMP())",
+        "text NOT NULL DEFAULT CURRENT_TIMESTAMP");
+    const auto name = pick("text", "varchar(64)", "text COLLATE NOCASE");
+
+    add(migrations_table,
+        {create(migrations_table, {"version integer NOT NULL PRIMARY KEY", "applied_at " + time})});
+    add(registrations_table,
+        {create(
+            registrations_table, {"table_name " + name + " NOT NULL PRIMARY KEY",
+                                  "claim text NOT NULL", "lock_key text", "fifo_order text"})});
+    return steps;
+}
+
+// Only PostgreSQL has a search path. MySQL hides tables on which the user has no privilege.
+std::string ControlSql::locate(std::string_view control_table) const {
+    if (kind_ != db::Kind::postgres)
+        return fmt::format(
+            "SELECT {}, ({})", text_or_null(schema_), select_if_exists(control_table));
+    return fmt::format(
+        "SELECT name, has_table_privilege(to_regclass(quote_ident(name) || '.{}'), 'SELECT')"
+        " FROM (SELECT CAST(COALESCE({}, (SELECT nspname FROM pg_namespace n JOIN pg_class c"
+        " ON c.relnamespace = n.oid WHERE c.oid = to_regclass({})), current_schema()) AS text)"
+        " AS name) AS rowq_schema",
+        control_table, text_or_null(schema_), literal(qualified(relation_)));
+}
+
+std::string ControlSql::select_versions() const {
+    return "SELECT version FROM " + qualified(migrations_table);
+}
+
+std::string ControlSql::select_registration() const {
+    return "SELECT claim, lock_key, fifo_order FROM " + qualified(registrations_table) +
+           " WHERE table_name = " + job_table_key();
+}
+
+std::string ControlSql::insert_registration(const Registration& settings, bool replace) const {
+    const auto claim = text_or_null(settings.claim);
+    const auto key = text_or_null(settings.lock_key);
+    const auto order = text_or_null(settings.fifo_order ? to_string(*settings.fifo_order) : "");
+    const auto update =
+        fmt::format("claim = {}, lock_key = {}, fifo_order = {}", claim, key, order);
+    return fmt::format(
+        "INSERT INTO {} (table_name, claim, lock_key, fifo_order) VALUES ({}, {}, {}, {}){}",
+        qualified(registrations_table), job_table_key(), claim, key, order,
+        on_duplicate("table_name", replace ? update : ""));
+}
+
+std::string ControlSql::delete_registration() const {
+    return "DELETE FROM " + qualified(registrations_table) +
+           " WHERE table_name = " + job_table_key();
+}
+
+std::string ControlSql::delete_registration_if_dropped() const {
+    return delete_registration() + " AND NOT EXISTS (" + select_if_exists(relation_) + ")";
+}
+
+std::string ControlSql::grant_reading() const {
+    return "GRANT SELECT ON " + qualified(registrations_table);
+}
+
+bool ControlSql::is_mysql() const noexcept {
+    return kind_ == db::Kind::mysql || kind_ == db::Kind::mariadb;
+}
+
+std::string ControlSql::pick(const char* postgres, const char* mysql, const char* sqlite) const {
+    if (is_mysql()) return mysql;
+    return kind_ == db::Kind::postgres ? postgres : sqlite;
+}
+
+std::string ControlSql::text_or_null(std::string_view text) const {
+    if (text.empty()) return "NULL";
+    if (!is_mysql()) return literal(text);
+    std::string result; // printed statements run under any sql_mode
+    db::append_mysql_text(result, text);
+    return result;
+}
+
+std::string ControlSql::qualified(std::string_view table) const {
+    return (schema_.empty() ? "" : dialect_.quote(schema_) + ".") + dialect_.quote(table);
+}
+
+std::string ControlSql::select_if_exists(std::string_view table) const {
+    if (kind_ == db::Kind::postgres)
+        return "SELECT 1 WHERE to_regclass(" + literal(qualified(table)) + ") IS NOT NULL";
+    if (kind_ == db::Kind::sqlite)
+        return fmt::format(
+            "SELECT 1 FROM {} WHERE name = {} COLLATE NOCASE", qualified("sqlite_master"),
+            literal(table));
+    return fmt::format(
+        "SELECT 1 FROM information_schema.tables WHERE table_schema = {} AND table_name = {}",
+        schema_.empty() ? "DATABASE()" : text_or_null(schema_), text_or_null(table));
+}
+
+// All spellings of a table have one key. On SQLite, the column's collation ignores case.
+std::string ControlSql::job_table_key() const {
+    const auto name = text_or_null(relation_);
+    return is_mysql() ? fmt::format("IF(@@lower_case_table_names = 0, {0}, LOWER({0}))", name)
+                      : name;
+}
+
+// Leaves the existing row unchanged if `update` is empty.
+std::string ControlSql::on_duplicate(const std::string& key, const std::string& update) const {
+    if (is_mysql())
+        return " ON DUPLICATE KEY UPDATE " + (update.empty() ? key + " = " + key : update);
+    return " ON CONFLICT (" + key + ") DO " + (update.empty() ? "NOTHING" : "UPDATE SET " + update);
+}
+
+std::string ControlSql::create(
+    std::string_view table, const std::vector<std::string>& columns) const {
+    return fmt::format(
+        "CREATE TABLE IF NOT EXISTS {} (\n    {}\n){}", qualified(table),
+        joined(columns, ",\n    "),
+        is_mysql() ? " ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin" : "");
+}
+
+} // namespace rowq::detail::sql

@@ -1,0 +1,62 @@
+// The DDL and statements of rowq's control tables. Values are literals, so that the statements can
+// be printed for other migration tools.
+#pragma once
+
+#include "sql/dialect.hpp"
+
+#include <rowq/control.hpp>
+
+namespace rowq::detail::sql {
+
+inline constexpr std::string_view migrations_table = "rowq_migrations";
+inline constexpr std::string_view registrations_table = "rowq_tables";
+
+// One version of the control tables. The last statement records the version.
+struct Migration {
+    int version = 0;
+    std::string_view table; // the table that the step creates or changes
+    std::vector<std::string> statements;
+};
+
+// Generates the statements for one job table and the control tables of its schema.
+class ControlSql {
+public:
+    // Throws `invalid_config` if `job_table` is not a valid name.
+    ControlSql(db::Kind kind, std::string_view job_table);
+
+    // Selects one row: the job table's schema (the default one if the table does not exist), and
+    // whether the user may read `control_table` there, which is NULL if that does not exist.
+    [[nodiscard]] std::string locate(std::string_view control_table) const;
+    // Sets the schema that locate() found. Until then, names are qualified like the job table's.
+    void set_schema(std::string schema) { schema_ = std::move(schema); }
+
+    [[nodiscard]] std::vector<Migration> migrations() const; // in ascending order
+    [[nodiscard]] std::string select_versions() const;
+
+    // Selects claim, lock_key and fifo_order.
+    [[nodiscard]] std::string select_registration() const;
+    // Keeps an existing registration unless `replace` is set.
+    [[nodiscard]] std::string insert_registration(const Registration& settings, bool replace) const;
+    [[nodiscard]] std::string delete_registration() const;
+    [[nodiscard]] std::string delete_registration_if_dropped() const;
+    [[nodiscard]] std::string grant_reading() const; // without "TO user"
+
+private:
+    [[nodiscard]] bool is_mysql() const noexcept;
+    [[nodiscard]] std::string pick(
+        const char* postgres, const char* mysql, const char* sqlite) const;
+    [[nodiscard]] std::string text_or_null(std::string_view text) const;
+    [[nodiscard]] std::string qualified(std::string_view table) const;
+    [[nodiscard]] std::string select_if_exists(std::string_view table) const;
+    [[nodiscard]] std::string job_table_key() const;
+    [[nodiscard]] std::string on_duplicate(const std::string& key, const std::string& update) const;
+    [[nodiscard]] std::string create(
+        std::string_view table, const std::vector<std::string>& columns) const;
+
+    db::Kind kind_;
+    const Dialect& dialect_;
+    std::string schema_;
+    std::string relation_;
+};
+
+} // namespace rowq::detail::sql

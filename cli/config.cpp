@@ -122,6 +122,16 @@ public:
         return get<std::string>(key, "a string, an integer, true or false").value();
     }
 
+    // Returns the nested table `key`, if there is one.
+    [[nodiscard]] std::optional<Entry> section(std::string_view key) {
+        const auto* node = find(key);
+        if (node == nullptr) return std::nullopt;
+        const auto name = fmt::format("{}.{}", what_, key);
+        if (!node->is_table())
+            cli::reject(file_, node->source(), fmt::format("{} must be a table: [{}]", key, name));
+        return Entry(file_, name, *node->as_table());
+    }
+
     void reject_unknown_keys() const {
         for (const auto& [key, node] : table_) {
             if (!known_keys_.contains(key.str()))
@@ -248,6 +258,24 @@ void read_route(Config& config, Entry& entry) {
         {name ? *name : *prefix, prefix.has_value(), *table, queue.value_or("")});
 }
 
+CustomSql read_custom_sql(Entry& entry) {
+    const auto text = [&](std::string_view key) { return entry.text(key).value_or(""); };
+    CustomSql custom{
+        .where = text("where"),
+        .claim = text("claim"),
+        .fetch = text("fetch"),
+        .ack = text("ack"),
+        .drop = text("drop"),
+        .retry = text("retry"),
+        .retry_after = text("retry_after"),
+        .dead_letter = text("dead_letter"),
+        .renew = text("renew"),
+        .lock = text("lock"),
+        .unlock = text("unlock")};
+    entry.reject_unknown_keys();
+    return custom;
+}
+
 void read_subscription(Config& config, Entry& entry) {
     const auto table = entry.text("table");
     const auto route = entry.text("route");
@@ -267,6 +295,9 @@ void read_subscription(Config& config, Entry& entry) {
         .fifo_order = read_fifo_order(entry)};
     if (options.exec.find_first_not_of(" \t\n") == std::string::npos)
         entry.reject("a subscription needs the command that it runs: exec = \"..\"");
+    options.batch_wait = entry.duration("batch_wait");
+    if (options.batch_wait && !options.batch) entry.reject("batch_wait requires batch");
+    if (auto custom = entry.section("sql")) options.sql = read_custom_sql(*custom);
     if (route && (table || options.queue || options.fifo_all))
         entry.reject("route cannot be combined with table, queue or fifo_all");
     if (options.fifo_order && !options.fifo_all && !options.ordered_by_key)

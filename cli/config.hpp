@@ -1,6 +1,7 @@
 // The contents of the --config TOML file: tables, routes and subscriptions.
 #pragma once
 
+#include <rowq/custom_sql.hpp>
 #include <rowq/detail/description.hpp>
 
 #include <chrono>
@@ -27,6 +28,8 @@ struct WorkOptions {
     bool fifo_all = false;
     bool ordered_by_key = false;
     std::optional<FifoOrder> fifo_order = {}; // empty: as the table is described
+    std::optional<std::chrono::milliseconds> batch_wait = {};
+    CustomSql sql = {};
 };
 
 struct Config {

@@ -5,8 +5,10 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <stdexcept>
 #include <string>
+#include <vector>
 
 namespace rowq::cli {
 
@@ -17,6 +19,8 @@ struct GlobalOptions {
     std::string table = "rowq_jobs";
     bool table_given = false;
     std::string config;
+    std::vector<std::string> on_connect;
+    std::optional<std::string> password_command;
     bool json = false;
     bool quiet = false;
     bool verbose = false;

@@ -69,6 +69,13 @@ int run(int argc, char** argv) {
         ->each([&](const std::string&) { globals.table_given = true; });
     app.add_option(
         "--config", globals.config, "A TOML file that defines tables, routes and subscriptions");
+    app.add_option(
+           "--on-connect", globals.on_connect,
+           "One SQL statement to run on every new connection. Repeat the option for more")
+        ->allow_extra_args(false);
+    app.add_option(
+        "--password-command", globals.password_command,
+        "A shell command that prints the password. Runs for every new connection");
     app.add_flag("--json", globals.json, "Print one JSON object per line on standard output");
     app.add_flag("-q,--quiet", globals.quiet, "Print only errors");
     app.add_flag("-v,--verbose", globals.verbose, "Log every event to standard error");

@@ -3,6 +3,7 @@
 
 #include "admin/stats_and_list.hpp"
 #include "config.hpp"
+#include "connection_options.hpp"
 #include "control/registry.hpp"
 #include "query/server_clock.hpp"
 #include "sql/create_table.hpp"
@@ -25,7 +26,7 @@ std::string without_file_creation(const std::string& url) {
 }
 
 std::shared_ptr<detail::db::Database> open_database(const GlobalOptions& globals) {
-    return detail::db::open_database(without_file_creation(globals.db), {});
+    return detail::db::open_database(without_file_creation(globals.db), database_options(globals));
 }
 
 Timestamp database_time(const std::shared_ptr<detail::db::Database>& database) {

@@ -4,6 +4,7 @@
 #include <rowq/rowq.hpp>
 
 #include <algorithm>
+#include <chrono>
 #include <span>
 #include <vector>
 
@@ -34,6 +35,7 @@ int main() {
                 return outcomes;
             })
         .batch(100)
+        .batch_wait(std::chrono::milliseconds(50))
         .drain();
 
     std::vector<std::string> documents(250, "Once upon a time");

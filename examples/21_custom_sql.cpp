@@ -25,7 +25,10 @@ int main() {
                  "INSERT INTO invoices (customer_id, cents) VALUES (7, 1205), (7, 99)");
 
     std::int64_t sent = 0;
-    rowq::Broker broker{support::url};
+    const auto set_up = [](rowq::NewConnection& connection) {
+        connection.run("PRAGMA temp_store = MEMORY"); // the claim query below sorts
+    };
+    rowq::Broker broker{support::url, rowq::BrokerOptions().on_connect(set_up)};
     broker
         .subscribe(
             invoices,
@@ -35,6 +38,8 @@ int main() {
             })
         .sql({
             .where = "status = 'new'",
+            .claim = "SELECT i.id FROM {due_jobs} i JOIN customers c ON c.id = i.customer_id"
+                     " ORDER BY c.name, i.cents DESC LIMIT {limit}",
             .fetch = "SELECT i.id, c.name AS customer, i.cents FROM invoices i"
                      " JOIN customers c ON c.id = i.customer_id WHERE i.id IN ({ids})",
             .ack = "UPDATE invoices SET status = 'sent' WHERE id = {id}",

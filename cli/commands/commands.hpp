@@ -1,6 +1,7 @@
 // Functions that register each subcommand with the command-line parser.
 #pragma once
 
+#include "connection_options.hpp"
 #include "duration.hpp"
 #include "output.hpp"
 #include "table_lookup.hpp"

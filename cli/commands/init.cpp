@@ -85,7 +85,7 @@ void run(const GlobalOptions& globals, const InitCommand& command) {
     if (!globals.config.empty())
         throw UsageError("init creates the recommended table and takes no --config");
     const auto options = init_options(globals, command);
-    const auto database = command.ddl.open(globals.db);
+    const auto database = command.ddl.open(globals);
     const auto& dialect = detail::sql::dialect_for(database->kind());
     if (command.trigger && !dialect.notify())
         throw UsageError(fmt::format(

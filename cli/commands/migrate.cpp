@@ -29,7 +29,7 @@ void report_migration(
 }
 
 void run_migrate(const GlobalOptions& globals, const DdlOptions& options) {
-    const auto database = options.open(globals.db);
+    const auto database = options.open(globals);
     detail::control::Schema schema(*database, globals.table, options.lock_timeout);
     if (options.print)
         print_ddl(globals, detail::control::migration_sql(schema));

@@ -176,7 +176,7 @@ void run(const GlobalOptions& globals, const PushCommand& command) {
         return command.lines ? lines.line(row) : std::string(single);
     };
 
-    Broker broker(without_file_creation(globals.db), BrokerOptions().clock(database_clock));
+    Broker broker(without_file_creation(globals.db), broker_options(globals).clock(database_clock));
     const std::shared_ptr database(detail::database_of(broker));
     if (command.lines) database->shrink_cache();
     PushTarget target(*database, detail::Access::description(route.table));

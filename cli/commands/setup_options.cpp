@@ -48,13 +48,14 @@ void DdlOptions::add_to(CLI::App& command) {
         "How long a statement may wait for another session's lock. Default: 10s");
 }
 
-std::unique_ptr<detail::db::Database> DdlOptions::open(std::string url) const {
+std::unique_ptr<detail::db::Database> DdlOptions::open(const GlobalOptions& globals) const {
+    std::string url = globals.db;
     // SQLite can already wait for a lock while it opens the file.
     if (url.starts_with("sqlite:") && url.find("busy_timeout=") == std::string::npos)
         url += fmt::format(
             "{}busy_timeout={}", url.find('?') == std::string::npos ? '?' : '&',
             lock_timeout.count());
-    detail::db::Options options;
+    auto options = database_options(globals);
     options.statement_timeout += lock_timeout;
     return detail::db::open_database(url, options);
 }

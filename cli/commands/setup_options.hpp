@@ -34,7 +34,7 @@ struct DdlOptions {
     void add_to(CLI::App& command);
 
     // Opens the database with timeouts that suit `lock_timeout`. May create a SQLite file.
-    [[nodiscard]] std::unique_ptr<detail::db::Database> open(std::string url) const;
+    [[nodiscard]] std::unique_ptr<detail::db::Database> open(const GlobalOptions& globals) const;
 };
 
 // The name of --db for output, without the options that DdlOptions::open() adds.

@@ -138,7 +138,8 @@ void add_subscription(
                    .stdout_to_stderr = globals.json,
                    .captures_stderr = table.records_failures()});
     auto subscription = subscribe(broker, work, shell);
-    subscription.workers(options.workers).drain(command.drain);
+    subscription.workers(options.workers).drain(command.drain).sql(options.sql);
+    if (options.batch_wait) subscription.batch_wait(*options.batch_wait);
     if (options.ordered_by_key)
         subscription.ordered_by_key(options.fifo_order.value_or(FifoOrder::relaxed));
     if (options.lease) subscription.lease(*options.lease);
@@ -160,7 +161,7 @@ void run(const GlobalOptions& globals, const WorkCommand& command) {
     const auto grace = command.grace + 3'500ms;
     Broker broker(
         without_file_creation(globals.db),
-        BrokerOptions().clock(database_clock).observer(observer).grace(grace));
+        broker_options(globals).clock(database_clock).observer(observer).grace(grace));
     for (const auto& work : subscriptions)
         add_subscription(broker, with_input_format(work), command, globals, watchdog, observer);
     observer->when_output_fails([&broker] { broker.request_stop(); });
@@ -217,6 +218,9 @@ void add_work(CLI::App& app, const GlobalOptions& globals) {
         "--lease", options.lease,
         "Lease length: time until a crashed worker's jobs are redelivered. Default: 30s")
         ->needs(exec);
+    add_duration(
+        "--batch-wait", options.batch_wait, "Maximum wait for a batch to fill. Default: 0s")
+        ->needs("--batch");
     add_duration("--timeout", options.timeout, "Terminate a command that runs longer than this")
         ->needs(exec);
     add_duration("--poll", options.poll, "Poll interval while the queue is idle. Default: 1s")

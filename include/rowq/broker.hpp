@@ -4,12 +4,14 @@
 #include <rowq/clock.hpp>
 #include <rowq/detail/batch_handler.hpp>
 #include <rowq/dialect.hpp>
+#include <rowq/new_connection.hpp>
 #include <rowq/observer.hpp>
 #include <rowq/routes.hpp>
 #include <rowq/subscription.hpp>
 #include <rowq/table.hpp>
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -27,6 +29,8 @@ struct BrokerConfig {
     std::shared_ptr<const Clock> clock;
     bool uses_database_clock = false;
     std::shared_ptr<const PostgresDialect> dialect;
+    std::function<void(NewConnection&)> on_connect;
+    std::function<std::string()> password;
 };
 } // namespace detail
 
@@ -88,6 +92,35 @@ public:
     /// takes over leases early. See docs/leases.md for the accuracy. SQLite uses the host's clock.
     BrokerOptions& clock(DatabaseClock) {
         config_.uses_database_clock = true;
+        return *this;
+    }
+
+    /// Sets a hook that prepares every new connection, as with SET ROLE or ATTACH. Default: none.
+    ///
+    /// On a server, rowq repeats the hook's statements whenever it has reset a session after a
+    /// handler's Tx, so they must be safe to repeat. rowq's own session settings, such as the time
+    /// zone, take precedence. See docs/connections.md.
+    ///
+    /// If the hook throws, connecting fails with `connect`; a running broker backs off and tries
+    /// again. Behind a transaction-pooling proxy, connecting fails with `invalid_config`.
+    ///
+    /// @param hook Called concurrently, on any thread, until the broker is destroyed. It must not
+    ///   use a broker or publisher.
+    BrokerOptions& on_connect(std::function<void(NewConnection&)> hook) {
+        config_.on_connect = std::move(hook);
+        return *this;
+    }
+
+    /// Sets a callback that returns the password for each new connection, for short-lived
+    /// credentials. It overrides the URL's password. Default: none. Not for SQLite.
+    ///
+    /// If it throws or returns an empty password, connecting fails with `connect`; a running broker
+    /// backs off and tries again. Errors contain the exception's message but never the password.
+    ///
+    /// @param callback Called concurrently, on any thread, until the broker is destroyed. rowq
+    ///   neither caches its result nor limits its duration. It must not use a broker or publisher.
+    BrokerOptions& password(std::function<std::string()> callback) {
+        config_.password = std::move(callback);
         return *this;
     }
 
@@ -156,7 +189,8 @@ public:
     /// - `(const T&, Delivery)`. It owns the delivery, settles it and returns void.
     /// - `(std::span<const T>)` or `(std::span<const T>, std::span<const Delivery>)` for batches.
     ///   It returns one Outcome (or void) for all jobs, or a std::vector<Outcome> in job order. If
-    ///   the vector is too short, the remaining jobs are retried.
+    ///   the vector is too short, the remaining jobs are retried. It may also take a `Tx&`, whose
+    ///   writes commit only if every job is acked; see docs/batches.md.
     ///
     /// Exceptions go to Subscription::on_failure(), unless the handler has already settled or moved
     /// its delivery. With std::string_view or std::span<const std::byte> as T, the payload is not

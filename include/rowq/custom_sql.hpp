@@ -20,6 +20,14 @@ struct CustomSql {
     /// `status = 'new'`. Takes no parameters. Do not qualify columns with the table name.
     StringField where = {};
 
+    /// A query that chooses which jobs to claim, and in what order:
+    /// `SELECT j.id FROM {due_jobs} j JOIN customers c .. ORDER BY c.tier, j.id LIMIT {limit}`.
+    ///
+    /// Must return the id column under its name and use `{limit}`. `{due_jobs}` is a subquery for
+    /// the queue's due rows. There is no `{id}`. rowq still locks and rechecks each row, and
+    /// ignores ids that it may not claim. Not for FIFO groups or ordered_by_key().
+    StringField claim = {};
+
     /// Loads the handler's data for the claimed `{ids}`, in a separate query after the claim:
     /// `SELECT o.id, c.name, .. FROM orders o JOIN customers c .. WHERE o.id IN ({ids})`.
     ///

@@ -21,6 +21,7 @@ struct SubscriptionOptions {
     std::size_t workers = 1;
     std::optional<std::size_t> max_in_flight;
     std::optional<std::size_t> batch;
+    std::chrono::milliseconds batch_wait{0};
     bool sync_settle = false;
     std::optional<std::chrono::milliseconds> lease;
     std::optional<int> max_attempts;
@@ -74,6 +75,18 @@ public:
     /// @param size At least 1. Default: 100.
     Subscription& batch(std::size_t size) {
         options_->batch = size;
+        return *this;
+    }
+
+    /// Sets how long a free worker waits for a batch to fill, from when it first sees a due job.
+    ///
+    /// The batch starts early once batch() jobs are due. Waiting jobs are not claimed, so a stop or
+    /// a crash does not affect them. Requires a batch handler. Not for FIFO groups or
+    /// ordered_by_key().
+    ///
+    /// @param max_wait At most 24 h. Default: 0, which runs whatever is due at once.
+    Subscription& batch_wait(std::chrono::milliseconds max_wait) {
+        options_->batch_wait = max_wait;
         return *this;
     }
 

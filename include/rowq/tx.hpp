@@ -14,7 +14,7 @@
 
 namespace rowq {
 
-/// The transaction of a delivery, passed to handlers that take `rowq::Tx&`.
+/// The transaction of a delivery or a batch, passed to handlers that take `rowq::Tx&`.
 ///
 /// It begins with the first statement. ack() commits the handler's writes atomically with the
 /// settlement; any other outcome or an exception rolls them back. On every database, a failed

@@ -69,6 +69,7 @@ db::Options database_options(const BrokerConfig& options) {
     result.connect_timeout = options.connect_timeout;
     result.statement_timeout = options.statement_timeout;
     result.dialect = options.dialect;
+    result.hooks = {options.on_connect, options.password};
     return result;
 }
 

@@ -2,6 +2,7 @@
 #include "claim/claims.hpp"
 
 #include "claim/advisory/advisory_claims.hpp"
+#include "claim/custom_claim.hpp"
 #include "claim/custom_statements.hpp"
 #include "claim/file_lock/file_lock_claims.hpp"
 #include "claim/lease/lease_claims.hpp"
@@ -26,7 +27,7 @@ void Claims::settle_batch(std::vector<FinishedJob> batch, bool flush_now) {
 
 namespace {
 
-// Adds what every strategy needs around a claim: recovery from schema changes, and custom fetches.
+// Adds what every strategy needs around a claim: recovery from schema changes, and custom queries.
 class QueueClaims final : public Claims {
 public:
     QueueClaims(const Queue& queue, std::unique_ptr<Claims> claims, ErrorCallback report)
@@ -34,7 +35,10 @@ public:
 
     ClaimResult claim(const ClaimRequest& request) override {
         queue_.schema->poll_missing_indexes(queue_);
-        auto claimed = retry_on_schema_change(queue_, [&] { return claims_->claim(request); });
+        auto claimed = retry_on_schema_change(queue_, [&] {
+            return queue_.plan.custom.claim ? custom_claim_.claim(request)
+                                            : claims_->claim(request);
+        });
         finish_claim(claimed);
         return claimed;
     }
@@ -42,6 +46,8 @@ public:
     // Throws only if the claim fails; settlement errors go to `finished.owner` instead.
     std::optional<ClaimResult> settle_and_claim(
         FinishedJob finished, std::stop_token stop) override {
+        if (queue_.plan.custom.claim)
+            return Claims::settle_and_claim(std::move(finished), std::move(stop));
         queue_.schema->poll_missing_indexes(queue_);
         std::optional<ClaimResult> claimed;
         try {
@@ -78,6 +84,7 @@ private:
 
     const Queue& queue_;
     std::unique_ptr<Claims> claims_;
+    CustomClaim custom_claim_{queue_, *claims_};
     ErrorCallback report_;
 };
 

@@ -40,6 +40,8 @@ public:
     // Creates `transaction` for the handler. An ack commits its writes; any other outcome rolls
     // them back.
     virtual void open_transaction() = 0;
+    // Adds another job of the same claim to `transaction`, which then needs its ack too.
+    virtual void share_transaction(ClaimedJob& other) { other.transaction = transaction; }
     std::shared_ptr<db::HandlerTransaction> transaction;
     [[nodiscard]] bool wrote() const { return transaction && transaction->begun(); }
 

@@ -42,6 +42,8 @@ sql::CustomStatements custom_statements(
     if (!custom.renew.empty()) statements.renew = build(custom.renew, of_renewal);
     if (!custom.fetch.empty())
         statements.fetch = sql::custom_fetch(dialect, table, catalog, custom.fetch);
+    if (!custom.claim.empty())
+        statements.claim = sql::custom_claim(dialect, table, catalog, custom.claim);
     return statements;
 }
 

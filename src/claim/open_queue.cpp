@@ -6,6 +6,7 @@
 #include "preflight/startup_checks.hpp"
 #include "query/json_columns.hpp"
 #include "sql/custom_sql.hpp"
+#include "sql/poll_queries.hpp"
 
 #include <utility>
 
@@ -64,6 +65,7 @@ void apply_time_precision(const sql::Dialect& dialect, const sql::Catalog& catal
 Opened open_queue(
     db::Database& database, const Clock& clock, const sql::Dialect& dialect, Request request) {
     if (!request.options.custom.fetch.empty()) request.table.use_custom_fetch();
+    if (!request.options.custom.claim.empty()) request.table.use_custom_claim();
     request.table.set_condition(combined_filter(dialect, request));
     request.table.set_lease(request.lease);
     request.table.set_key_lock({request.options.custom.lock, request.options.custom.unlock});
@@ -79,12 +81,15 @@ Opened open_queue(
     apply_time_precision(dialect, catalog, table);
     auto plan = dialect.plan(table, catalog, dead_letter_destination(request));
     plan.custom = custom_statements(request.options.custom, table, catalog, dialect);
+    if (request.options.batch_wait.count() > 0 && batch_size_of(request, table) > 1)
+        plan.due_ids = sql::select_due_ids({dialect, table, catalog});
     auto findings = checks.check_operation(table, sql::list_statements(plan), clock);
     preflight::throw_errors(findings);
     const std::size_t batch = batch_size_of(request, table);
     Queue queue{database,         dialect,       clock,
                 std::move(table), request.queue, request.options.dead_letter,
                 request.lease,    batch,         std::move(plan)};
+    queue.handler_takes_tx = request.writes;
     queue.schema =
         std::make_shared<SchemaTracker>(queue, catalog, dead_letter_destination(request));
     return {std::move(queue), std::move(findings)};

@@ -39,9 +39,8 @@ inline void append_claim(ClaimCalls& calls, const sql::ClaimQuery& claim, const 
     calls.push_back(query::bind(last, inputs));
 }
 
-// The partition keys that claims skip because the subscription already holds jobs for them, encoded
-// as a list for the SQL dialect. Thread safe.
-class ExcludedKeys {
+// A list parameter of a subscription's claims, encoded for the SQL dialect. Thread safe.
+class SharedList {
 public:
     void set(std::string list) {
         const std::lock_guard lock(mutex_);
@@ -94,7 +93,9 @@ struct Queue {
     // Shared by all of the broker's subscriptions to this table.
     std::shared_ptr<TableLockGate> gate = std::make_shared<TableLockGate>();
 
-    std::shared_ptr<ExcludedKeys> excluded_keys = std::make_shared<ExcludedKeys>();
+    // The partition keys that claims skip because the subscription already holds jobs for them.
+    std::shared_ptr<SharedList> excluded_keys = std::make_shared<SharedList>();
+    std::shared_ptr<SharedList> chosen_ids = std::make_shared<SharedList>(); // see CustomClaim
     std::shared_ptr<ClaimExclusions> exclusions = std::make_shared<ClaimExclusions>();
 
     // The earliest lease expiry among this subscription's unsettled jobs; written by its LeaseSet.
@@ -105,6 +106,7 @@ struct Queue {
     // Set by a claim that found as many jobs as it asked for, and cleared by the IdlePoller.
     std::shared_ptr<std::atomic<bool>> has_backlog = std::make_shared<std::atomic<bool>>();
     std::shared_ptr<SchemaTracker> schema = {}; // set by open_queue()
+    bool handler_takes_tx = false;
 
     // Returns the expiry of a lease that starts at `begin`. It is rounded up to the column's
     // precision, because settlements compare it with the stored value.
@@ -133,6 +135,7 @@ struct Queue {
         inputs.oldest_lease = *oldest_lease;
         inputs.destination = dead_letter;
         if (table.keyed()) inputs.partition_keys = excluded_keys->list();
+        if (table.has_custom_claim()) inputs.chosen_ids = chosen_ids->list();
         inputs.excluded = exclusions->get();
         return inputs;
     }

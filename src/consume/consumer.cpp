@@ -27,7 +27,7 @@ SchedulerConfig scheduler_config(
         .max_in_flight = options.max_in_flight,
         .batch_size = queue.batch,
         .max_prefetch = claims.max_prefetch(),
-        .max_concurrent_claims = claims.prefetches() ? 1 : options.workers,
+        .max_concurrent_claims = claims.prefetches() || queue.plan.due_ids ? 1 : options.workers,
         .single_fifo_group = config.reads_one_fifo_group(),
         .has_partition_keys = queue.table.keyed(),
         .batch_shares_transaction = strategy == ClaimStrategy::row_lock && !claims.prefetches(),
@@ -62,8 +62,8 @@ Consumer::Consumer(const SubscriptionConfig& config, claim::Queue queue, BrokerC
       scheduler_(scheduler_config(config, queue_, *claims_), Time::clock::now()),
       workers_(
           {.max_workers = config.options->workers,
-           .polls_itself =
-               config.options->drain || config.options->poll_interval < min_shared_poll_interval},
+           .polls_itself = config.options->drain || batch_wait_.enabled() ||
+                           config.options->poll_interval < min_shared_poll_interval},
           context_.threads, context_.idle_workers, [this] { work(); }) {
     std::promise<void> unused;
     completer_unused_ = unused.get_future();
@@ -170,6 +170,7 @@ void Consumer::run_task(Lock& lock, JobList jobs) {
 
 void Consumer::prepare_claim(const Scheduler::Claim& claim, Time now) {
     if (claim.is_poll) claims_->poll_all_groups();
+    if (batch_wait_.enabled()) batch_wait_.set_in_flight(scheduler_.jobs().ids());
     const bool keyed = queue_.table.keyed();
     auto keys = keyed ? scheduler_.jobs().partitions().keys() : std::vector<Id>();
     if (delivery_history_.update_exclusions(now, keys)) claims_->wake("");
@@ -182,9 +183,10 @@ void Consumer::prepare_claim(const Scheduler::Claim& claim, Time now) {
 Consumer::ClaimReply Consumer::send_claim(
     const Scheduler::Claim& claim, claim::FinishedJob* settlement) try {
     const int threshold = claim.isolated ? 0 : claim.suspect_threshold.value_or(0);
-    auto claimed = settlement != nullptr
-                       ? claims_->settle_and_claim(std::move(*settlement), shutdown_.get_token())
-                       : claims_->claim({claim.limit, shutdown_.get_token(), threshold});
+    auto claimed =
+        settlement != nullptr
+            ? claims_->settle_and_claim(std::move(*settlement), shutdown_.get_token())
+            : batch_wait_.claim(*claims_, {claim.limit, shutdown_.get_token(), threshold});
     if (!claimed) return Scheduler::ClaimFailure::not_sent;
     Scheduler::ClaimResult result{
         .full = claimed->full,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "claim/claims.hpp"
+#include "consume/batch_wait.hpp"
 #include "consume/blocked_groups.hpp"
 #include "consume/completer.hpp"
 #include "consume/queue_inspector.hpp"
@@ -116,6 +117,7 @@ private:
     Reporter reporter_{context_.observer, queue_};
     std::stop_source shutdown_;
     std::unique_ptr<claim::Claims> claims_;
+    BatchWait batch_wait_{queue_, config_.options->batch_wait};
     BlockedGroups blocked_groups_{queue_, reporter_};
     QueueInspector inspector_{queue_, reporter_};
     Executor executor_{config_.handler, reporter_};

@@ -57,12 +57,19 @@ void Executor::call_batch(std::span<Execution* const> executions) const {
     for (auto* execution : executions) deliveries.push_back(std::move(execution->delivery));
 
     auto undecodable = executions.begin();
-    const auto outcomes =
-        handler_.call_batch(deliveries, [&](Delivery delivery, const Undecodable& error) {
-            while ((*undecodable)->job != &Access::state(delivery)) ++undecodable;
-            (*undecodable)->delivery = std::move(delivery);
-            (*undecodable)->error = std::make_exception_ptr(error);
-        });
+    const auto on_decode_error = [&](Delivery delivery, const Undecodable& error) {
+        while ((*undecodable)->job != &Access::state(delivery)) ++undecodable;
+        (*undecodable)->delivery = std::move(delivery);
+        (*undecodable)->error = std::make_exception_ptr(error);
+    };
+    const auto open_transaction = [&] {
+        std::vector<Job*> decoded;
+        for (const auto* execution : executions) {
+            if (!execution->error) decoded.push_back(execution->job);
+        }
+        return decoded.front()->open_transaction_with(std::span(decoded).subspan(1));
+    };
+    const auto outcomes = handler_.call_batch(deliveries, on_decode_error, open_transaction);
     std::size_t next = 0;
     for (auto* execution : executions) {
         if (execution->error) continue;

@@ -59,11 +59,19 @@ bool Job::handler_has_connection() const {
     return transaction_ && transaction_->native_in_use();
 }
 
-std::shared_ptr<TxState> Job::open_transaction() {
+std::shared_ptr<TxState> Job::open_transaction() { return open_transaction_with({}); }
+
+std::shared_ptr<TxState> Job::open_transaction_with(std::span<Job* const> others) {
     const std::lock_guard lock(mutex_);
     if (!held_) throw closed_error();
     held_->open_transaction();
     transaction_ = held_->transaction;
+    for (Job* other : others) {
+        const std::lock_guard other_lock(other->mutex_);
+        if (!other->held_) throw other->closed_error();
+        held_->share_transaction(*other->held_);
+        other->transaction_ = transaction_;
+    }
     return transaction_;
 }
 

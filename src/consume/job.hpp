@@ -13,6 +13,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <span>
 #include <string>
 #include <thread>
 
@@ -73,8 +74,12 @@ public:
     void override_attempt(int attempt);
     [[nodiscard]] bool attempt_was_raised() const noexcept { return attempt_was_raised_; }
 
+    // Opens one transaction for this job and the other jobs of its batch.
+    [[nodiscard]] std::shared_ptr<TxState> open_transaction_with(std::span<Job* const> others);
     // Whether the handler was given a transaction. Call on the handler's thread, or after take().
     [[nodiscard]] bool has_transaction() const noexcept { return transaction_ != nullptr; }
+    // Whether the handler ran a statement in its transaction. Call on the handler's thread.
+    [[nodiscard]] bool wrote() const { return transaction_ && transaction_->begun(); }
     // Whether the handler has the native connection, which rowq must then leave alone.
     [[nodiscard]] bool handler_has_connection() const;
 

@@ -133,6 +133,12 @@ void JobIndex::release_stale(Time cutoff) {
     release_tasks(redeliveries_, lost);
 }
 
+std::set<Id> JobIndex::ids() const {
+    std::set<Id> all;
+    for (const auto& [id, job] : by_id_) all.insert(id);
+    return all;
+}
+
 JobList JobIndex::started() const {
     JobList jobs;
     for (const auto& [id, job] : by_id_) {

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <deque>
 #include <memory_resource>
+#include <set>
 #include <unordered_map>
 #include <vector>
 
@@ -44,6 +45,7 @@ public:
     [[nodiscard]] JobList take_releases() { return std::exchange(releases_, {}); }
 
     [[nodiscard]] bool empty() const noexcept { return by_id_.empty(); }
+    [[nodiscard]] std::set<Id> ids() const;
     [[nodiscard]] std::size_t count(JobState state) const noexcept {
         return counts_[static_cast<std::size_t>(state)];
     }

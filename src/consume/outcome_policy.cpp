@@ -27,6 +27,18 @@ Outcome without_commit(const Job& job, Outcome outcome) {
     return job.has_transaction() && outcome == ack() ? drop() : outcome;
 }
 
+// A batch's writes commit only if all of its jobs are acked, because rowq cannot tell which job a
+// write belongs to. Otherwise the acked jobs lose their writes, so they are released to run again.
+void release_acks_of_mixed_batch(std::span<Execution> executions) {
+    const auto rolls_back = [](const Execution& one) {
+        return one.decision && one.decision->outcome != ack() && one.job->wrote();
+    };
+    if (std::ranges::none_of(executions, rolls_back)) return;
+    for (auto& one : executions) {
+        if (one.job->wrote() && !rolls_back(one)) one.decision = Decision{};
+    }
+}
+
 // The read-only delivery that on_failure() sees.
 class DeliveryView final : public DeliveryState {
 public:
@@ -134,6 +146,7 @@ void OutcomePolicy::after_run(std::span<Execution> executions) {
             execution.decision = after_exception(execution, error, interrupted);
         }
     }
+    if (executions.size() > 1) release_acks_of_mixed_batch(executions);
 }
 
 Decision OutcomePolicy::after_settle(const Job& job, Outcome outcome) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "db/commit_watcher.hpp"
+#include "db/connect_hooks.hpp"
 #include "db/connection.hpp"
 #include "db/database_kind.hpp"
 #include "db/file_locks.hpp"
@@ -29,6 +30,7 @@ struct Options {
     std::chrono::milliseconds statement_timeout{30'000};
     std::chrono::milliseconds acquire_timeout{30'000};
     std::shared_ptr<const PostgresDialect> dialect = {}; // null: standard PostgreSQL
+    ConnectHooks hooks = {};
 };
 
 // The server's version and capabilities, detected when connecting.

@@ -83,7 +83,10 @@ void HandlerTransaction::after_commit(std::function<void()> action) {
 }
 
 void HandlerTransaction::committed() {
-    for (const auto& action : std::exchange(after_commit_, {})) action();
+    std::unique_lock lock(mutex_); // each job of a batch reports the commit
+    const auto actions = std::exchange(after_commit_, {});
+    lock.unlock();
+    for (const auto& action : actions) action();
 }
 
 bool HandlerTransaction::begun() {

@@ -28,6 +28,10 @@ std::unique_ptr<Database> open_database(std::string_view url, const Options& opt
         throw Error(
             ErrorCode::invalid_config,
             "a PostgresDialect requires a postgresql:// URL; remove it for this database");
+    if (options.hooks.password && scheme_of(url) == Scheme::sqlite)
+        throw Error(
+            ErrorCode::invalid_config,
+            "SQLite has no passwords; remove the password callback or command for this database");
     switch (scheme_of(url)) {
     case Scheme::postgres:
 #if ROWQ_WITH_POSTGRES

@@ -34,6 +34,19 @@ Findings check_options(const Request& request, db::Kind kind) {
     if (options.batch && *options.batch < 1) reject("the batch size must be at least 1");
     if (options.max_in_flight && request.batches)
         reject("max_in_flight does not apply to batch handlers: a worker runs one batch at a time");
+    const bool in_order = table.fifo() || options.ordered_by_key;
+    if (options.batch_wait < 0ms || options.batch_wait > 24h)
+        reject("batch_wait must be between 0 ms and 24 h");
+    if (options.batch_wait > 0ms && !request.batches)
+        reject("batch_wait is for batch handlers; this one takes single rows");
+    if (options.batch_wait > 0ms && in_order)
+        reject(
+            "batch_wait cannot be combined with fifo or ordered_by_key, whose batches have one job");
+    if (!options.custom.claim.empty() && in_order)
+        reject(
+            "a custom claim query cannot be combined with fifo or ordered_by_key, which must run "
+            "the head of each group",
+            "use where and order_by instead");
     if (options.poll_interval < 1ms) reject("the poll interval must be at least 1 ms");
     if (options.first_backoff < 0ms || options.max_backoff < options.first_backoff)
         reject("the initial backoff must be between 0 ms and the maximum backoff");
@@ -90,11 +103,18 @@ Findings check_options(const Request& request, db::Kind kind) {
     if (const auto why = level ? sql::dialect_for(kind).isolation_problem(*level) : "";
         !why.empty())
         reject(fmt::format("the isolation level {} is not supported: {}", to_string(*level), why));
-    if (request.writes && table.strategy() == ClaimStrategy::lease &&
-        level > Isolation::read_committed && kind != db::Kind::sqlite)
+    if (request.writes && request.batches && table.strategy() == ClaimStrategy::advisory &&
+        kind != db::Kind::sqlite)
         reject(
-            "lease renewals conflict with the handler's transaction at isolation levels "
-            "above read_committed",
+            "a batch handler cannot take a Tx with advisory locks: each lock belongs to its own "
+            "connection, so one transaction could commit after losing some of them",
+            "use the lease or row-lock strategy, or a handler for single jobs");
+    // InnoDB's ack sees the renewed row. PostgreSQL's fails, as the row changed after its snapshot.
+    if (request.writes && table.strategy() == ClaimStrategy::lease &&
+        level > Isolation::read_committed && kind == db::Kind::postgres)
+        reject(
+            "on PostgreSQL, lease renewals conflict with the handler's transaction at "
+            "isolation levels above read_committed",
             "declare read_committed, or use the row-lock strategy");
     return findings;
 }

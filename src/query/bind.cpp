@@ -65,6 +65,7 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
     case sql::Parameter::tokens: return inputs.tokens;
     case sql::Parameter::lock: return inputs.lock;
     case sql::Parameter::locks: return inputs.locks;
+    case sql::Parameter::chosen_ids: return inputs.chosen_ids;
     case sql::Parameter::version: return inputs.version;
     case sql::Parameter::cursor_priority: return cursor(inputs).priority;
     case sql::Parameter::cursor_order: return cursor(inputs).order;

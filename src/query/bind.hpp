@@ -71,6 +71,7 @@ struct Inputs {
     std::string locks = {};
     Value version = {};
     std::string partition_keys = {};
+    std::string chosen_ids = {};
     std::shared_ptr<const ExcludedIds> excluded = {}; // null: none
     int suspect_threshold = 0;                        // 0: none
     std::optional<Timestamp> released_lease = {};

@@ -1,7 +1,7 @@
 // Tokenizes user-written SQL and substitutes its {name} parameters.
 #include "sql/custom_sql.hpp"
 
-#include "sql/table_sql.hpp"
+#include "sql/predicates.hpp"
 
 #include <rowq/error.hpp>
 
@@ -160,6 +160,36 @@ std::string unlock_in_claim(
     if (custom.empty()) return "NOT " + std::string(builtin);
     return "CASE WHEN " + custom_lock(dialect, custom, "rowq_lock", "") +
            " THEN false ELSE (SELECT rowq_lock IS NULL UNION ALL SELECT false) END";
+}
+
+// As a subquery, the text cannot be a statement that changes jobs. Its LIMIT makes every database
+// keep its order.
+Statement custom_claim(
+    const Dialect& dialect, const Table& table, const Catalog& catalog, std::string_view text) {
+    const TableSql t{dialect, table, catalog};
+    const std::array known{
+        NamedParameter{"due_jobs", {}}, NamedParameter{"limit", Parameter::limit},
+        NamedParameter{"queue", Parameter::queue}, NamedParameter{"now", Parameter::now}};
+    Sql query;
+    bool limited = false;
+    read(
+        dialect, text, [&](std::string_view plain) { query << plain; },
+        [&](std::string_view name) {
+            const auto* found = std::ranges::find(known, name, &NamedParameter::name);
+            if (found == known.end()) throw_unknown_name(name, known);
+            limited |= name == "limit";
+            if (name == "due_jobs")
+                query << "(SELECT * FROM " << t.name << where({in_queue(t), is_claimable(t)})
+                      << ")";
+            else
+                query << Sql(found->parameter, false);
+        });
+    if (!limited)
+        throw Error(
+            ErrorCode::invalid_config,
+            "the custom claim query must end with LIMIT {limit}, which rowq raises to get past "
+            "jobs that are in flight");
+    return t.select({{t.id, Output::id}}, "(" + query + ") AS rowq_chosen");
 }
 
 Statement custom_fetch(

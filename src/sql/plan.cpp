@@ -68,7 +68,7 @@ struct StatementList {
 } // namespace
 
 std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
-    const auto& [claim, settlement, inspection, custom] = plan;
+    const auto& [claim, settlement, inspection, custom, due_ids] = plan;
     StatementList list;
     list.add("claim", claim);
     list.add_all("ack", settlement.ack, settlement.batching);
@@ -86,6 +86,8 @@ std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
         list.add_all("unlock", keys->unlock, keys->unlock_all);
     list.add("renew", custom.renew);
     list.add("fetch", custom.fetch);
+    list.add("the custom claim", custom.claim);
+    list.add("batch_wait", due_ids);
     for (const auto& each : custom.settlements) list.add("a custom settlement", each);
     return std::move(list.all);
 }

@@ -186,6 +186,7 @@ struct CustomStatements {
     std::array<std::optional<Statement>, 5> settlements; // by Outcome::Kind
     std::optional<Statement> renew;
     std::optional<Statement> fetch; // loads job contents separately from the claim
+    std::optional<Statement> claim; // selects up to `limit` ids for the claim to try
 };
 
 struct QueuePlan {
@@ -193,13 +194,14 @@ struct QueuePlan {
     SettlementPlan settlement;
     InspectionPlan inspection;
     CustomStatements custom = {};
+    std::optional<Statement> due_ids = {}; // set if batches wait to fill; see select_due_ids()
 };
 
 struct NamedStatement {
     std::string_view name; // for error messages
     const Statement* statement;
 };
-// Lists every statement of the plan in a fixed order, with the custom ones last.
+// Lists every statement of the plan in a fixed order, starting with those of Dialect::plan().
 [[nodiscard]] std::vector<NamedStatement> list_statements(const QueuePlan& plan);
 
 // Switches a plan that is in use to the texts that were generated from a newer catalog.

@@ -13,4 +13,7 @@ namespace rowq::detail::sql {
 // to check, each with a number (rowq_number) and a name (rowq_group).
 [[nodiscard]] Sql select_due_queues(const TableSql& t, const Sql& numbered);
 
+// Selects the ids of up to `limit` jobs that a claim would try, without locking them.
+[[nodiscard]] Statement select_due_ids(const TableSql& t);
+
 } // namespace rowq::detail::sql

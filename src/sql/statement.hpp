@@ -27,6 +27,7 @@ enum class Parameter : std::uint8_t {
     due_at,             // when the row is due again
     destination,        // the queue that a dead-letter move or redrive writes
     ids,                // list of ids, encoded by Dialect::list_of()
+    chosen_ids,         // list of the jobs that a custom claim query chose, in its order
     tokens,             // list of lease tokens, in the order of `ids`
     lock,               // an advisory lock, as the claim returned it
     locks,              // list of advisory locks

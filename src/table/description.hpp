@@ -193,6 +193,10 @@ public:
     [[nodiscard]] const KeyLock& key_lock() const noexcept { return key_lock_; }
     void set_key_lock(KeyLock custom) { key_lock_ = std::move(custom); }
 
+    // Whether claims take only the jobs that CustomSql::claim has chosen, in its order.
+    [[nodiscard]] bool has_custom_claim() const noexcept { return has_custom_claim_; }
+    void use_custom_claim() noexcept { has_custom_claim_ = true; }
+
     // Declares that the handler's data comes from a custom `fetch` statement instead of this table.
     // fetched() then lists the columns expected from that statement.
     void use_custom_fetch();
@@ -248,6 +252,7 @@ private:
     int first_attempt_ = 1;
     int max_attempts_ = 0;
     bool all_groups_ = false;
+    bool has_custom_claim_ = false;
     bool ordered_by_key_ = false;
 };
 

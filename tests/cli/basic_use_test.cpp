@@ -1,5 +1,6 @@
 // Tests normal use of the CLI on every database and claim strategy.
 #include "cli/program_fixture.hpp"
+#include "db/url.hpp"
 
 #include <algorithm>
 #include <sstream>
@@ -24,6 +25,47 @@ TEST_P(CliTest, work_runs_pushed_jobs) {
     EXPECT_EQ(work.out, "");
     EXPECT_EQ(lines("seen"), (std::vector<std::string>{"one", "two", "", "thr ee"}));
     EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 0);
+}
+
+class CliExtensions : public CliTest {};
+
+ROWQ_CASES(CliExtensions, cases_of(ClaimStrategy::lease));
+
+TEST_P(CliExtensions, subscriptions_take_custom_sql_and_batch_wait) {
+    std::ofstream(folder / "rowq.toml") << R"([[subscription]]
+exec = "grep -o '.id.:[0-9]*' | tr -dc 0-9 >>seen"
+batch = 10
+batch_wait = "20ms"
+[subscription.sql]
+where = "id > 1"
+claim = "SELECT id FROM {due_jobs} j ORDER BY id DESC LIMIT {limit}"
+ack = "UPDATE rowq_jobs SET queue = 'archive' WHERE id = {id}"
+)";
+    const auto worked = run("seq 4 | rowq push --lines && rowq work --config rowq.toml --drain");
+    EXPECT_EQ(lines("seen"), std::vector<std::string>{"432"}) << worked.err;
+    EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs WHERE queue = 'archive'"), 3);
+    const auto typo = run("echo 'akc = 1' >>rowq.toml; rowq work --config rowq.toml --drain");
+    EXPECT_NE(typo.err.find("\"akc\" of subscription.sql"), std::string::npos) << typo.err;
+    EXPECT_EQ(run("rowq work --exec true --batch-wait 1s --drain").status, 2);
+}
+
+TEST_P(CliExtensions, connection_options_apply_to_every_command) {
+    std::string options = " --on-connect 'SELECT 1' ";
+    const auto password = detail::db::parts_of(run("printenv ROWQ_DB").out).password;
+    if (!password.empty())
+        options += "--db \"$(printenv ROWQ_DB | sed s/" + password +
+                   "/expired/)\" --password-command 'echo " + password + "' ";
+    for (const std::string command :
+         {"init", "migrate", "push x", "ls", "stats", "work --drain --exec true"}) {
+        const auto good = run("rowq" + options + command);
+        EXPECT_EQ(good.status, 0) << command << good.err;
+        const auto bad = run("rowq " + command + options + "--on-connect nonsense");
+        EXPECT_NE(bad.err.find("on-connect hook failed"), std::string::npos) << command << bad.err;
+    }
+    const auto failed = run("rowq ls --password-command 'echo secret; exit 3'");
+    const char* const why = GetParam().server == Server::sqlite ? "no passwords" : "status 3";
+    EXPECT_NE(failed.err.find(why), std::string::npos) << failed.err;
+    EXPECT_EQ(failed.err.find("secret"), std::string::npos);
 }
 
 TEST_P(CliTest, commands_get_job_metadata_in_the_environment) {

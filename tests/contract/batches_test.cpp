@@ -367,4 +367,140 @@ TEST_P(Batches, reject_incompatible_options) {
     EXPECT_EQ(start_error(none)->code(), ErrorCode::invalid_config);
 }
 
+TEST_P(Batches, wait_unclaimed_until_they_are_full) {
+    add_rows(3);
+    Gate gate;
+    Broker broker = this->broker();
+    const auto handler = [&](Texts, Deliveries deliveries) {
+        if (note(*seen, deliveries)) gate.wait();
+    };
+    broker.subscribe(jobs(), "q", handler).batch(3).batch_wait(1h).workers(2).poll_interval(often);
+    broker.start();
+    EXPECT_TRUE(eventually([&] { return seen->rows() == 3; })) << recorder->troubles();
+    insert_range(session(), 4, 5);
+    EXPECT_FALSE(eventually(5 * often, [&] { return seen->rows() > 3; }));
+    insert_range(session(), 6, 7);
+    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
+    gate.open();
+    broker.stop();
+    EXPECT_EQ(seen->batches.size(), 2U);
+    EXPECT_EQ(count("id = 7 AND attempt = 1 AND locked_until IS NULL"), 1);
+}
+
+TEST_P(Batches, start_partly_filled_after_the_wait) {
+    add_rows(5);
+    Broker broker = this->broker();
+    broker.subscribe(jobs(), "q", [&](Texts, Deliveries deliveries) { note(*seen, deliveries); })
+        .batch(3)
+        .batch_wait(50ms)
+        .poll_interval(1h)
+        .drain();
+    broker.run();
+    EXPECT_EQ(seen->batches.size(), 2U);
+    EXPECT_EQ(count(), 0);
+}
+
+TEST_P(BatchesOfKeys, cannot_take_a_transaction) {
+    Broker broker = this->broker();
+    broker.subscribe(jobs(), "q", [](Texts, Tx&) {});
+    EXPECT_EQ(start_error(broker).value().code(), ErrorCode::invalid_config);
+}
+
+class BatchesWithTx : public Batches {
+protected:
+    using Jobs = std::span<const int>;
+    using Column = std::vector<std::string>;
+
+    void create_jobs_and_ledger() {
+        insert_range(session(), 1, 4);
+        session().run("CREATE TABLE ledger (job bigint)");
+    }
+    static void write(Jobs numbers, Tx& tx) {
+        for (const int number : numbers) tx.run("INSERT INTO ledger VALUES ($1)", number);
+    }
+    [[nodiscard]] Column ledger() { return session().column("SELECT job FROM ledger ORDER BY 1"); }
+};
+
+ROWQ_CASES(BatchesWithTx, cases_where([](const Case& c) {
+               return c.strategy != ClaimStrategy::advisory || c.server == Server::sqlite;
+           }));
+
+TEST_P(BatchesWithTx, commit_their_writes_only_if_every_job_is_acked) {
+    create_jobs_and_ledger();
+    add({.id = 5, .payload = "undecodable"});
+    std::atomic<int> calls = 0;
+    const auto handler = [&](Jobs numbers, Deliveries deliveries, Tx& tx) {
+        write(numbers, tx);
+        if (++calls == 1) throw std::runtime_error("the first run fails");
+        for (const auto& delivery : deliveries) EXPECT_EQ(delivery.attempt(), 2);
+        std::vector<Outcome> outcomes;
+        for (const int number : numbers) outcomes.push_back(number == 2 ? drop() : ack());
+        return outcomes;
+    };
+    Broker broker = this->broker();
+    broker.subscribe(jobs(), "q", handler, Numbers{})
+        .backoff(0ms, 0ms)
+        .on_decode_error(drop())
+        .poll_interval(often);
+    broker.start();
+    EXPECT_TRUE(eventually([&] { return count() == 0; })) << recorder->troubles();
+    EXPECT_EQ(ledger(), (Column{"1", "3", "4"}));
+    EXPECT_EQ(recorder->count(Event::Kind::error), 0U) << recorder->troubles();
+}
+
+TEST_P(BatchesWithTx, isolate_a_job_whose_ack_fails) {
+    create_jobs_and_ledger();
+    Broker broker = this->broker();
+    broker.subscribe(jobs(), "q", write, Numbers{})
+        .sql({.ack = "DELETE FROM jobs WHERE id = {id} AND id <> 3"})
+        .max_attempts(2)
+        .dead_letter("dead")
+        .backoff(0ms, 0ms)
+        .poll_interval(often);
+    broker.start();
+    EXPECT_TRUE(eventually([&] { return count("queue = 'q'") == 0; })) << recorder->troubles();
+    EXPECT_EQ(ledger(), (Column{"1", "2", "4"}));
+    EXPECT_EQ(ids(), Column{"3"});
+}
+
+TEST_P(BatchesWithTx, roll_back_when_the_grace_period_ends) {
+    create_jobs_and_ledger();
+    Gate written, gate;
+    {
+        Broker broker(database().url(), options().grace(0ms));
+        const auto handler = [&](Jobs numbers, Tx& tx) {
+            write(numbers, tx);
+            written.open();
+            gate.wait();
+        };
+        broker.subscribe(jobs(), "q", handler, Numbers{});
+        broker.start();
+        EXPECT_TRUE(written.wait());
+        broker.stop();
+        gate.open();
+    }
+    EXPECT_EQ(ledger(), Column{});
+    EXPECT_EQ(count("attempt = 1 AND locked_until IS NULL"), 4);
+}
+
+class LeasedBatchesWithTx : public BatchesWithTx {};
+
+ROWQ_CASES(LeasedBatchesWithTx, cases_of(ClaimStrategy::lease));
+
+TEST_P(LeasedBatchesWithTx, roll_back_if_one_lease_is_lost) {
+    create_jobs_and_ledger();
+    const auto thief = database().connect();
+    const auto handler = [&](Jobs numbers, Tx& tx) {
+        thief->run("UPDATE jobs SET locked_until = " + literal(far_future) + " WHERE id = 3");
+        write(numbers, tx);
+    };
+    Broker broker = this->broker();
+    broker.subscribe(jobs(), "q", handler, Numbers{}).poll_interval(often);
+    broker.start();
+    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
+    EXPECT_EQ(ledger(), (Column{"1", "2", "4"}));
+    EXPECT_EQ(recorder->errors(ErrorCode::lease_lost).size(), 1U);
+    EXPECT_EQ(recorder->errors(ErrorCode::batch_rolled_back).size(), 3U);
+}
+
 }} // namespace rowq::test

@@ -6,6 +6,7 @@
 #endif
 #include <rowq/tx.hpp>
 
+#include <array>
 #include <atomic>
 #include <optional>
 #include <stdexcept>
@@ -326,8 +327,8 @@ TEST_P(TransactionsOfLeases, lost_lease_rolls_back) {
     EXPECT_EQ(count("locked_until > '2099-01-01 00:00:00.000000'"), 1);
 }
 
-TEST_P(TransactionsOfLeases, require_read_committed) {
-    if (sqlite()) return; // SQLite does not renew leases during a transaction
+TEST_P(TransactionsOfLeases, require_read_committed_on_postgres) {
+    if (!postgres()) return;
     const auto table = jobs().isolation(Isolation::repeatable_read);
     auto reads = broker();
     reads.subscribe(table, "q", [](const std::string&) {});
@@ -337,6 +338,59 @@ TEST_P(TransactionsOfLeases, require_read_committed) {
     const auto refused = start_error(writes);
     ASSERT_TRUE(refused);
     EXPECT_EQ(refused->code(), ErrorCode::invalid_config);
+}
+
+class LeasesAtInnodbLevels : public Transactions {};
+ROWQ_CASES(LeasesAtInnodbLevels, cases_where([](const Case& c) {
+               return c.strategy == ClaimStrategy::lease &&
+                      (c.server == Server::mysql || c.server == Server::mariadb);
+           }));
+
+TEST_P(LeasesAtInnodbLevels, commit_after_a_renewal_but_not_after_a_takeover) {
+    const auto thief = database().connect();
+    const auto handler = [&](const std::string& id, const Delivery& delivery, Tx& tx) {
+        tx.run("SELECT count(*) FROM ledger"); // takes the snapshot
+        note(tx, delivery, "done");
+        const auto lease_of_job = "SELECT locked_until FROM jobs WHERE id = " + id;
+        const auto first = thief->one(lease_of_job);
+        if (id == "2") thief->run("UPDATE jobs SET locked_until = '2100-01-01' WHERE id = 2");
+        EXPECT_TRUE(eventually([&] { return thief->one(lease_of_job) != first; }));
+    };
+    const auto as_by_default_in_new_mariadb = [](NewConnection& connection) {
+        if (!connection.run("SHOW VARIABLES LIKE 'innodb_snapshot_isolation'").empty())
+            connection.run("SET innodb_snapshot_isolation = ON");
+    };
+    for (const auto level : {Isolation::repeatable_read, Isolation::serializable}) {
+        recorder = std::make_shared<Recorder>();
+        session().run("DELETE FROM jobs; DELETE FROM ledger");
+        insert_range(session(), 1, 2);
+        Broker broker(database().url(), options().on_connect(as_by_default_in_new_mariadb));
+        broker.subscribe(jobs().isolation(level), "q", handler).lease(2s).poll_interval(often);
+        broker.start();
+        ASSERT_TRUE(eventually([&] { return !recorder->errors(ErrorCode::lease_lost).empty(); }))
+            << recorder->troubles();
+        EXPECT_EQ(session().one("SELECT sum(job) FROM ledger"), "1");
+        EXPECT_EQ(recorder->count(Event::Kind::started), 2U);
+    }
+}
+
+// The handler's shared lock on its own row blocks renewals, but also other workers' claims.
+TEST_P(LeasesAtInnodbLevels, serializable_read_of_the_own_row_outlasts_the_lease) {
+    add({.id = 1});
+    const auto handler = [&](const std::string&, const Delivery& delivery, Tx& tx) {
+        tx.run("SELECT payload FROM jobs WHERE id = 1");
+        note(tx, delivery, "done");
+        EXPECT_FALSE(eventually(1300ms, [&] { return recorder->count(Event::Kind::started) > 1; }));
+    };
+    std::array brokers{broker(), broker()};
+    for (auto& each : brokers) {
+        each.subscribe(jobs().isolation(Isolation::serializable), "q", handler)
+            .lease(1s)
+            .poll_interval(often);
+        each.start();
+    }
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+    EXPECT_EQ(noted(), 1);
 }
 
 class TransactionsAtLevels : public Transactions {};

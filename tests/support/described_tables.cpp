@@ -197,6 +197,7 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
         "due_at",
         "destination",
         "ids",
+        "chosen ids",
         "tokens",
         "lock",
         "locks",

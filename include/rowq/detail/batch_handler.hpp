@@ -41,6 +41,9 @@ using ElementOf = typename SpanElement<JobTypeOf<F>>::type;
 
 template <class F>
 inline constexpr bool takes_deliveries = takes_after_job<F, std::span<const Delivery>>;
+template <class F>
+inline constexpr bool takes_batch_tx =
+    takes_after_job<F, Tx&> || takes_after_job<F, std::span<const Delivery>, Tx&>;
 
 template <class TableType, class F>
 [[nodiscard]] consteval bool check_batch_handler() {
@@ -50,7 +53,7 @@ template <class TableType, class F>
     constexpr bool matches_table =
         !TableType::row_mode ||
         std::is_same_v<std::remove_const_t<Element>, typename TableType::row_type>;
-    constexpr bool rest_fits = takes_after_job<F> || takes_deliveries<F>;
+    constexpr bool rest_fits = takes_after_job<F> || takes_deliveries<F> || takes_batch_tx<F>;
     constexpr bool known = std::is_void_v<Result> || std::is_same_v<Result, Outcome> ||
                            std::is_same_v<Result, std::vector<Outcome>>;
     static_assert(read_only, "a batch handler must take std::span<const T>");
@@ -59,7 +62,7 @@ template <class TableType, class F>
         "in row mode a batch handler must take a span of the table's row type");
     static_assert(
         !read_only || !matches_table || rest_fits,
-        "a batch handler's only optional parameter is std::span<const rowq::Delivery>: rowq::Tx& and owned deliveries require a single-job handler");
+        "after the jobs, a batch handler may take only (std::span<const rowq::Delivery>), (rowq::Tx&), or both in that order");
     static_assert(
         !read_only || !matches_table || !rest_fits || known,
         "a batch handler must return rowq::Outcome for all jobs, std::vector<rowq::Outcome> with one per job, or void");
@@ -68,10 +71,14 @@ template <class TableType, class F>
 
 template <class F, class T>
 [[nodiscard]] std::vector<Outcome> call_batch_handler(
-    F& handler, std::span<const T> rows, std::span<const Delivery> deliveries) {
+    F& handler, std::span<const T> rows, std::span<const Delivery> deliveries, Tx& tx) {
     const auto invoke_handler = [&] {
         if constexpr (takes_deliveries<F>)
             return handler(rows, deliveries);
+        else if constexpr (takes_after_job<F, Tx&>)
+            return handler(rows, tx);
+        else if constexpr (takes_batch_tx<F>)
+            return handler(rows, deliveries, tx);
         else
             return handler(rows);
     };
@@ -97,9 +104,11 @@ template <class F, class Decode>
 [[nodiscard]] Handler batch_handler(F handler, Decode decode) {
     using T = std::remove_const_t<ElementOf<F>>;
     Handler erased;
+    erased.writes = takes_batch_tx<F>;
     erased.call_batch =
         [shared = std::make_shared<F>(std::move(handler)), decode = std::move(decode)](
-            std::vector<Delivery>& deliveries, const Handler::OnDecodeError& on_decode_error) {
+            std::vector<Delivery>& deliveries, const Handler::OnDecodeError& on_decode_error,
+            const Handler::OpenTransaction& open_transaction) {
             std::vector<T> rows;
             rows.reserve(deliveries.size());
             for (auto& delivery : deliveries) {
@@ -111,7 +120,10 @@ template <class F, class Decode>
             }
             std::erase_if(deliveries, [](const Delivery& delivery) { return !delivery; });
             if (rows.empty()) return std::vector<Outcome>();
-            return call_batch_handler<F, T>(*shared, rows, deliveries);
+            auto tx = Access::make<Tx>(takes_batch_tx<F> ? open_transaction() : nullptr);
+            auto outcomes = call_batch_handler<F, T>(*shared, rows, deliveries, tx);
+            if constexpr (takes_batch_tx<F>) check_not_moved(tx);
+            return outcomes;
         };
     return erased;
 }

@@ -27,7 +27,10 @@ struct Handler {
     // OnDecodeError callback and returns one outcome per remaining delivery, in order. The handler's
     // exceptions propagate.
     using OnDecodeError = std::function<void(Delivery, const Undecodable&)>;
-    std::function<std::vector<Outcome>(std::vector<Delivery>&, const OnDecodeError&)> call_batch;
+    using OpenTransaction = std::function<std::shared_ptr<TxState>()>; // for the decoded jobs
+    std::function<std::vector<Outcome>(
+        std::vector<Delivery>&, const OnDecodeError&, const OpenTransaction&)>
+        call_batch;
 };
 
 template <class F>
@@ -90,6 +93,14 @@ typename Signature<F>::result invoke(F& handler, First&& first, Delivery& delive
         return handler(std::forward<First>(first));
 }
 
+inline void check_not_moved(const Tx& tx) {
+    if (Access::moved_from(tx))
+        throw Error(
+            ErrorCode::transaction_held,
+            "the handler returned with its Tx parameter moved from, so its writes are rolled back; "
+            "pass the Tx on by reference, or move it back before returning");
+}
+
 template <class F, class JobType>
 [[nodiscard]] std::optional<Outcome> call(F& handler, Delivery& delivery, JobType& job) {
     using Result = typename Signature<F>::result;
@@ -103,11 +114,7 @@ template <class F, class JobType>
     } else {
         outcome = invoke(handler, std::forward<First>(job), delivery, tx);
     }
-    if (takes_tx<F> && Access::moved_from(tx))
-        throw Error(
-            ErrorCode::transaction_held,
-            "the handler returned with its Tx parameter moved from, so its writes are rolled back; "
-            "pass the Tx on by reference, or move it back before returning");
+    if constexpr (takes_tx<F>) check_not_moved(tx);
     return outcome;
 }
 

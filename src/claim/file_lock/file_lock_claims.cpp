@@ -373,6 +373,9 @@ void FileLockClaims::settle(FinishedJob finished, bool flush_now) {
 }
 
 void FileLockClaims::settle_batch(std::vector<FinishedJob> batch, bool flush_now) {
+    settle_batch_with_writes(
+        queue_, callbacks_, *this, batch, [](ClaimedJob&) { return LeaseTable::Tokens(); });
+    if (batch.empty()) return;
     std::vector<Settler::SettleQueue::Submission> outcomes;
     const auto until = queue_.clock.now() + queue_.lease;
     for (auto& finished : batch) outcomes.push_back({std::move(finished), {until}});

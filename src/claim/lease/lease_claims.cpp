@@ -388,10 +388,16 @@ void LeaseClaims::settle(FinishedJob finished, bool flush_now) {
 }
 
 void LeaseClaims::settle_batch(std::vector<FinishedJob> batch, bool flush_now) {
+    settle_batch_with_writes(queue_, callbacks_, *this, batch, [this](ClaimedJob& held) {
+        return leases_.begin_settling(static_cast<LeaseClaim&>(held).number);
+    });
+    if (batch.empty()) return;
     std::vector<Settler::SettleQueue::Submission> outcomes;
     outcomes.reserve(batch.size());
     for (auto& finished : batch) {
         const auto number = static_cast<LeaseClaim&>(*finished.held).number;
+        if (finished.held->wrote() && queue_.database.file_locks() != nullptr)
+            leases_.resume(number); // see before_write_lock()
         outcomes.push_back({std::move(finished), {}, number});
     }
     outcomes_.add(std::move(outcomes), flush_now);

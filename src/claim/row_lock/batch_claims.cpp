@@ -5,6 +5,7 @@
 #include "claim/session_claim.hpp"
 #include "claim/settle/settlement.hpp"
 
+#include <algorithm>
 #include <exception>
 #include <mutex>
 #include <optional>
@@ -17,15 +18,32 @@ namespace {
 
 // Shared by the jobs of a batch. Normally commit() takes the session and ends the transaction. If
 // all jobs are released instead, dropping the last reference rolls it back.
-using SharedSession = std::shared_ptr<WatchedSession>;
+struct BatchSession {
+    WatchedSession connection;
+    bool handler_takes_tx = false;
+    bool has_writes = false;       // the handler's statements follow a savepoint
+    std::ptrdiff_t jobs_in_tx = 1; // how many acks the handler's writes need
+};
+using SharedSession = std::shared_ptr<BatchSession>;
 
 class BatchClaim final : public ClaimedJob {
 public:
     BatchClaim(Content&& c, SharedSession s) : ClaimedJob(std::move(c)), session(std::move(s)) {}
     void open_transaction() override {
-        throw Error(ErrorCode::invalid_config, "batch handlers cannot use a transaction");
+        transaction = std::make_shared<db::HandlerTransaction>([this]() -> db::Connection& {
+            session->connection->savepoint();
+            session->has_writes = true;
+            return *session->connection;
+        });
     }
-    void free_resources() noexcept override { session->discard(); }
+    void share_transaction(ClaimedJob& other) override {
+        ++session->jobs_in_tx;
+        ClaimedJob::share_transaction(other);
+    }
+    // A handler with a Tx may be using the connection, so it is freed when the handler returns.
+    void free_resources() noexcept override {
+        if (!session->handler_takes_tx) session->connection.discard();
+    }
     SharedSession session;
 };
 
@@ -53,6 +71,11 @@ private:
     using Errors = std::span<std::optional<Error>>;
 
     [[nodiscard]] std::optional<Error> commit(std::span<const FinishedJob> batch, Errors errors);
+    void settle_with_writes(
+        db::Connection& session, std::span<const FinishedJob> batch, Errors errors,
+        LockWaitWarning& warning);
+    [[nodiscard]] std::vector<db::Call> calls_of(
+        std::span<const FinishedJob> rows, std::vector<std::size_t>& first) const;
     void settle(
         db::Connection& session, std::span<const FinishedJob> rows, Errors errors,
         LockWaitWarning& warning);
@@ -68,9 +91,11 @@ private:
 };
 
 ClaimResult RowLockBatches::claim(const ClaimRequest& request) {
-    const auto session = std::make_shared<WatchedSession>(
+    const auto session = std::make_shared<BatchSession>();
+    session->handler_takes_tx = queue_.handler_takes_tx;
+    session->connection = WatchedSession(
         queue_.database.pool()->acquire_spare(acquire_mutex_, request.stop), monitor_);
-    auto rows = locks_.lock(**session, request.limit).rows;
+    auto rows = locks_.lock(*session->connection, request.limit).rows;
     ClaimResult claimed;
     claimed.full = rows.size() >= request.limit;
     std::vector<std::pair<Id, std::shared_ptr<Cancellation>>> signals;
@@ -80,7 +105,7 @@ ClaimResult RowLockBatches::claim(const ClaimRequest& request) {
         signals.emplace_back(held.content.id, held.signal);
     }
     if (!rows.empty())
-        session->watch([signals = std::move(signals), report = callbacks_.lost] {
+        session->connection.watch([signals = std::move(signals), report = callbacks_.lost] {
             for (const auto& [id, signal] : signals) signal->raise_lost();
             for (const auto& [id, signal] : signals) report(id);
         });
@@ -111,7 +136,7 @@ void RowLockBatches::settle_batch(std::vector<FinishedJob> batch, bool) {
 
 // Returns the error that affects the whole batch, if any. Errors of single jobs go to `errors`.
 std::optional<Error> RowLockBatches::commit(std::span<const FinishedJob> batch, Errors errors) {
-    auto session = std::move(*session_of(batch.front()));
+    auto session = std::move(session_of(batch.front())->connection);
     session.pause_watch();
     if (!session || !session->usable()) {
         session.discard();
@@ -122,18 +147,49 @@ std::optional<Error> RowLockBatches::commit(std::span<const FinishedJob> batch, 
     }
     LockWaitWarning warning(callbacks_, batch.front().held->content.id, "settling the batch");
     const auto ran = db::capture_error([&] {
-        settle(*session, batch, errors, warning);
+        if (session_of(batch.front())->has_writes)
+            settle_with_writes(*session, batch, errors, warning);
+        else
+            settle(*session, batch, errors, warning);
         return session->run({}, {.commit = true, .lock_wait = &warning});
     });
     if (!ran.error) return std::nullopt;
-    if (batch.size() == 1 || ran.error->outcome_unknown())
-        return Error(
-            ran.error->code(), "settling the batch failed: " + ran.error->text(),
-            ran.error->details());
-    return Error(
-        ErrorCode::batch_rolled_back,
-        "the whole batch was rolled back and its jobs will be redelivered: " + ran.error->text(),
-        ran.error->details());
+    return batch_error(*ran.error, batch.size());
+}
+
+// Keeps the handler's writes only if every job that it received is acked. Any failure then rolls
+// back the whole batch.
+void RowLockBatches::settle_with_writes(
+    db::Connection& session, std::span<const FinishedJob> batch, Errors errors,
+    LockWaitWarning& warning) {
+    const auto acked = std::ranges::find_if(batch, acks_writes);
+    if (acked == batch.end()) {
+        if (!session.transaction_intact()) throw db::transaction_ended_error();
+        session.rollback_to_savepoint();
+        return settle(session, batch, errors, warning);
+    }
+    if (std::ranges::count_if(batch, acks_writes) != session_of(*acked)->jobs_in_tx)
+        throw incomplete_batch_error();
+    acked->held->transaction->check_committable();
+    std::vector<std::size_t> first;
+    const auto results = session.run(calls_of(batch, first), {.lock_wait = &warning});
+    for (std::size_t i = 0; i < batch.size(); ++i) {
+        if (first[i] < first[i + 1]) errors[i] = check(session, batch[i], results[first[i]]);
+        if (errors[i]) throw Error(*errors[i]);
+    }
+}
+
+// Fills `first` with the index of each row's first call, followed by the number of calls.
+std::vector<db::Call> RowLockBatches::calls_of(
+    std::span<const FinishedJob> rows, std::vector<std::size_t>& first) const {
+    std::vector<db::Call> calls;
+    for (const auto& row : rows) {
+        first.push_back(calls.size());
+        for (auto& call : settlement_calls(queue_, row.held->content, row.settlement))
+            calls.push_back(std::move(call));
+    }
+    first.push_back(calls.size());
+    return calls;
 }
 
 // Settles all rows under one savepoint. On failure, bisects them, so that only the jobs that cause
@@ -141,14 +197,8 @@ std::optional<Error> RowLockBatches::commit(std::span<const FinishedJob> batch, 
 void RowLockBatches::settle(
     db::Connection& session, std::span<const FinishedJob> rows, Errors errors,
     LockWaitWarning& warning) {
-    std::vector<db::Call> calls;
-    std::vector<std::size_t> first; // index of each row's first call
-    for (const auto& row : rows) {
-        first.push_back(calls.size());
-        for (auto& call : settlement_calls(queue_, row.held->content, row.settlement))
-            calls.push_back(std::move(call));
-    }
-    first.push_back(calls.size());
+    std::vector<std::size_t> first;
+    auto calls = calls_of(rows, first);
     if (calls.empty()) return;
     if (check_constraints_) calls.push_back(query::bind(*check_constraints_, {}));
     session.savepoint();

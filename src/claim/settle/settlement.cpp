@@ -95,6 +95,25 @@ Error settlement_error(const Queue& queue, const Error& error, Outcome::Kind kin
     return queue.located(Error(error.code(), text, error.details()), id);
 }
 
+bool acks_writes(const FinishedJob& job) {
+    return job.settlement.kind == Outcome::Kind::ack && !job.settlement.unstarted &&
+           job.held->wrote();
+}
+
+Error batch_error(const Error& cause, std::size_t size) {
+    auto details = cause.details();
+    const auto culprit = std::exchange(details.row, std::nullopt);
+    if (size == 1 || cause.outcome_unknown())
+        return {cause.code(), "settling the batch failed: " + cause.text(), std::move(details)};
+    std::string text = "the whole batch was rolled back and its jobs will be redelivered: ";
+    if (culprit) text += "job " + rowq::to_string(*culprit) + ": ";
+    return {ErrorCode::batch_rolled_back, text + cause.text(), std::move(details)};
+}
+
+Error incomplete_batch_error() {
+    return {ErrorCode::batch_rolled_back, "one of its jobs was released when the broker stopped"};
+}
+
 bool changed_nothing(const db::Results& results) noexcept {
     return !results.empty() && results.front().affected == 0;
 }

@@ -61,6 +61,14 @@ using SettlementCalls = SmallVector<db::Call, 2>;
 [[nodiscard]] Error settlement_error(
     const Queue& queue, const Error& error, Outcome::Kind kind, const Id& id);
 
+// Whether the job is acked and its handler has writes that must commit with that ack.
+[[nodiscard]] bool acks_writes(const FinishedJob& job);
+
+// The error for a job whose batch of `size` jobs failed to commit because of `cause`.
+[[nodiscard]] Error batch_error(const Error& cause, std::size_t size);
+// The reason why a batch's writes cannot commit after shutdown has taken some of its jobs away.
+[[nodiscard]] Error incomplete_batch_error();
+
 [[nodiscard]] bool changed_nothing(const db::Results& results) noexcept;
 
 // Builds the query that inspects a row after its settlement changed nothing.

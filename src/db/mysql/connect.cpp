@@ -27,9 +27,16 @@ constexpr std::string_view session_settings =
     "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED";
 constexpr std::string_view mariadb_settings =
     "; SET SESSION idle_transaction_timeout = 0, idle_readonly_transaction_timeout = 0, "
-    "idle_write_transaction_timeout = 0"
-    // With snapshot isolation, newer servers fail every claim that loses a race.
-    " /*M!110602 , innodb_snapshot_isolation = OFF */";
+    "idle_write_transaction_timeout = 0";
+
+// Whether this MariaDB version has innodb_snapshot_isolation, which came with a patch release of
+// each series. It fails every claim that loses a race, and every ack after a lease renewal.
+bool has_snapshot_isolation(unsigned long version) {
+    for (const auto first : {100'618UL, 101'108UL, 110'006UL, 110'105UL, 110'204UL, 110'402UL}) {
+        if (version / 100 == first / 100) return version >= first;
+    }
+    return version >= 110'502;
+}
 
 // Keeps child programs from inheriting the socket, and enables TCP keepalives. They detect a dead
 // peer within 30 seconds and stop firewalls from dropping an idle connection that holds a lock. The
@@ -56,12 +63,18 @@ bool set_up(MYSQL* connection) {
 
 std::string mysql_session_setup(MYSQL* connection) {
     std::string text(session_settings);
-    if (mariadb_connection(connection) != 0) text += mariadb_settings;
+    if (mariadb_connection(connection) == 0) return text;
+    text += mariadb_settings;
+    if (has_snapshot_isolation(mysql_get_server_version(connection)))
+        text += ", innodb_snapshot_isolation = OFF";
     return text;
 }
 
 MysqlHandle connect_mysql(
-    const MysqlUrl& url, std::chrono::milliseconds timeout, SocketWatchdog& watchdog) {
+    const MysqlUrl& url, const ConnectHooks& hooks, std::chrono::milliseconds timeout,
+    SocketWatchdog& watchdog) {
+    const auto fetched = hooks.fetch_password(url.name());
+    const std::string& password = fetched ? *fetched : url.password;
     // The library must be initialized once before any thread uses it.
     static const int ready = mysql_library_init(0, nullptr, nullptr);
     MysqlHandle handle(mysql_init(nullptr));
@@ -80,8 +93,8 @@ MysqlHandle connect_mysql(
     const char* const host = url.socket.empty() ? or_null(url.host) : nullptr;
     const bool connected =
         mysql_real_connect(
-            handle.get(), host, url.user.c_str(), url.password.c_str(), url.database.c_str(),
-            url.port, or_null(url.socket), flags) != nullptr;
+            handle.get(), host, url.user.c_str(), password.c_str(), url.database.c_str(), url.port,
+            or_null(url.socket), flags) != nullptr;
     if (connected && url.tls >= MysqlTls::required && mysql_get_ssl_cipher(handle.get()) == nullptr)
         throw connect_error(
             url.name(), {CR_SSL_CONNECTION_ERROR, "HY000", ""}, "the server offers no TLS");
@@ -92,7 +105,8 @@ MysqlHandle connect_mysql(
             watchdog, socket, SocketWatchdog::Time::clock::now() + seconds);
         if (set_up(handle.get())) return handle;
     }
-    const auto failure = failure_of(handle.get());
+    auto failure = failure_of(handle.get());
+    if (fetched) failure.text = scrub(failure.text, {password});
     throw connect_error(url.name(), failure, url.without_passwords(failure.text));
 }
 

@@ -2,6 +2,7 @@
 #include "db/mysql/connection.hpp"
 
 #include "db/deadline.hpp"
+#include "db/mysql/connect.hpp"
 #include "db/mysql/error.hpp"
 #include "db/mysql/text_protocol.hpp"
 
@@ -331,10 +332,27 @@ void MysqlConnection::suspend_session_state(const Run& run) {
     }
 }
 
+void MysqlConnection::set_up(const OnConnect& hook) {
+    setup_.run(hook, shared_.name);
+    apply_required_settings();
+}
+
+// Overrides whatever an on-connect hook has done to the settings that rowq depends on.
+void MysqlConnection::apply_required_settings() {
+    check_connected();
+    with_timeout([&] {
+        bound_.clear();
+        command(mysql_session_setup(handle_.get()), false);
+    });
+    lock_timeouts_.invalidate();
+}
+
 void MysqlConnection::reset_session() noexcept {
     if (!session_state_.active() || !usable()) return;
     try {
-        with_timeout([&] { session_state_.reset(); });
+        if (!with_timeout([&] { return session_state_.reset(); }) || setup_.empty()) return;
+        setup_.replay();
+        apply_required_settings();
     } catch (...) {
         close();
     }

@@ -1,6 +1,7 @@
 // The MySQL and MariaDB implementation of Connection.
 #pragma once
 
+#include "db/connect_hooks.hpp"
 #include "db/connection.hpp"
 #include "db/database_kind.hpp"
 #include "db/fork.hpp"
@@ -32,6 +33,7 @@ public:
     // `handle` must come from connect_mysql().
     MysqlConnection(MysqlHandle handle, MysqlShared& shared) noexcept
         : shared_(shared), handle_(std::move(handle)) {}
+    void set_up(const OnConnect& hook);
 
     Results run(std::span<const Call> calls, Frame frame) override;
     [[nodiscard]] std::pair<RunResult, RunResult> run_both(
@@ -94,6 +96,7 @@ private:
     Result command(std::string_view text, bool may_commit = true, bool with_names = false);
     void suspend_session_state(const Run& run);
     void unlock_names();
+    void apply_required_settings();
     [[noreturn]] void fail(bool may_be_committed) {
         fail(failure_of(handle_.get()), may_be_committed);
     }
@@ -106,6 +109,7 @@ private:
     CloseOnFork close_on_fork_{static_cast<int>(mysql_get_socket(handle_.get()))};
     std::string message_; // the outgoing message; the buffer is reused
     MysqlSessionState session_state_{*this};
+    SessionSetup setup_{*this};
     std::optional<SocketWatchdog::Timeout> timeout_;
     std::chrono::milliseconds limit_{0}; // the timeout of the current operation
     bool busy_ = false;                  // there may be unread results

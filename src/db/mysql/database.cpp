@@ -14,7 +14,10 @@ namespace {
 class MysqlServerDatabase final : public ServerDatabase {
 public:
     MysqlServerDatabase(std::string_view url, const Options& options)
-        : ServerDatabase(options), url_(url), connect_timeout_(options.connect_timeout) {
+        : ServerDatabase(options),
+          url_(url),
+          hooks_(options.hooks),
+          connect_timeout_(options.connect_timeout) {
         shared_.name = url_.name();
         shared_.statement_timeout = options.statement_timeout;
     }
@@ -32,19 +35,22 @@ public:
 
 private:
     MysqlUrl url_;
+    ConnectHooks hooks_;
     std::chrono::milliseconds connect_timeout_;
     MysqlShared shared_;
 };
 
 ConnectedSession MysqlServerDatabase::connect() {
-    auto handle = connect_mysql(url_, connect_timeout_, shared_.watchdog);
+    auto handle = connect_mysql(url_, hooks_, connect_timeout_, shared_.watchdog);
     Server server;
     server.kind = mariadb_connection(handle.get()) != 0 ? Kind::mariadb : Kind::mysql;
     const unsigned long number = mysql_get_server_version(handle.get());
     server.major = static_cast<int>(number / 10'000);
     server.minor = static_cast<int>(number / 100 % 100);
     server.version = mysql_get_server_info(handle.get());
-    return {std::make_unique<MysqlConnection>(std::move(handle), shared_), std::move(server)};
+    auto connection = std::make_unique<MysqlConnection>(std::move(handle), shared_);
+    if (hooks_.on_connect) connection->set_up(hooks_.on_connect);
+    return {std::move(connection), std::move(server)};
 }
 
 } // namespace

@@ -201,7 +201,7 @@ void MysqlSessionState::rolled_back() noexcept {
 }
 
 // mysql_reset_connection() keeps the current database and role, and does not run init_connect.
-void MysqlSessionState::reset() {
+bool MysqlSessionState::reset() {
     if (is_dirty()) {
         MYSQL* const handle = connection_.handle_.get();
         connection_.bound_.clear();
@@ -209,7 +209,7 @@ void MysqlSessionState::reset() {
         command(fmt::format("{}; {}", mysql_session_setup(handle), report_state_changes));
         restore_baseline(snapshot());
     }
-    job_ = {};
+    return std::exchange(job_, {}).dirty;
 }
 
 } // namespace rowq::detail::db

@@ -32,7 +32,8 @@ public:
     // Call directly after a full rollback, or one to the savepoint before the handler's work.
     void rolled_back() noexcept;
     // Discards the handler's session state. This releases named locks, so no job may be claimed.
-    void reset();
+    // Returns false if there was none, so that the session is unchanged.
+    [[nodiscard]] bool reset();
 
 private:
     using Snapshot = std::vector<std::string>; // a statement that restores each setting

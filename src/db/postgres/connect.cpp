@@ -97,8 +97,12 @@ std::string without_location(std::string text) {
 
 PgHandle connect_postgres(PgShared& shared, std::chrono::milliseconds timeout) {
     using std::chrono::milliseconds;
+    auto attempts = shared.url.attempts();
+    const auto password = shared.hooks.fetch_password(shared.url.name());
+    if (password) {
+        for (auto& options : attempts) options["password"] = *password;
+    }
     const Deadline end = deadline_after(timeout, shared.shutdown_timer);
-    const auto& attempts = shared.url.attempts();
     std::string failures;
     for (std::size_t i = 0; i < attempts.size(); ++i) {
         const auto left =
@@ -117,6 +121,7 @@ PgHandle connect_postgres(PgShared& shared, std::chrono::milliseconds timeout) {
         // Stop after an authentication failure: the other hosts would reject the user too.
         if (sqlstate_in(failures).starts_with("28")) break;
     }
+    if (password) failures = scrub(std::move(failures), {*password});
     throw connect_error(shared.url.name(), shared.url.without_passwords(failures));
 }
 

@@ -1,6 +1,7 @@
 // Opens and configures a PostgreSQL connection.
 #pragma once
 
+#include "db/connect_hooks.hpp"
 #include "db/deadline.hpp"
 #include "db/postgres/handle.hpp"
 #include "db/postgres/pooler_detection.hpp"
@@ -22,6 +23,7 @@ struct PgShared {
     std::chrono::milliseconds statement_timeout{};
     PgLockMonitor* lock_monitor = nullptr;
     std::shared_ptr<const PostgresDialect> dialect; // null: standard PostgreSQL
+    ConnectHooks hooks = {};
     ShutdownTimer shutdown_timer = {};
     // Behind a transaction pooler, each transaction may get a different server session. Statements
     // are then sent unnamed, and each run is a transaction that applies its own settings.

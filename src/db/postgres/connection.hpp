@@ -18,6 +18,7 @@ class PostgresConnection final : public Connection {
 public:
     // `handle` must come from connect_postgres().
     PostgresConnection(PgHandle handle, PgShared& shared);
+    void set_up(const OnConnect& hook) { session_state_.set_up(hook); }
 
     Results run(std::span<const Call> calls, Frame frame) override;
     [[nodiscard]] std::pair<RunResult, RunResult> run_both(

@@ -20,7 +20,8 @@ public:
               .url = {url, options.statement_timeout},
               .statement_timeout = options.statement_timeout,
               .lock_monitor = &lock_monitor_,
-              .dialect = options.dialect} {}
+              .dialect = options.dialect,
+              .hooks = options.hooks} {}
     ~PostgresServerDatabase() override { close(); }
 
     Kind kind() const noexcept override { return Kind::postgres; }
@@ -53,7 +54,9 @@ ConnectedSession PostgresServerDatabase::connect() {
         server.takes_named_locks = shared_.dialect->has_advisory_locks();
         server.notifies = shared_.dialect->has_notifications();
     }
-    return {std::make_unique<PostgresConnection>(std::move(handle), shared_), std::move(server)};
+    auto connection = std::make_unique<PostgresConnection>(std::move(handle), shared_);
+    if (shared_.hooks.on_connect) connection->set_up(shared_.hooks.on_connect);
+    return {std::move(connection), std::move(server)};
 }
 
 } // namespace

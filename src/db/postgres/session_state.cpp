@@ -3,6 +3,7 @@
 #include "base/value_conversions.hpp"
 #include "db/postgres/connection.hpp"
 #include "db/postgres/session_settings.hpp"
+#include "db/postgres/simple_query.hpp"
 
 #include <fmt/format.h>
 
@@ -103,7 +104,47 @@ Query restore_query(const SettingValues& baseline, bool pooled) {
     return values_query(columns);
 }
 
+// The settings that rowq depends on and that an on-connect hook therefore cannot change.
+std::string required_settings() { return session_settings(false) + "SET client_encoding = 'UTF8'"; }
+
 } // namespace
+
+PgSessionState::PgSessionState(PostgresConnection& connection) noexcept
+    : connection_(connection), setup_(connection) {}
+
+void PgSessionState::set_up(const OnConnect& hook) {
+    if (connection_.shared_.pools_transactions())
+        throw Error(
+            ErrorCode::invalid_config,
+            "an on-connect hook needs a dedicated session, but the connection goes through a "
+            "transaction-pooling proxy; connect directly, enable session pooling, or configure "
+            "the user instead (ALTER ROLE .. SET)");
+    setup_.run(hook, connection_.shared_.url.name());
+    run_script(required_settings());
+}
+
+// Repeats the hook's statements, because PostgreSQL cannot list custom settings to restore them.
+// They run as the user that connected. If one fails, a new connection replaces this one.
+void PgSessionState::repeat_setup() noexcept try {
+    run_script("RESET SESSION AUTHORIZATION; RESET ROLE; RESET search_path");
+    setup_.replay();
+    run_script(required_settings());
+} catch (...) {
+    connection_.close();
+}
+
+// Runs several statements in one message, which pipeline mode does not allow.
+void PgSessionState::run_script(const std::string& statements) {
+    connection_.restore_pipeline_mode();
+    PGconn* const handle = connection_.handle_.get();
+    PQexitPipelineMode(handle);
+    const auto ran = run_simple_query(
+        handle, connection_.shared_.rewrite(statements), connection_.deadline_of({}));
+    if (ran.kind == SimpleQueryResult::Kind::complete && PQenterPipelineMode(handle) == 1) return;
+    connection_.close();
+    throw connection_error(
+        connection_.shared_.url.name(), "could not be set up", {.server_text = ran.failure});
+}
 
 // Records rowq's session settings, once per connection. Uses SHOW, which takes no snapshot, so the
 // handler can still run SET TRANSACTION.
@@ -199,7 +240,8 @@ Results PgSessionState::run_internal(std::span<const Call> calls, Frame frame) {
 
 // Appends the statements that reset the session. Avoids DISCARD ALL, which cannot run in a
 // transaction and would drop rowq's prepared statements and advisory locks.
-void PgSessionState::add_reset(std::vector<Call>& calls) const {
+void PgSessionState::add_reset(std::vector<Call>& calls) {
+    was_reset_ = true;
     static const std::array queries{
         Query("RESET ALL"), Query("CLOSE ALL"), Query("UNLISTEN *"), Query("DISCARD TEMP")};
     for (const Query& query : queries) calls.push_back({&query, {}});
@@ -219,6 +261,7 @@ void PgSessionState::release() {
     if (active()) connection_.rollback();
     if (std::exchange(changed_prepared_, false)) connection_.statements_.clear();
     native_ = false;
+    if (std::exchange(was_reset_, false) && !setup_.empty()) repeat_setup();
 }
 
 } // namespace rowq::detail::db

@@ -1,6 +1,7 @@
 // Keeps a handler's PostgreSQL session state away from rowq's statements and from the next job.
 #pragma once
 
+#include "db/connect_hooks.hpp"
 #include "db/connection.hpp"
 
 #include <cstdint>
@@ -17,7 +18,10 @@ class PostgresConnection;
 // reset before COMMIT, which is atomic with the ack and works behind a pooler.
 class PgSessionState {
 public:
-    explicit PgSessionState(PostgresConnection& connection) noexcept : connection_(connection) {}
+    explicit PgSessionState(PostgresConnection& connection) noexcept;
+
+    // Runs the on-connect hook. Its effects become part of rowq's settings.
+    void set_up(const OnConnect& hook);
 
     // Whether a handler has used the current transaction.
     [[nodiscard]] bool active() const noexcept { return mode_ != Mode::clean; }
@@ -39,11 +43,14 @@ private:
     enum class Mode : std::uint8_t { clean, user, suspended };
 
     void read_baseline();
+    void run_script(const std::string& statements);
+    void repeat_setup() noexcept;
     [[nodiscard]] Results run_after(Call first, std::span<const Call> calls, const Frame& frame);
     [[nodiscard]] Results suspend_and_run(std::span<const Call> calls, const Frame& frame);
-    void add_reset(std::vector<Call>& calls) const;
+    void add_reset(std::vector<Call>& calls);
 
     PostgresConnection& connection_;
+    SessionSetup setup_;
     Query suspend_;            // returns the handler's settings and applies rowq's
     Query restore_;            // applies rowq's settings after RESET ALL
     std::vector<Value> saved_; // the handler's settings while rowq's are in effect
@@ -51,6 +58,7 @@ private:
     std::string last_tag_;
     Mode mode_ = Mode::clean;
     bool ended_ = false;
+    bool was_reset_ = false;
     bool native_ = false;
     bool changed_prepared_ = false;
 };

@@ -90,6 +90,23 @@ SqliteConnection::SqliteConnection(const SqliteUrl& url, Use use, SqliteLimits l
     install_hooks();
 }
 
+void SqliteConnection::set_up(const OnConnect& hook) {
+    check_usable();
+    session_state_.forget_baseline();
+    check_opened(pragma("PRAGMA query_only = 0")); // a reader's hook may create temporary views
+    const auto ran = capture_error([&] {
+        setup_.run(hook, name_);
+        return Results();
+    });
+    // Restore what rowq depends on even after a failure, because other brokers share the writer.
+    check_usable();
+    prepared_.clear();           // a cached statement would bypass the authorizer
+    timeouts_.attach(db_.get()); // setting busy_timeout replaces the busy handler
+    check_opened(pragma(use_ == Use::reader ? "PRAGMA query_only = 1" : "PRAGMA query_only = 0"));
+    if (use_ == Use::writer && !in_memory_) set_write_ahead_log();
+    if (ran.error) throw Error(*ran.error);
+}
+
 void SqliteConnection::install_hooks() {
     sqlite3_set_authorizer(
         db_.get(),

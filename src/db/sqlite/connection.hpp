@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/unique_handle.hpp"
+#include "db/connect_hooks.hpp"
 #include "db/connection.hpp"
 #include "db/database_kind.hpp"
 #include "db/prepared_statements.hpp"
@@ -38,6 +39,9 @@ public:
     // A writer creates the file if the URL's mode allows it and enables WAL mode, waiting for other
     // connections that are doing the same. A reader cannot write. Throws `connect`.
     SqliteConnection(const SqliteUrl& url, Use use, SqliteLimits limits);
+
+    // Runs an on-connect hook, outside a transaction. Throws `connect`.
+    void set_up(const OnConnect& hook);
 
     // Like Connection::run(), except that a failed call does not abort an open transaction. The
     // caller decides whether to keep the earlier writes, unless SQLite has rolled them back itself
@@ -120,6 +124,7 @@ private:
     UniqueHandle<sqlite3, sqlite3_close_v2> db_;
     PreparedStatements<StatementPtr> prepared_;
     SqliteSessionState session_state_{*this};
+    SessionSetup setup_{*this};
     std::string name_;
     SqliteLimits limits_;
     bool in_memory_ = false;

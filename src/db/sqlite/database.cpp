@@ -104,7 +104,14 @@ std::optional<FileLock> SqliteDatabase::try_lock(std::uint64_t number) {
 
 SqliteFile& SqliteDatabase::file() {
     const std::lock_guard lock(mutex_);
-    if (file_ == nullptr) file_ = SqliteFile::open(url_, options_);
+    if (file_ != nullptr) return *file_;
+    auto opened = SqliteFile::open(url_, options_);
+    const auto set_up = [this](SqliteConnection& session) {
+        session.set_up(options_.hooks.on_connect);
+        return Results();
+    };
+    if (options_.hooks.on_connect) opened->writer().read(this, set_up, limits_);
+    file_ = std::move(opened);
     return *file_;
 }
 
@@ -115,7 +122,9 @@ std::unique_ptr<SqliteConnection> SqliteDatabase::open_reader() {
         url.path = file().path();
     else if (const std::shared_ptr<SqliteFile> existing = SqliteFile::find(url_.path))
         url.path = existing->path();
-    return std::make_unique<SqliteConnection>(url, SqliteConnection::Use::reader, limits_);
+    auto reader = std::make_unique<SqliteConnection>(url, SqliteConnection::Use::reader, limits_);
+    if (options_.hooks.on_connect) reader->set_up(options_.hooks.on_connect);
+    return reader;
 }
 
 void SqliteDatabase::check_open() const {

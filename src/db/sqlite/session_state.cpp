@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <sqlite3.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -95,7 +96,11 @@ void SqliteSessionState::resume() {
     // rowq dropped a temporary object of the handler, whose statements might now reach the
     // permanent table of the same name.
     if (dropped_object_) throw shadowed_table_error();
-    if (baseline_.empty()) baseline_ = snapshot();
+    if (baseline_.empty()) {
+        auto pragmas = snapshot();
+        kept_ = cleanup_statements();
+        baseline_ = std::move(pragmas); // last, because it activates observe()
+    }
     if (const auto saved = std::exchange(suspended_, std::nullopt)) apply(*saved, baseline_);
 }
 
@@ -107,10 +112,29 @@ void SqliteSessionState::suspend(std::span<const Call> calls) {
         "instr(lower(?1), lower(tbl_name)) AND lower(tbl_name) IN (SELECT lower(name) FROM main.sqlite_master)");
     for (const Call& call : calls) {
         for (const auto& drop : generate(shadowing, {call.query->text()})) {
+            if (is_kept(drop)) continue;
             execute(drop);
             dropped_object_ = true;
         }
     }
+}
+
+// Returns the statements that drop all temporary objects and detach all databases.
+SqliteSessionState::Statements SqliteSessionState::cleanup_statements() {
+    auto cleanup = generate(temporary_drops("true"));
+    for (auto& detach :
+         generate("SELECT printf('DETACH \"%w\"', name) FROM pragma_database_list WHERE seq > 1"))
+        cleanup.push_back(std::move(detach));
+    return cleanup;
+}
+
+bool SqliteSessionState::is_kept(const std::string& cleanup) const {
+    return std::ranges::count(kept_, cleanup) > 0;
+}
+
+void SqliteSessionState::forget_baseline() {
+    reset();
+    baseline_.clear();
 }
 
 void SqliteSessionState::reset() {
@@ -119,13 +143,10 @@ void SqliteSessionState::reset() {
     dropped_object_ = false;
     connection_.prepared_.clear(); // a cached statement would bypass the authorizer
     apply(baseline_, snapshot());
-    auto cleanup = generate(temporary_drops("true"));
-    for (auto& detach :
-         generate("SELECT printf('DETACH \"%w\"', name) FROM pragma_database_list WHERE seq > 1"))
-        cleanup.push_back(std::move(detach));
+    const auto cleanup = cleanup_statements();
     dirty_ = false;
     for (const auto& statement : cleanup)
-        dirty_ |= connection_.pragma(statement.c_str()) != SQLITE_OK;
+        dirty_ |= !is_kept(statement) && connection_.pragma(statement.c_str()) != SQLITE_OK;
 }
 
 } // namespace rowq::detail::db

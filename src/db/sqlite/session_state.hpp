@@ -29,11 +29,15 @@ public:
     // Discards the handler's connection state. Call after the handler and again before the next
     // transaction, because a database cannot be detached during a transaction that has used it.
     void reset();
+    // Call before an on-connect hook, so that later resets keep its changes.
+    void forget_baseline();
 
 private:
     using Statements = std::vector<std::string>;
 
     [[nodiscard]] Statements snapshot();
+    [[nodiscard]] Statements cleanup_statements();
+    [[nodiscard]] bool is_kept(const std::string& cleanup) const;
     void apply(const Statements& wanted, const Statements& current);
     void execute(const std::string& statement);
     [[nodiscard]] Statements generate(std::string query, Parameters values = {});
@@ -41,6 +45,7 @@ private:
     SqliteConnection& connection_;
     Statements baseline_;                 // rowq's pragmas; read before the first handler runs
     std::optional<Statements> suspended_; // the handler's pragmas while rowq's are in effect
+    Statements kept_; // the cleanup statements for objects that on-connect hooks created
     bool dirty_ = false;
     bool dropped_object_ = false;
 };

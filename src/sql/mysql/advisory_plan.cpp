@@ -3,6 +3,7 @@
 
 #include "sql/custom_sql.hpp"
 #include "sql/mysql/catalog.hpp"
+#include "sql/mysql/chosen_rows.hpp"
 #include "sql/predicates.hpp"
 #include "sql/settlement.hpp"
 
@@ -24,11 +25,16 @@ std::string lock_name(const TableSql& t) {
 // Selects due rows whose advisory lock is free, with their lock names. The limit should be small,
 // because the server reads all of these rows before it tries the first lock.
 Sql select_free_keys(const TableSql& t) {
+    Sql from = t.hinted(t.claim_index().index) + where({in_queue(t), is_claimable(t)});
+    Sql order = t.claim_order();
+    if (t.table.has_custom_claim()) {
+        const auto chosen = mysql_chosen_rows(t);
+        from = chosen.from;
+        order = chosen.rank;
+    }
     return "SELECT " + t.id + " AS rowq_id, " + t.lock_key() + " AS rowq_key, " + lock_name(t) +
-           " AS rowq_lock FROM " + t.hinted(t.claim_index().index) +
-           where({in_queue(t), is_claimable(t)}) +
-           " HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY " + t.claim_order() + " LIMIT " +
-           Parameter::limit;
+           " AS rowq_lock FROM " + from + " HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY " +
+           order + " LIMIT " + Parameter::limit;
 }
 
 // Finds the first row whose advisory lock and row lock can both be taken, and that is then still

@@ -5,6 +5,7 @@
 #include "sql/fifo.hpp"
 #include "sql/mysql/advisory_plan.hpp"
 #include "sql/mysql/catalog.hpp"
+#include "sql/mysql/chosen_rows.hpp"
 #include "sql/poll_queries.hpp"
 #include "sql/settlement.hpp"
 #include "sql/strict_fifo.hpp"
@@ -37,10 +38,22 @@ std::string rows_by_id(const TableSql& t) {
     return t.hinted(best);
 }
 
+// Like lock_due_rows(), for the rows that a custom claim query has chosen.
+Statement lock_chosen_rows(const TableSql& t) {
+    const auto chosen = mysql_chosen_rows(t);
+    return t.select(
+        locked_columns(t), "(SELECT " + t.id + " AS rowq_id, " + chosen.rank +
+                               " AS rowq_rank FROM " + chosen.from +
+                               ") AS rowq_due STRAIGHT_JOIN " + rows_by_id(t) + " ON " + t.id +
+                               " = rowq_id" + where({in_queue(t), is_claimable(t)}) +
+                               " ORDER BY rowq_rank LIMIT " + Parameter::limit + skip_locked);
+}
+
 // Finds due rows without locks, then locks each by id. A locking read in claim order would keep
 // skipped rows locked until the transaction ends on MariaDB, and would lock all candidates on both
 // servers if no index serves the order. The index hint avoids reading and sorting all due rows.
 Statement lock_due_rows(const TableSql& t, const Sql& range = {}) {
+    if (t.table.has_custom_claim()) return lock_chosen_rows(t);
     std::vector<std::string> order; // the subquery's aliases for the sort columns; id is last
     std::vector<std::string> selected;
     for (const auto& column : t.sort_columns()) {
@@ -69,6 +82,7 @@ Statement lock_due_rows(const TableSql& t, const Sql& range = {}) {
 // Locks due rows after the cursor. Compares column by column, because MySQL and MariaDB use no
 // index for a row comparison. Built even without a suitable index, since one may be added later.
 std::optional<Statement> lock_after_cursor(const TableSql& t) {
+    if (t.table.has_custom_claim()) return {};
     if (t.table.fifo() || t.nullable(t.table.order_role()) || t.nullable(Role::priority)) return {};
     Sql after;
     for (auto order = t.sort_columns(); !order.empty(); order.pop_back()) {

@@ -71,11 +71,24 @@ std::vector<DueRange> ranges_after_nullable_cursor(const TableSql& t) {
     return ranges;
 }
 
+// Looks up the chosen ids one by one. GROUP BY merges different spellings of an id, and IS TRUE
+// makes the planner look each row up by id only.
+Sql select_chosen_rows(const TableSql& t, const Sql& columns, const Sql& locking) {
+    return "SELECT rowq_row.* FROM (SELECT rowq_choice FROM unnest(CAST(" + Parameter::chosen_ids +
+           " AS " + postgres_widest_type(t.find(Role::id)) +
+           "[])) WITH ORDINALITY AS rowq_list(rowq_choice, rowq_rank) GROUP BY rowq_choice" +
+           " ORDER BY min(rowq_rank)) AS rowq_chosen CROSS JOIN LATERAL (SELECT " + columns +
+           " FROM " + t.name + " WHERE " + t.id + " = rowq_choice AND (" +
+           conjunction({in_queue(t), is_claimable(t)}) + ") IS TRUE LIMIT 1" + locking +
+           ") AS rowq_row LIMIT " + Parameter::limit;
+}
+
 } // namespace
 
 // "retry_after IS NULL OR retry_after <= now" is not one index range, so the query reads the two
 // ranges separately. Across several priorities, the condition filters an ordered scan instead.
 Sql postgres_due_rows(const TableSql& t, const Sql& columns, const Sql& locking) {
+    if (t.table.has_custom_claim()) return select_chosen_rows(t, columns, locking);
     const auto select = [&](const Sql& condition, DueTime time) {
         return select_due_ranges(t, columns, locking, {{condition, time}});
     };

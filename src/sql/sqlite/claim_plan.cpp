@@ -49,7 +49,20 @@ Statement union_of(const TableSql& t, const std::vector<Sql>& ranges) {
     return t.statement(ranges.size() == 1 ? ranges.front() : all, outputs(candidate_columns(t)));
 }
 
+// GROUP BY merges different spellings of an id. File-lock claims read all chosen rows, because any
+// number of them may be locked.
+Statement select_chosen(const TableSql& t) {
+    return t.select(
+        candidate_columns(t),
+        "(SELECT key AS rowq_rank, " + listed_id(t) + " AS rowq_id FROM json_each(" + Parameter::chosen_ids +
+            ")) CROSS JOIN " + t.name +
+            where({t.id + " = rowq_id", in_queue(t), is_claimable(t), t.valid_id}) + " GROUP BY " +
+            t.id + " ORDER BY min(rowq_rank)" +
+            (t.uses(ClaimStrategy::lease) ? " LIMIT " + Parameter::limit : Sql()));
+}
+
 CandidateScan candidates(const TableSql& t) {
+    if (t.table.has_custom_claim()) return {select_chosen(t)};
     if (t.table.fifo())
         return {t.select(candidate_columns(t), t.name + where({is_claimable_head(t)}))};
     const auto order = t.sort_columns();

@@ -1,4 +1,4 @@
-// expect: a batch handler's only optional parameter is std::span<const rowq::Delivery>
+// expect: after the jobs, a batch handler may take only
 #include <rowq/broker.hpp>
 
 #include <span>
@@ -7,5 +7,5 @@
 constexpr auto jobs = rowq::table("jobs").id("id", rowq::generated).payload("payload");
 
 void subscribe(rowq::Broker& broker) {
-    broker.subscribe(jobs, [](std::span<const std::string>, rowq::Tx&) {});
+    broker.subscribe(jobs, [](std::span<const std::string>, rowq::Tx) {});
 }

@@ -94,9 +94,9 @@ TEST_P(OnConnectOnPostgres, sets_the_role_of_all_sessions_including_the_listener
     broker.start();
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
     EXPECT_TRUE(eventually([&] {
-        return session().number(
-                   "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() "
-                   "AND application_name = 'hooked' AND query LIKE 'LISTEN%'") == 1;
+        const std::string named =
+            "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND application_name = ";
+        return session().number(named + "'hooked'") >= 2 && session().number(named + "'rowq'") == 0;
     }));
 }
 

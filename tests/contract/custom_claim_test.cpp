@@ -70,6 +70,30 @@ TEST_P(CustomClaims, get_past_ids_that_are_repeated_in_flight_or_not_claimable) 
     EXPECT_EQ(recorder->troubles(), "");
 }
 
+TEST_P(CustomClaims, keep_their_order_with_uuid_ids) {
+    const bool has_uuid_type = postgres() || GetParam().server == Server::mariadb;
+    for (const auto format : {uuid, binary_uuid}) {
+        const std::string text = has_uuid_type ? "uuid" : "char(36)";
+        session().run(
+            "DROP TABLE IF EXISTS events; CREATE TABLE events (id " +
+            (format == uuid ? text : of("bytea", "BLOB", "binary(16)")) +
+            " PRIMARY KEY, payload text, lease " + of("timestamptz", "TEXT", "datetime(6)") + ")");
+        auto events = rowq::table("events").id("id", format).payload("payload");
+        if (lease()) events = events.locked_until("lease");
+        if (advisory()) events = events.lock_key("event-{payload}");
+        std::string seen;
+        Broker broker = this->broker();
+        Publisher<std::string>(broker, events).push_many(Ids{"c", "e", "a", "d", "b"});
+        broker.subscribe(events, [&](const std::string& letter) { seen += letter; })
+            .sql({.claim = "SELECT id FROM {due_jobs} e ORDER BY payload LIMIT {limit}"});
+        broker.start();
+        EXPECT_TRUE(eventually([&] { return session().rows("SELECT 1 FROM events").empty(); }))
+            << recorder->troubles();
+        broker.stop();
+        EXPECT_EQ(seen, "abcde");
+    }
+}
+
 class CustomLeaseClaims : public CustomClaims {};
 
 ROWQ_CASES(CustomLeaseClaims, cases_of(ClaimStrategy::lease));

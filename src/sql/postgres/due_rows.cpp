@@ -74,9 +74,11 @@ std::vector<DueRange> ranges_after_nullable_cursor(const TableSql& t) {
 // Looks up the chosen ids one by one. GROUP BY merges different spellings of an id, and IS TRUE
 // makes the planner look each row up by id only.
 Sql select_chosen_rows(const TableSql& t, const Sql& columns, const Sql& locking) {
-    return "SELECT rowq_row.* FROM (SELECT rowq_choice FROM unnest(CAST(" + Parameter::chosen_ids +
-           " AS " + postgres_widest_type(t.find(Role::id)) +
-           "[])) WITH ORDINALITY AS rowq_list(rowq_choice, rowq_rank) GROUP BY rowq_choice" +
+    const Sql list = t.table.has_binary_ids() ? "ARRAY(" + t.binary_ids(Parameter::chosen_ids) + ")"
+                                              : "CAST(" + Parameter::chosen_ids + " AS " +
+                                                    postgres_widest_type(t.find(Role::id)) + "[])";
+    return "SELECT rowq_row.* FROM (SELECT rowq_choice FROM unnest(" + list +
+           ") WITH ORDINALITY AS rowq_list(rowq_choice, rowq_rank) GROUP BY rowq_choice" +
            " ORDER BY min(rowq_rank)) AS rowq_chosen CROSS JOIN LATERAL (SELECT " + columns +
            " FROM " + t.name + " WHERE " + t.id + " = rowq_choice AND (" +
            conjunction({in_queue(t), is_claimable(t)}) + ") IS TRUE LIMIT 1" + locking +

@@ -49,13 +49,18 @@ Statement union_of(const TableSql& t, const std::vector<Sql>& ranges) {
     return t.statement(ranges.size() == 1 ? ranges.front() : all, outputs(candidate_columns(t)));
 }
 
+// The id that an element of json_each() stands for.
+std::string listed_id(const TableSql& t, const std::string& element = "value") {
+    return t.table.has_binary_ids() ? "rowq_uuid_bytes(" + element + ")" : element;
+}
+
 // GROUP BY merges different spellings of an id. File-lock claims read all chosen rows, because any
 // number of them may be locked.
 Statement select_chosen(const TableSql& t) {
     return t.select(
         candidate_columns(t),
-        "(SELECT key AS rowq_rank, " + listed_id(t) + " AS rowq_id FROM json_each(" + Parameter::chosen_ids +
-            ")) CROSS JOIN " + t.name +
+        "(SELECT key AS rowq_rank, " + listed_id(t) + " AS rowq_id FROM json_each(" +
+            Parameter::chosen_ids + ")) CROSS JOIN " + t.name +
             where({t.id + " = rowq_id", in_queue(t), is_claimable(t), t.valid_id}) + " GROUP BY " +
             t.id + " ORDER BY min(rowq_rank)" +
             (t.uses(ClaimStrategy::lease) ? " LIMIT " + Parameter::limit : Sql()));
@@ -86,11 +91,6 @@ CandidateScan candidates(const TableSql& t) {
     scan.next_priority = t.select(
         {{priority, Output::priority}}, t.name + later + " ORDER BY " + priority + " LIMIT 1");
     return scan;
-}
-
-// The id that an element of json_each() stands for.
-std::string listed_id(const TableSql& t, const std::string& element = "value") {
-    return t.table.has_binary_ids() ? "rowq_uuid_bytes(" + element + ")" : element;
 }
 
 // CROSS JOIN fixes the join order, so SQLite does one lookup by id per list element.

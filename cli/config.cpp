@@ -315,12 +315,10 @@ using Read = void (*)(Config&, Entry&);
 constexpr std::pair<std::string_view, Read> kinds[]{
     {"table", read_table}, {"route", read_route}, {"subscription", read_subscription}};
 
-} // namespace
-
-Config read_config(const std::string& file) {
+Config read_document(const std::string& file, const std::function<toml::table()>& parse) {
     toml::table document;
     try {
-        document = toml::parse_file(file);
+        document = parse();
     } catch (const toml::parse_error& error) {
         reject(file, error.source(), error.description());
     }
@@ -349,6 +347,16 @@ Config read_config(const std::string& file) {
         }
     }
     return config;
+}
+
+} // namespace
+
+Config read_config(const std::string& file) {
+    return read_document(file, [&] { return toml::parse_file(file); });
+}
+
+Config parse_config(std::string_view text, const std::string& name) {
+    return read_document(name, [&] { return toml::parse(text); });
 }
 
 } // namespace rowq::cli

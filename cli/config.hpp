@@ -53,4 +53,7 @@ struct Config {
 // Parses the file. Throws std::runtime_error with the file, line and column of a mistake.
 [[nodiscard]] Config read_config(const std::string& file);
 
+// Like read_config(), for text that errors refer to as `name`.
+[[nodiscard]] Config parse_config(std::string_view text, const std::string& name);
+
 } // namespace rowq::cli

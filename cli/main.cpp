@@ -80,6 +80,7 @@ int run(int argc, char** argv) {
     app.add_flag("-q,--quiet", globals.quiet, "Print only errors");
     app.add_flag("-v,--verbose", globals.verbose, "Log every event to standard error");
     rowq::cli::add_init(app, globals);
+    rowq::cli::add_adopt(app, globals);
     rowq::cli::add_push(app, globals);
     rowq::cli::add_work(app, globals);
     rowq::cli::add_ls(app, globals);

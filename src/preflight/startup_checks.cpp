@@ -2,6 +2,7 @@
 #include "preflight/startup_checks.hpp"
 
 #include "base/value_conversions.hpp"
+#include "preflight/content_checks.hpp"
 #include "preflight/role_checks.hpp"
 #include "sql/text.hpp"
 
@@ -43,6 +44,7 @@ Findings StartupChecks::check_operation(
         check_dead_letter_columns();
         if (findings_.empty()) check_statements(statements);
         if (findings_.empty()) check_privileges();
+        if (findings_.empty()) findings_ = check_content(database_, table, catalog_);
         check_clock(clock);
         check_session_timeouts();
     } catch (const Error& error) {

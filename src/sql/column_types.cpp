@@ -64,6 +64,11 @@ bool is_filled_by_database(const CatalogColumn& column) {
     return column.computed || (value != "null" && !value.starts_with("null::"));
 }
 
+bool is_sequence(const CatalogColumn& column) {
+    return column.default_value == "identity" ||
+           column.default_value.value_or("").starts_with("nextval(");
+}
+
 std::vector<std::string> enum_labels(const CatalogColumn& column) {
     std::vector<std::string> labels;
     const std::string& type = column.type; // enum('a','it''s')

@@ -214,6 +214,18 @@ TEST_P(LeaseRoles, wrong_descriptions_name_the_column_and_the_fix) {
     expect_refused(tasks().order_by("nope"), {"\"nope\"", "order_by"});
 }
 
+TEST_P(LeaseRoles, descriptions_are_compared_with_constraints_and_rows) {
+    create_tasks(
+        "run_at bigint, state varchar(10), CONSTRAINT a CHECK (state IN ('pending') OR run_at > 0), "
+        "CONSTRAINT b CHECK (state IN ('pending', 'sent'))");
+    session().run("INSERT INTO tasks (payload, state, run_at) VALUES ('a', 'pending', 1700000000)");
+    expect_refused(
+        tasks().status("state", {.pending = "pending", .done = "done"}), {"\"state\"", "\"sent\""});
+    expect_refused(
+        tasks().retry_after(epoch_milliseconds("run_at")), {"\"run_at\"", "epoch_seconds"});
+    EXPECT_EQ(drain(tasks().status("state", {.pending = "pending", .done = "sent"})), Texts{"a"});
+}
+
 TEST_P(LeaseRoles, order_over_random_ids_causes_a_warning) {
     create_tasks("uid char(36) NOT NULL UNIQUE, account int");
     const auto described = table("tasks").id("uid").payload("payload").partition_key("account");

@@ -52,6 +52,7 @@ std::vector<Search> searches_of(const detail::sql::QueuePlan& plan, bool idle) {
             if (m->lock_heads) all.push_back({*m->lock_heads, true, true});
             std::ranges::for_each(m->setup, add);
         }
+        add(lease->requeue_expired);
         if (lease->candidates) add_candidates(*lease->candidates);
     } else if (const auto* rows = std::get_if<RowLockPlan>(&plan.claim)) {
         if (const auto* m = std::get_if<RowLockPlan::GroupThenHead>(&rows->method))
@@ -85,10 +86,13 @@ protected:
         if (IsSkipped() || HasFatalFailure()) return;
         driver_ = detail::db::open_database(database().url(), {});
         drop_claim_index(database());
+        session().run("ALTER TABLE jobs ADD status varchar(9)");
     }
 
     [[nodiscard]] detail::claim::Opened open(const Roles& roles, const std::string& queue = "q") {
-        detail::Table table(detail::Access::description(jobs(roles)));
+        detail::Table table(detail::Access::description(
+            has_status ? jobs(roles).status("status", {"pending", "running", "sent"})
+                       : jobs(roles)));
         if (queue.empty()) table.read_all_groups();
         return detail::claim::open_queue(
             *driver_, clock_, detail::sql::dialect_for(driver_->kind()),
@@ -120,6 +124,7 @@ protected:
     }
 
     detail::SubscriptionOptions subscription;
+    bool has_status = false;
 
 private:
     // Inserts rows in their final state: updates would leave dead index entries counted as reads.
@@ -127,10 +132,10 @@ private:
         long long rows, const std::string& queue_and_account, const std::string& due,
         const std::string& processed) {
         session().run(
-            "INSERT INTO jobs (queue, account, retry_after, processed_at, payload) WITH RECURSIVE n(i) "
+            "INSERT INTO jobs (queue, account, retry_after, processed_at, status, payload) WITH RECURSIVE n(i) "
             "AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < " +
             std::to_string(rows) + ") SELECT " + queue_and_account + ", " + due + ", " + processed +
-            ", '' FROM n");
+            (processed == "NULL" ? ", 'pending'" : ", 'sent'") + ", '' FROM n");
     }
 
     void expect_few_reads(const detail::claim::Queue& queue, bool idle) {
@@ -189,6 +194,13 @@ TEST_P(FinishedRows, cause_a_warning_until_an_index_skips_them) {
     expect_few_reads(roles);
 }
 
+TEST_P(FinishedRows, are_skipped_by_status) {
+    has_status = true;
+    const Roles roles{.queue = false, .priority = false, .retry_after = false};
+    create_recommended_indexes(roles);
+    expect_few_reads(roles);
+}
+
 class FinishedFifoRows : public FinishedRows {};
 
 ROWQ_CASES(FinishedFifoRows, cases_where([](const Case& c) {
@@ -204,6 +216,13 @@ TEST_P(FinishedFifoRows, are_skipped_in_one_group) {
 
 TEST_P(FinishedFifoRows, are_skipped_in_all_groups) {
     const Roles roles{.processed_at = true, .fifo = true};
+    create_recommended_indexes(roles, "");
+    expect_few_reads(roles, "");
+}
+
+TEST_P(FinishedFifoRows, are_skipped_by_status_in_all_groups) {
+    has_status = true;
+    const Roles roles{.priority = false, .retry_after = false, .fifo = true};
     create_recommended_indexes(roles, "");
     expect_few_reads(roles, "");
 }

@@ -1,0 +1,12 @@
+// Assigns roles to a table's columns by their names, types and contents.
+#pragma once
+
+#include "admin/table_survey.hpp"
+#include "adopt/proposal.hpp"
+
+namespace rowq::cli {
+
+// Returns a proposal without indexes.
+[[nodiscard]] Proposal guess_roles(const detail::admin::TableSurvey& survey);
+
+} // namespace rowq::cli

@@ -42,6 +42,9 @@ bool holds_data(const CatalogColumn& c) {
 bool holds_status(const CatalogColumn& c) {
     return is_text(c) || is_integer(c) || c.type.empty() || has_type(c, {"enum("});
 }
+bool holds_history(const CatalogColumn& c) {
+    return has_type(c, {"json", "longtext"}) || c.type == "TEXT";
+}
 bool holds_flag(const CatalogColumn& c) { return is_integer(c) || has_type(c, {"bool"}); }
 bool holds_worker(const CatalogColumn& c) { return c.nullable && (is_text(c) || is_integer(c)); }
 // Whether the column is NULL until something happens to the job.
@@ -234,6 +237,9 @@ private:
             add_time("locked_at", *start, start_comment).guess +=
                 " A lease lasts 30 s. If other programs consume this table, set `lease` above their longest job.";
         }
+        if (framework_ == &symfony)
+            proposal_.notes.emplace_back(
+                "rowq reads these times as UTC. Older Symfony versions store PHP's local time, so date.timezone must be UTC.");
         if (framework_ == &symfony && survey_.kind() != detail::db::Kind::postgres &&
             survey_.kind() != detail::db::Kind::sqlite)
             proposal_.settings.push_back(
@@ -262,6 +268,9 @@ private:
             add_time("processed_at", *c, "Set when the job is done. Its row is kept.");
         if (const auto* c = take({"failed_at", "dead_at", "discarded_at"}, holds_event))
             add_time("failed_at", *c, "Set when the job is dead. Such rows never run.");
+        if (const auto* c = take({"errors"}, holds_history))
+            add("errors", *c).guess =
+                "rowq may overwrite this column with a JSON array of failures.";
         if (const auto* c = take({"last_error", "error", "error_message"}, is_text))
             add("last_error", *c, "Receives the message of the latest failure.");
     }

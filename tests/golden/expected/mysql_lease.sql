@@ -52,9 +52,10 @@ INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `l
     `retry_after`, `attempt`, NULL, `processed_at`, `account`, `cents`, `headers`, `payload` FROM
     `jobs` WHERE `id` = ?1 AND `locked_until` = ?2 AND (SELECT count(*) FROM (SELECT column_name,
     column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '', IF(extra LIKE
-    '%auto_increment%', 'identity', CAST(column_default AS char)) FROM information_schema.columns
-    WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY ordinal_position) AS
-    rowq_columns) = 12;
+    '%auto_increment%', 'identity', CAST(column_default AS char)), CASE COALESCE(character_set_name,
+    'utf8mb4') WHEN 'utf8mb4' THEN 4 WHEN 'utf8mb3' THEN 3 WHEN 'utf8' THEN 3 ELSE 1 END AS
+    rowq_bytes FROM information_schema.columns WHERE table_name = 'jobs' AND table_schema =
+    DATABASE() ORDER BY ordinal_position) AS rowq_columns) = 12;
 
 -- dead letter: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -87,19 +88,20 @@ INSERT INTO `jobs` (`payload`) VALUES (?1);
 
 -- stats: ?1 now
 SELECT '', count(CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) THEN 1 END), 0,
-    count(CASE WHEN `locked_until` > ?1 THEN 1 END), 0, NULL FROM `jobs`;
+    count(CASE WHEN `locked_until` > ?1 THEN 1 END), 0, 0, NULL, NULL FROM `jobs`;
 
 -- list: ?1 now, ?2 limit
-SELECT `id`, NULL, CASE WHEN `locked_until` > ?1 THEN 'running' ELSE 'due' END, NULL, NULL,
-    `payload` FROM `jobs` ORDER BY `id` LIMIT ?2;
+SELECT `id`, '', CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) THEN 'due' WHEN
+    `locked_until` > ?1 THEN 'running' ELSE 'other' END, NULL, NULL, `payload`, NULL, NULL, NULL
+    FROM `jobs` ORDER BY `id` LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT `id`, NULL, CASE WHEN `locked_until` > ?1 THEN 'running' ELSE 'due' END, NULL, NULL,
-    `payload` FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) ORDER BY `id` LIMIT
-    ?2;
+SELECT `id`, '', CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) THEN 'due' WHEN
+    `locked_until` > ?1 THEN 'running' ELSE 'other' END, NULL, NULL, `payload`, NULL, NULL, NULL
+    FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) ORDER BY `id` LIMIT ?2;
 
 -- list what is dead: ?1 limit
-SELECT `id`, NULL, 'dead', NULL, NULL, `payload` FROM `jobs` ORDER BY `id` LIMIT ?1;
+SELECT `id`, '', 'dead', NULL, NULL, `payload`, NULL, NULL, NULL FROM `jobs` ORDER BY `id` LIMIT ?1;
 
 -- the claim index
 CREATE INDEX `jobs_claim` ON `jobs` (`id`);
@@ -190,24 +192,28 @@ INSERT INTO `jobs` (`payload`, `queue`, `retry_after`) VALUES (?1, ?2, ?3);
 SELECT `queue`, count(CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after`
     IS NULL OR `retry_after` <= ?1) THEN 1 END), count(CASE WHEN (`locked_until` IS NULL OR
     `locked_until` <= ?1) AND `retry_after` > ?1 THEN 1 END), count(CASE WHEN `locked_until` > ?1
-    THEN 1 END), 0, min(CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND
-    (`retry_after` IS NULL OR `retry_after` <= ?1) THEN `retry_after` END) FROM `jobs` GROUP BY 1
-    ORDER BY 1;
+    THEN 1 END), 0, 0, min(CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND
+    (`retry_after` IS NULL OR `retry_after` <= ?1) THEN `retry_after` END), NULL FROM `jobs` GROUP
+    BY 1 ORDER BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT `id`, `queue`, CASE WHEN `locked_until` > ?1 THEN 'running' WHEN (`locked_until` IS NULL OR
-    `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
-    `retry_after`, `payload` FROM `jobs` ORDER BY `retry_after`, `id` LIMIT ?2;
+SELECT `id`, `queue`, CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after`
+    IS NULL OR `retry_after` <= ?1) THEN 'due' WHEN (`locked_until` IS NULL OR `locked_until` <= ?1)
+    AND `retry_after` > ?1 THEN 'delayed' WHEN `locked_until` > ?1 THEN 'running' ELSE 'other' END,
+    `attempt`, `retry_after`, `payload`, NULL, NULL, NULL FROM `jobs` ORDER BY `retry_after`, `id`
+    LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT `id`, `queue`, CASE WHEN `locked_until` > ?1 THEN 'running' WHEN (`locked_until` IS NULL OR
-    `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
-    `retry_after`, `payload` FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND
-    (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `retry_after`, `id` LIMIT ?2;
+SELECT `id`, `queue`, CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after`
+    IS NULL OR `retry_after` <= ?1) THEN 'due' WHEN (`locked_until` IS NULL OR `locked_until` <= ?1)
+    AND `retry_after` > ?1 THEN 'delayed' WHEN `locked_until` > ?1 THEN 'running' ELSE 'other' END,
+    `attempt`, `retry_after`, `payload`, NULL, NULL, NULL FROM `jobs` WHERE (`locked_until` IS NULL
+    OR `locked_until` <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY
+    `retry_after`, `id` LIMIT ?2;
 
 -- list what is dead: ?1 queue, ?2 limit
-SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WHERE `queue` = ?1
-    ORDER BY `retry_after`, `id` LIMIT ?2;
+SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload`, NULL, NULL, NULL FROM `jobs`
+    WHERE `queue` = ?1 ORDER BY `retry_after`, `id` LIMIT ?2;
 
 -- the claim index
 CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
@@ -286,24 +292,28 @@ INSERT INTO `jobs` (`payload`, `queue`, `retry_after`) VALUES (?1, ?2, ?3);
 SELECT `queue`, count(CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after`
     IS NULL OR `retry_after` <= ?1) THEN 1 END), count(CASE WHEN (`locked_until` IS NULL OR
     `locked_until` <= ?1) AND `retry_after` > ?1 THEN 1 END), count(CASE WHEN `locked_until` > ?1
-    THEN 1 END), 0, min(CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND
-    (`retry_after` IS NULL OR `retry_after` <= ?1) THEN `retry_after` END) FROM `jobs` GROUP BY 1
-    ORDER BY 1;
+    THEN 1 END), 0, 0, min(CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND
+    (`retry_after` IS NULL OR `retry_after` <= ?1) THEN `retry_after` END), NULL FROM `jobs` GROUP
+    BY 1 ORDER BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT `id`, `queue`, CASE WHEN `locked_until` > ?1 THEN 'running' WHEN (`locked_until` IS NULL OR
-    `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, NULL, `retry_after`,
-    `payload` FROM `jobs` ORDER BY `retry_after`, `id` LIMIT ?2;
+SELECT `id`, `queue`, CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after`
+    IS NULL OR `retry_after` <= ?1) THEN 'due' WHEN (`locked_until` IS NULL OR `locked_until` <= ?1)
+    AND `retry_after` > ?1 THEN 'delayed' WHEN `locked_until` > ?1 THEN 'running' ELSE 'other' END,
+    NULL, `retry_after`, `payload`, NULL, NULL, NULL FROM `jobs` ORDER BY `retry_after`, `id` LIMIT
+    ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT `id`, `queue`, CASE WHEN `locked_until` > ?1 THEN 'running' WHEN (`locked_until` IS NULL OR
-    `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, NULL, `retry_after`,
-    `payload` FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after`
-    IS NULL OR `retry_after` <= ?1) ORDER BY `retry_after`, `id` LIMIT ?2;
+SELECT `id`, `queue`, CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after`
+    IS NULL OR `retry_after` <= ?1) THEN 'due' WHEN (`locked_until` IS NULL OR `locked_until` <= ?1)
+    AND `retry_after` > ?1 THEN 'delayed' WHEN `locked_until` > ?1 THEN 'running' ELSE 'other' END,
+    NULL, `retry_after`, `payload`, NULL, NULL, NULL FROM `jobs` WHERE (`locked_until` IS NULL OR
+    `locked_until` <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `retry_after`,
+    `id` LIMIT ?2;
 
 -- list what is dead: ?1 queue, ?2 limit
-SELECT `id`, `queue`, 'dead', NULL, `retry_after`, `payload` FROM `jobs` WHERE `queue` = ?1 ORDER BY
-    `retry_after`, `id` LIMIT ?2;
+SELECT `id`, `queue`, 'dead', NULL, `retry_after`, `payload`, NULL, NULL, NULL FROM `jobs` WHERE
+    `queue` = ?1 ORDER BY `retry_after`, `id` LIMIT ?2;
 
 -- the claim index
 CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
@@ -401,27 +411,30 @@ SELECT `queue`, count(CASE WHEN `processed_at` IS NULL AND (`locked_until` IS NU
     <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 1 END), count(CASE WHEN
     `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?1) AND `retry_after` >
     ?1 THEN 1 END), count(CASE WHEN `processed_at` IS NULL AND `locked_until` > ?1 THEN 1 END),
-    count(CASE WHEN `processed_at` IS NOT NULL THEN 1 END), min(CASE WHEN `processed_at` IS NULL AND
-    (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after` IS NULL OR `retry_after` <=
-    ?1) THEN `retry_after` END) FROM `jobs` GROUP BY 1 ORDER BY 1;
+    count(CASE WHEN `processed_at` IS NOT NULL THEN 1 END), 0, min(CASE WHEN `processed_at` IS NULL
+    AND (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after` IS NULL OR `retry_after`
+    <= ?1) THEN `retry_after` END), NULL FROM `jobs` GROUP BY 1 ORDER BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT `id`, `queue`, CASE WHEN `processed_at` IS NOT NULL THEN 'done' WHEN `processed_at` IS NULL
-    AND `locked_until` > ?1 THEN 'running' WHEN `processed_at` IS NULL AND (`locked_until` IS NULL
-    OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
-    `retry_after`, `payload` FROM `jobs` ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
+SELECT `id`, `queue`, CASE WHEN `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
+    <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 'due' WHEN `processed_at` IS NULL
+    AND (`locked_until` IS NULL OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' WHEN
+    `processed_at` IS NULL AND `locked_until` > ?1 THEN 'running' WHEN `processed_at` IS NOT NULL
+    THEN 'done' ELSE 'other' END, `attempt`, `retry_after`, `payload`, NULL, NULL, NULL FROM `jobs`
+    ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT `id`, `queue`, CASE WHEN `processed_at` IS NOT NULL THEN 'done' WHEN `processed_at` IS NULL
-    AND `locked_until` > ?1 THEN 'running' WHEN `processed_at` IS NULL AND (`locked_until` IS NULL
-    OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
-    `retry_after`, `payload` FROM `jobs` WHERE `processed_at` IS NULL AND (`locked_until` IS NULL OR
-    `locked_until` <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `priority`,
-    `retry_after`, `id` LIMIT ?2;
+SELECT `id`, `queue`, CASE WHEN `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
+    <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 'due' WHEN `processed_at` IS NULL
+    AND (`locked_until` IS NULL OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' WHEN
+    `processed_at` IS NULL AND `locked_until` > ?1 THEN 'running' WHEN `processed_at` IS NOT NULL
+    THEN 'done' ELSE 'other' END, `attempt`, `retry_after`, `payload`, NULL, NULL, NULL FROM `jobs`
+    WHERE `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?1) AND
+    (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
 -- list what is dead: ?1 queue, ?2 limit
-SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WHERE `processed_at`
-    IS NULL AND `queue` = ?1 ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
+SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload`, NULL, NULL, NULL FROM `jobs`
+    WHERE `queue` = ?1 AND `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
 -- the claim index
 CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`, `retry_after`,
@@ -542,27 +555,30 @@ SELECT `queue`, count(CASE WHEN `processed_at` IS NULL AND (`locked_until` IS NU
     <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 1 END), count(CASE WHEN
     `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?1) AND `retry_after` >
     ?1 THEN 1 END), count(CASE WHEN `processed_at` IS NULL AND `locked_until` > ?1 THEN 1 END),
-    count(CASE WHEN `processed_at` IS NOT NULL THEN 1 END), min(CASE WHEN `processed_at` IS NULL AND
-    (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after` IS NULL OR `retry_after` <=
-    ?1) THEN `retry_after` END) FROM `jobs` GROUP BY 1 ORDER BY 1;
+    count(CASE WHEN `processed_at` IS NOT NULL THEN 1 END), 0, min(CASE WHEN `processed_at` IS NULL
+    AND (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after` IS NULL OR `retry_after`
+    <= ?1) THEN `retry_after` END), NULL FROM `jobs` GROUP BY 1 ORDER BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT `id`, `queue`, CASE WHEN `processed_at` IS NOT NULL THEN 'done' WHEN `processed_at` IS NULL
-    AND `locked_until` > ?1 THEN 'running' WHEN `processed_at` IS NULL AND (`locked_until` IS NULL
-    OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
-    `retry_after`, `payload` FROM `jobs` ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
+SELECT `id`, `queue`, CASE WHEN `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
+    <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 'due' WHEN `processed_at` IS NULL
+    AND (`locked_until` IS NULL OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' WHEN
+    `processed_at` IS NULL AND `locked_until` > ?1 THEN 'running' WHEN `processed_at` IS NOT NULL
+    THEN 'done' ELSE 'other' END, `attempt`, `retry_after`, `payload`, NULL, NULL, NULL FROM `jobs`
+    ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT `id`, `queue`, CASE WHEN `processed_at` IS NOT NULL THEN 'done' WHEN `processed_at` IS NULL
-    AND `locked_until` > ?1 THEN 'running' WHEN `processed_at` IS NULL AND (`locked_until` IS NULL
-    OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
-    `retry_after`, `payload` FROM `jobs` WHERE `processed_at` IS NULL AND (`locked_until` IS NULL OR
-    `locked_until` <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `priority`,
-    `retry_after`, `id` LIMIT ?2;
+SELECT `id`, `queue`, CASE WHEN `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
+    <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 'due' WHEN `processed_at` IS NULL
+    AND (`locked_until` IS NULL OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' WHEN
+    `processed_at` IS NULL AND `locked_until` > ?1 THEN 'running' WHEN `processed_at` IS NOT NULL
+    THEN 'done' ELSE 'other' END, `attempt`, `retry_after`, `payload`, NULL, NULL, NULL FROM `jobs`
+    WHERE `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?1) AND
+    (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
 -- list what is dead: ?1 queue, ?2 limit
-SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WHERE `processed_at`
-    IS NULL AND `queue` = ?1 ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
+SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload`, NULL, NULL, NULL FROM `jobs`
+    WHERE `queue` = ?1 AND `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
 -- the claim index
 CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `priority`, `retry_after`,
@@ -662,27 +678,30 @@ SELECT `queue`, count(CASE WHEN `processed_at` IS NULL AND (`locked_until` IS NU
     <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 1 END), count(CASE WHEN
     `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?1) AND `retry_after` >
     ?1 THEN 1 END), count(CASE WHEN `processed_at` IS NULL AND `locked_until` > ?1 THEN 1 END),
-    count(CASE WHEN `processed_at` IS NOT NULL THEN 1 END), min(CASE WHEN `processed_at` IS NULL AND
-    (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after` IS NULL OR `retry_after` <=
-    ?1) THEN `retry_after` END) FROM `jobs` GROUP BY 1 ORDER BY 1;
+    count(CASE WHEN `processed_at` IS NOT NULL THEN 1 END), 0, min(CASE WHEN `processed_at` IS NULL
+    AND (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after` IS NULL OR `retry_after`
+    <= ?1) THEN `retry_after` END), NULL FROM `jobs` GROUP BY 1 ORDER BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT `id`, `queue`, CASE WHEN `processed_at` IS NOT NULL THEN 'done' WHEN `processed_at` IS NULL
-    AND `locked_until` > ?1 THEN 'running' WHEN `processed_at` IS NULL AND (`locked_until` IS NULL
-    OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
-    `retry_after`, `payload` FROM `jobs` ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
+SELECT `id`, `queue`, CASE WHEN `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
+    <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 'due' WHEN `processed_at` IS NULL
+    AND (`locked_until` IS NULL OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' WHEN
+    `processed_at` IS NULL AND `locked_until` > ?1 THEN 'running' WHEN `processed_at` IS NOT NULL
+    THEN 'done' ELSE 'other' END, `attempt`, `retry_after`, `payload`, NULL, NULL, NULL FROM `jobs`
+    ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT `id`, `queue`, CASE WHEN `processed_at` IS NOT NULL THEN 'done' WHEN `processed_at` IS NULL
-    AND `locked_until` > ?1 THEN 'running' WHEN `processed_at` IS NULL AND (`locked_until` IS NULL
-    OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
-    `retry_after`, `payload` FROM `jobs` WHERE `processed_at` IS NULL AND (`locked_until` IS NULL OR
-    `locked_until` <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `priority`,
-    `retry_after`, `id` LIMIT ?2;
+SELECT `id`, `queue`, CASE WHEN `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until`
+    <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) THEN 'due' WHEN `processed_at` IS NULL
+    AND (`locked_until` IS NULL OR `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' WHEN
+    `processed_at` IS NULL AND `locked_until` > ?1 THEN 'running' WHEN `processed_at` IS NOT NULL
+    THEN 'done' ELSE 'other' END, `attempt`, `retry_after`, `payload`, NULL, NULL, NULL FROM `jobs`
+    WHERE `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?1) AND
+    (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
 -- list what is dead: ?1 queue, ?2 limit
-SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WHERE `processed_at`
-    IS NULL AND `queue` = ?1 ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
+SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload`, NULL, NULL, NULL FROM `jobs`
+    WHERE `queue` = ?1 AND `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
 -- insert two rows: ?1 payload, ?2 queue, ?3 payload
 INSERT INTO `jobs` (`payload`, `queue`) VALUES (?1, ?2), (?3, ?2);
@@ -699,23 +718,26 @@ SELECT `id` FROM `jobs` WHERE true AND `id` > ?1 AND `queue` = ?2 AND `processed
 SELECT `id` FROM `jobs` WHERE `id` = ?1 AND `queue` = ?2 AND `processed_at` IS NULL AND
     (`locked_until` IS NULL OR `locked_until` <= ?3) FOR UPDATE SKIP LOCKED;
 
--- redrive: change: ?1 destination, ?2 now, ?3 id
-UPDATE `jobs` SET `queue` = ?1, `attempt` = 1, `retry_after` = ?2, `locked_until` = NULL WHERE `id`
-    = ?3;
+-- redrive: change: ?1 destination, ?2 now, ?3 id, ?4 queue, ?5 lease cutoff
+UPDATE `jobs` SET `queue` = ?1, `retry_after` = ?2, `attempt` = 1, `processed_at` = NULL,
+    `locked_until` = NULL WHERE `id` = ?3 AND (`queue` = ?4 AND `processed_at` IS NULL AND
+    (`locked_until` IS NULL OR `locked_until` <= ?5)) IS TRUE;
 
 -- purge: find: ?1 now, ?2 queue, ?3 limit -> id
-SELECT `id` FROM `jobs` WHERE true AND `processed_at` <= ?1 AND `queue` = ?2 ORDER BY `id` LIMIT ?3;
+SELECT `id` FROM `jobs` WHERE true AND `processed_at` IS NOT NULL AND `processed_at` <= ?1 AND
+    `queue` = ?2 ORDER BY `id` LIMIT ?3;
 
 -- purge: find after a row: ?1 cursor id, ?2 now, ?3 queue, ?4 limit -> id
-SELECT `id` FROM `jobs` WHERE true AND `id` > ?1 AND `processed_at` <= ?2 AND `queue` = ?3 ORDER BY
-    `id` LIMIT ?4;
+SELECT `id` FROM `jobs` WHERE true AND `id` > ?1 AND `processed_at` IS NOT NULL AND `processed_at`
+    <= ?2 AND `queue` = ?3 ORDER BY `id` LIMIT ?4;
 
 -- purge: lock: ?1 id, ?2 now, ?3 queue -> id
-SELECT `id` FROM `jobs` WHERE `id` = ?1 AND `processed_at` <= ?2 AND `queue` = ?3 FOR UPDATE SKIP
-    LOCKED;
+SELECT `id` FROM `jobs` WHERE `id` = ?1 AND `processed_at` IS NOT NULL AND `processed_at` <= ?2 AND
+    `queue` = ?3 FOR UPDATE SKIP LOCKED;
 
--- purge: change: ?1 id
-DELETE FROM `jobs` WHERE `id` = ?1;
+-- purge: change: ?1 id, ?2 now, ?3 queue
+DELETE FROM `jobs` WHERE `id` = ?1 AND (`processed_at` IS NOT NULL AND `processed_at` <= ?2 AND
+    `queue` = ?3) IS TRUE;
 
 -- the claim index
 CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`, `retry_after`,
@@ -814,24 +836,28 @@ INSERT INTO `jobs` (`payload`, `queue`, `priority`, `retry_after`, `account`) VA
 SELECT `queue`, count(CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after`
     IS NULL OR `retry_after` <= ?1) THEN 1 END), count(CASE WHEN (`locked_until` IS NULL OR
     `locked_until` <= ?1) AND `retry_after` > ?1 THEN 1 END), count(CASE WHEN `locked_until` > ?1
-    THEN 1 END), 0, min(CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND
-    (`retry_after` IS NULL OR `retry_after` <= ?1) THEN `retry_after` END) FROM `jobs` GROUP BY 1
-    ORDER BY 1;
+    THEN 1 END), 0, 0, min(CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND
+    (`retry_after` IS NULL OR `retry_after` <= ?1) THEN `retry_after` END), NULL FROM `jobs` GROUP
+    BY 1 ORDER BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT `id`, `queue`, CASE WHEN `locked_until` > ?1 THEN 'running' WHEN (`locked_until` IS NULL OR
-    `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
-    `retry_after`, `payload` FROM `jobs` ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
+SELECT `id`, `queue`, CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after`
+    IS NULL OR `retry_after` <= ?1) THEN 'due' WHEN (`locked_until` IS NULL OR `locked_until` <= ?1)
+    AND `retry_after` > ?1 THEN 'delayed' WHEN `locked_until` > ?1 THEN 'running' ELSE 'other' END,
+    `attempt`, `retry_after`, `payload`, NULL, NULL, NULL FROM `jobs` ORDER BY `priority`,
+    `retry_after`, `id` LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT `id`, `queue`, CASE WHEN `locked_until` > ?1 THEN 'running' WHEN (`locked_until` IS NULL OR
-    `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
-    `retry_after`, `payload` FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND
-    (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
+SELECT `id`, `queue`, CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after`
+    IS NULL OR `retry_after` <= ?1) THEN 'due' WHEN (`locked_until` IS NULL OR `locked_until` <= ?1)
+    AND `retry_after` > ?1 THEN 'delayed' WHEN `locked_until` > ?1 THEN 'running' ELSE 'other' END,
+    `attempt`, `retry_after`, `payload`, NULL, NULL, NULL FROM `jobs` WHERE (`locked_until` IS NULL
+    OR `locked_until` <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `priority`,
+    `retry_after`, `id` LIMIT ?2;
 
 -- list what is dead: ?1 queue, ?2 limit
-SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` WHERE `queue` = ?1
-    ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
+SELECT `id`, `queue`, 'dead', `attempt`, `retry_after`, `payload`, NULL, NULL, NULL FROM `jobs`
+    WHERE `queue` = ?1 ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
 
 -- the claim index
 CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
@@ -1008,9 +1034,10 @@ INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `l
     `retry_after`, `attempt`, NULL, `processed_at`, `account`, `cents`, `headers`, `payload` FROM
     `jobs` WHERE `id` = ?1 AND `locked_until` = ?2 AND (SELECT count(*) FROM (SELECT column_name,
     column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '', IF(extra LIKE
-    '%auto_increment%', 'identity', CAST(column_default AS char)) FROM information_schema.columns
-    WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY ordinal_position) AS
-    rowq_columns) = 12;
+    '%auto_increment%', 'identity', CAST(column_default AS char)), CASE COALESCE(character_set_name,
+    'utf8mb4') WHEN 'utf8mb4' THEN 4 WHEN 'utf8mb3' THEN 3 WHEN 'utf8' THEN 3 ELSE 1 END AS
+    rowq_bytes FROM information_schema.columns WHERE table_name = 'jobs' AND table_schema =
+    DATABASE() ORDER BY ordinal_position) AS rowq_columns) = 12;
 
 -- dead letter: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -1044,23 +1071,27 @@ INSERT INTO `jobs` (`payload`, `priority`, `retry_after`, `headers`) VALUES (?1,
 SELECT '', count(CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after` IS
     NULL OR `retry_after` <= ?1) THEN 1 END), count(CASE WHEN (`locked_until` IS NULL OR
     `locked_until` <= ?1) AND `retry_after` > ?1 THEN 1 END), count(CASE WHEN `locked_until` > ?1
-    THEN 1 END), 0, min(CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND
-    (`retry_after` IS NULL OR `retry_after` <= ?1) THEN `retry_after` END) FROM `jobs`;
+    THEN 1 END), 0, 0, min(CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND
+    (`retry_after` IS NULL OR `retry_after` <= ?1) THEN `retry_after` END), NULL FROM `jobs`;
 
 -- list: ?1 now, ?2 limit
-SELECT `id`, NULL, CASE WHEN `locked_until` > ?1 THEN 'running' WHEN (`locked_until` IS NULL OR
-    `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
-    `retry_after`, `payload` FROM `jobs` ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
+SELECT `id`, '', CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after` IS
+    NULL OR `retry_after` <= ?1) THEN 'due' WHEN (`locked_until` IS NULL OR `locked_until` <= ?1)
+    AND `retry_after` > ?1 THEN 'delayed' WHEN `locked_until` > ?1 THEN 'running' ELSE 'other' END,
+    `attempt`, `retry_after`, `payload`, NULL, NULL, NULL FROM `jobs` ORDER BY `priority`,
+    `retry_after`, `id` LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT `id`, NULL, CASE WHEN `locked_until` > ?1 THEN 'running' WHEN (`locked_until` IS NULL OR
-    `locked_until` <= ?1) AND `retry_after` > ?1 THEN 'delayed' ELSE 'due' END, `attempt`,
-    `retry_after`, `payload` FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) AND
-    (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `priority`, `retry_after`, `id` LIMIT ?2;
+SELECT `id`, '', CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) AND (`retry_after` IS
+    NULL OR `retry_after` <= ?1) THEN 'due' WHEN (`locked_until` IS NULL OR `locked_until` <= ?1)
+    AND `retry_after` > ?1 THEN 'delayed' WHEN `locked_until` > ?1 THEN 'running' ELSE 'other' END,
+    `attempt`, `retry_after`, `payload`, NULL, NULL, NULL FROM `jobs` WHERE (`locked_until` IS NULL
+    OR `locked_until` <= ?1) AND (`retry_after` IS NULL OR `retry_after` <= ?1) ORDER BY `priority`,
+    `retry_after`, `id` LIMIT ?2;
 
 -- list what is dead: ?1 limit
-SELECT `id`, NULL, 'dead', `attempt`, `retry_after`, `payload` FROM `jobs` ORDER BY `priority`,
-    `retry_after`, `id` LIMIT ?1;
+SELECT `id`, '', 'dead', `attempt`, `retry_after`, `payload`, NULL, NULL, NULL FROM `jobs` ORDER BY
+    `priority`, `retry_after`, `id` LIMIT ?1;
 
 -- insert two rows: ?1 payload, ?2 payload
 INSERT INTO `jobs` (`payload`) VALUES (?1), (?2);
@@ -1077,14 +1108,15 @@ SELECT `id` FROM `graveyard` WHERE true AND `id` > ?1 AND (`locked_until` IS NUL
 SELECT `id` FROM `graveyard` WHERE `id` = ?1 AND (`locked_until` IS NULL OR `locked_until` <= ?2)
     FOR UPDATE SKIP LOCKED;
 
--- redrive: change: ?1 now, ?2 id
+-- redrive: change: ?1 now, ?2 id, ?3 lease cutoff
 INSERT INTO `jobs` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `locked_until`,
     `processed_at`, `account`, `cents`, `headers`, `payload`) SELECT `id`, `queue`, `priority`, ?1,
     1, NULL, `processed_at`, `account`, `cents`, `headers`, `payload` FROM `graveyard` WHERE `id` =
-    ?2;
+    ?2 AND ((`locked_until` IS NULL OR `locked_until` <= ?3)) IS TRUE;
 
--- redrive: change: ?1 id
-DELETE FROM `graveyard` WHERE `id` = ?1;
+-- redrive: change: ?1 id, ?2 lease cutoff
+DELETE FROM `graveyard` WHERE `id` = ?1 AND ((`locked_until` IS NULL OR `locked_until` <= ?2)) IS
+    TRUE;
 
 -- the claim index
 CREATE INDEX `jobs_claim` ON `jobs` (`priority`, `retry_after`, `id`);
@@ -1150,9 +1182,10 @@ INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `l
     `retry_after`, `attempt`, NULL, `processed_at`, `account`, `cents`, `headers`, `payload` FROM
     `jobs` WHERE `id` = ?1 AND `locked_until` = ?2 AND (SELECT count(*) FROM (SELECT column_name,
     column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '', IF(extra LIKE
-    '%auto_increment%', 'identity', CAST(column_default AS char)) FROM information_schema.columns
-    WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY ordinal_position) AS
-    rowq_columns) = 12;
+    '%auto_increment%', 'identity', CAST(column_default AS char)), CASE COALESCE(character_set_name,
+    'utf8mb4') WHEN 'utf8mb4' THEN 4 WHEN 'utf8mb3' THEN 3 WHEN 'utf8' THEN 3 ELSE 1 END AS
+    rowq_bytes FROM information_schema.columns WHERE table_name = 'jobs' AND table_schema =
+    DATABASE() ORDER BY ordinal_position) AS rowq_columns) = 12;
 
 -- dead letter: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -1185,18 +1218,20 @@ INSERT INTO `jobs` (`id`, `account`) VALUES (?1, ?2);
 
 -- stats: ?1 now
 SELECT '', count(CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) THEN 1 END), 0,
-    count(CASE WHEN `locked_until` > ?1 THEN 1 END), 0, NULL FROM `jobs`;
+    count(CASE WHEN `locked_until` > ?1 THEN 1 END), 0, 0, NULL, NULL FROM `jobs`;
 
 -- list: ?1 now, ?2 limit
-SELECT `id`, NULL, CASE WHEN `locked_until` > ?1 THEN 'running' ELSE 'due' END, `attempt`, NULL,
-    NULL FROM `jobs` ORDER BY `id` LIMIT ?2;
+SELECT `id`, '', CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) THEN 'due' WHEN
+    `locked_until` > ?1 THEN 'running' ELSE 'other' END, `attempt`, NULL, NULL, NULL, NULL, NULL
+    FROM `jobs` ORDER BY `id` LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT `id`, NULL, CASE WHEN `locked_until` > ?1 THEN 'running' ELSE 'due' END, `attempt`, NULL,
-    NULL FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) ORDER BY `id` LIMIT ?2;
+SELECT `id`, '', CASE WHEN (`locked_until` IS NULL OR `locked_until` <= ?1) THEN 'due' WHEN
+    `locked_until` > ?1 THEN 'running' ELSE 'other' END, `attempt`, NULL, NULL, NULL, NULL, NULL
+    FROM `jobs` WHERE (`locked_until` IS NULL OR `locked_until` <= ?1) ORDER BY `id` LIMIT ?2;
 
 -- list what is dead: ?1 limit
-SELECT `id`, NULL, 'dead', `attempt`, NULL, NULL FROM `jobs` ORDER BY `id` LIMIT ?1;
+SELECT `id`, '', 'dead', `attempt`, NULL, NULL, NULL, NULL, NULL FROM `jobs` ORDER BY `id` LIMIT ?1;
 
 -- the claim index
 CREATE INDEX `jobs_claim` ON `jobs` (`id`);
@@ -1284,21 +1319,23 @@ INSERT INTO `main`.`Two "Words"` (`select`, `payload`) VALUES (?1, ?2);
 
 -- stats: ?1 now
 SELECT `select`, count(CASE WHEN (`lease end` IS NULL OR `lease end` <= ?1) THEN 1 END), 0,
-    count(CASE WHEN `lease end` > ?1 THEN 1 END), 0, NULL FROM `main`.`Two "Words"` GROUP BY 1 ORDER
-    BY 1;
+    count(CASE WHEN `lease end` > ?1 THEN 1 END), 0, 0, NULL, NULL FROM `main`.`Two "Words"` GROUP
+    BY 1 ORDER BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT `The "Id"`, `select`, CASE WHEN `lease end` > ?1 THEN 'running' ELSE 'due' END, NULL, NULL,
-    `payload` FROM `main`.`Two "Words"` ORDER BY `The "Id"` LIMIT ?2;
+SELECT `The "Id"`, `select`, CASE WHEN (`lease end` IS NULL OR `lease end` <= ?1) THEN 'due' WHEN
+    `lease end` > ?1 THEN 'running' ELSE 'other' END, NULL, NULL, `payload`, NULL, NULL, NULL FROM
+    `main`.`Two "Words"` ORDER BY `The "Id"` LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT `The "Id"`, `select`, CASE WHEN `lease end` > ?1 THEN 'running' ELSE 'due' END, NULL, NULL,
-    `payload` FROM `main`.`Two "Words"` WHERE (`lease end` IS NULL OR `lease end` <= ?1) ORDER BY
-    `The "Id"` LIMIT ?2;
+SELECT `The "Id"`, `select`, CASE WHEN (`lease end` IS NULL OR `lease end` <= ?1) THEN 'due' WHEN
+    `lease end` > ?1 THEN 'running' ELSE 'other' END, NULL, NULL, `payload`, NULL, NULL, NULL FROM
+    `main`.`Two "Words"` WHERE (`lease end` IS NULL OR `lease end` <= ?1) ORDER BY `The "Id"` LIMIT
+    ?2;
 
 -- list what is dead: ?1 queue, ?2 limit
-SELECT `The "Id"`, `select`, 'dead', NULL, NULL, `payload` FROM `main`.`Two "Words"` WHERE `select`
-    = ?1 ORDER BY `The "Id"` LIMIT ?2;
+SELECT `The "Id"`, `select`, 'dead', NULL, NULL, `payload`, NULL, NULL, NULL FROM `main`.`Two
+    "Words"` WHERE `select` = ?1 ORDER BY `The "Id"` LIMIT ?2;
 
 -- the claim index
 CREATE INDEX `Two "Words"_claim` ON `main`.`Two "Words"` (`select`, `The "Id"`);

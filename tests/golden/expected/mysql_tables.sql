@@ -6,10 +6,12 @@ CREATE TABLE IF NOT EXISTS `rowq_jobs` (
     retry_after datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),
     attempt int NOT NULL DEFAULT 1,
     locked_until datetime(6),
+    failed_at datetime(6),
+    errors json,
     headers json NOT NULL DEFAULT ('{}'),
     payload longtext NOT NULL,
     created_at datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),
-    INDEX `rowq_jobs_claim` (`queue`, `priority`, `retry_after`, `id`)
+    INDEX `rowq_jobs_claim_pending` (`queue`, `failed_at`, `priority`, `retry_after`, `id`)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- init, row lock
@@ -19,10 +21,12 @@ CREATE TABLE IF NOT EXISTS `app`.`jobs` (
     priority int NOT NULL DEFAULT 0,
     retry_after datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),
     attempt int NOT NULL DEFAULT 1,
+    failed_at datetime(6),
+    errors json,
     headers json NOT NULL DEFAULT ('{}'),
     payload longtext NOT NULL,
     created_at datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),
-    INDEX `jobs_claim` (`queue`, `priority`, `retry_after`, `id`)
+    INDEX `jobs_claim_pending` (`queue`, `failed_at`, `priority`, `retry_after`, `id`)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- init, advisory lock
@@ -32,17 +36,20 @@ CREATE TABLE IF NOT EXISTS `rowq_jobs` (
     priority int NOT NULL DEFAULT 0,
     retry_after datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),
     attempt int NOT NULL DEFAULT 1,
+    failed_at datetime(6),
+    errors json,
     headers json NOT NULL DEFAULT ('{}'),
     payload longtext NOT NULL,
     created_at datetime(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)),
-    INDEX `rowq_jobs_claim` (`queue`, `priority`, `retry_after`, `id`)
+    INDEX `rowq_jobs_claim_pending` (`queue`, `failed_at`, `priority`, `retry_after`, `id`)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- the columns of jobs
 SELECT column_name, column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '',
-    IF(extra LIKE '%auto_increment%', 'identity', CAST(column_default AS char)) FROM
-    information_schema.columns WHERE table_name = 'jobs' AND table_schema = DATABASE() ORDER BY
-    ordinal_position;
+    IF(extra LIKE '%auto_increment%', 'identity', CAST(column_default AS char)), CASE
+    COALESCE(character_set_name, 'utf8mb4') WHEN 'utf8mb4' THEN 4 WHEN 'utf8mb3' THEN 3 WHEN 'utf8'
+    THEN 3 ELSE 1 END AS rowq_bytes FROM information_schema.columns WHERE table_name = 'jobs' AND
+    table_schema = DATABASE() ORDER BY ordinal_position;
 
 -- the indexes of jobs
 SELECT index_name, seq_in_index, CASE WHEN sub_part IS NULL THEN column_name END,
@@ -52,9 +59,10 @@ SELECT index_name, seq_in_index, CASE WHEN sub_part IS NULL THEN column_name END
 
 -- the columns of main.It's "mine"
 SELECT column_name, column_type, is_nullable = 'YES', COALESCE(generation_expression, '') <> '',
-    IF(extra LIKE '%auto_increment%', 'identity', CAST(column_default AS char)) FROM
-    information_schema.columns WHERE table_name = 'It''s "mine"' AND table_schema = 'main' ORDER BY
-    ordinal_position;
+    IF(extra LIKE '%auto_increment%', 'identity', CAST(column_default AS char)), CASE
+    COALESCE(character_set_name, 'utf8mb4') WHEN 'utf8mb4' THEN 4 WHEN 'utf8mb3' THEN 3 WHEN 'utf8'
+    THEN 3 ELSE 1 END AS rowq_bytes FROM information_schema.columns WHERE table_name = 'It''s
+    "mine"' AND table_schema = 'main' ORDER BY ordinal_position;
 
 -- the indexes of main.It's "mine"
 SELECT index_name, seq_in_index, CASE WHEN sub_part IS NULL THEN column_name END,

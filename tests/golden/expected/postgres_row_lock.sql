@@ -24,12 +24,12 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     enumtypid = t.oid) ELSE format_type(a.atttypid, a.atttypmod) END, NOT (a.attnotnull OR
     t.typnotnull), a.attgenerated <> '', CASE WHEN a.attidentity <> '' THEN 'identity' ELSE
     COALESCE((SELECT pg_get_expr(adbin, 0) FROM pg_attrdef WHERE adrelid = a.attrelid AND adnum =
-    a.attnum AND a.attgenerated = ''), t.typdefault) END FROM pg_attribute a JOIN pg_type t ON t.oid
-    = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped
-    ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its
-    columns during the move') AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN
-    CAST(concat('rowq: ', '"graveyard"', ' did not store the moved row; check its triggers and
-    rules') AS integer) END FROM rowq_gone;
+    a.attnum AND a.attgenerated = ''), t.typdefault) END, CASE getdatabaseencoding() WHEN 'UTF8'
+    THEN 4 ELSE 1 END FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid WHERE a.attrelid =
+    to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum) AS
+    rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its columns during the move')
+    AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"',
+    ' did not store the moved row; check its triggers and rules') AS integer) END FROM rowq_gone;
 
 -- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
@@ -49,16 +49,16 @@ INSERT INTO "jobs" ("payload") VALUES ($1) RETURNING "id";
 INSERT INTO "jobs" ("payload") VALUES ($1) RETURNING "id";
 
 -- stats
-SELECT '', count(*), 0, NULL, 0, NULL FROM "jobs";
+SELECT '', count(*), 0, NULL, 0, 0, NULL, NULL FROM "jobs";
 
 -- list: $1 limit
-SELECT "id", NULL, 'due', NULL, NULL, "payload" FROM "jobs" ORDER BY "id" LIMIT $1;
+SELECT "id", '', 'due', NULL, NULL, "payload", NULL, NULL, NULL FROM "jobs" ORDER BY "id" LIMIT $1;
 
 -- list what is due: $1 limit
-SELECT "id", NULL, 'due', NULL, NULL, "payload" FROM "jobs" ORDER BY "id" LIMIT $1;
+SELECT "id", '', 'due', NULL, NULL, "payload", NULL, NULL, NULL FROM "jobs" ORDER BY "id" LIMIT $1;
 
 -- list what is dead: $1 limit
-SELECT "id", NULL, 'dead', NULL, NULL, "payload" FROM "jobs" ORDER BY "id" LIMIT $1;
+SELECT "id", '', 'dead', NULL, NULL, "payload", NULL, NULL, NULL FROM "jobs" ORDER BY "id" LIMIT $1;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
@@ -110,21 +110,23 @@ INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES ($1, $2, $3) RETUR
 
 -- stats: $1 now
 SELECT "queue", count(CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 1 END),
-    count(CASE WHEN "retry_after" > $1 THEN 1 END), NULL, 0, min(CASE WHEN ("retry_after" IS NULL OR
-    "retry_after" <= $1) THEN "retry_after" END) FROM "jobs" GROUP BY 1 ORDER BY 1;
+    count(CASE WHEN "retry_after" > $1 THEN 1 END), NULL, 0, 0, min(CASE WHEN ("retry_after" IS NULL
+    OR "retry_after" <= $1) THEN "retry_after" END), NULL FROM "jobs" GROUP BY 1 ORDER BY 1;
 
 -- list: $1 now, $2 limit
-SELECT "id", "queue", CASE WHEN "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt",
-    "retry_after", "payload" FROM "jobs" ORDER BY "retry_after", "id" LIMIT $2;
+SELECT "id", "queue", CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 'due' WHEN
+    "retry_after" > $1 THEN 'delayed' ELSE 'other' END, "attempt", "retry_after", "payload", NULL,
+    NULL, NULL FROM "jobs" ORDER BY "retry_after", "id" LIMIT $2;
 
 -- list what is due: $1 now, $2 limit
-SELECT "id", "queue", CASE WHEN "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt",
-    "retry_after", "payload" FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= $1) ORDER
-    BY "retry_after", "id" LIMIT $2;
+SELECT "id", "queue", CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 'due' WHEN
+    "retry_after" > $1 THEN 'delayed' ELSE 'other' END, "attempt", "retry_after", "payload", NULL,
+    NULL, NULL FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY
+    "retry_after", "id" LIMIT $2;
 
 -- list what is dead: $1 queue, $2 limit
-SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "queue" = $1
-    ORDER BY "retry_after", "id" LIMIT $2;
+SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
+    WHERE "queue" = $1 ORDER BY "retry_after", "id" LIMIT $2;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id");
@@ -180,21 +182,23 @@ INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES ($1, $2, $3) RETUR
 
 -- stats: $1 now
 SELECT "queue", count(CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 1 END),
-    count(CASE WHEN "retry_after" > $1 THEN 1 END), NULL, 0, min(CASE WHEN ("retry_after" IS NULL OR
-    "retry_after" <= $1) THEN "retry_after" END) FROM "jobs" GROUP BY 1 ORDER BY 1;
+    count(CASE WHEN "retry_after" > $1 THEN 1 END), NULL, 0, 0, min(CASE WHEN ("retry_after" IS NULL
+    OR "retry_after" <= $1) THEN "retry_after" END), NULL FROM "jobs" GROUP BY 1 ORDER BY 1;
 
 -- list: $1 now, $2 limit
-SELECT "id", "queue", CASE WHEN "retry_after" > $1 THEN 'delayed' ELSE 'due' END, NULL,
-    "retry_after", "payload" FROM "jobs" ORDER BY "retry_after", "id" LIMIT $2;
+SELECT "id", "queue", CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 'due' WHEN
+    "retry_after" > $1 THEN 'delayed' ELSE 'other' END, NULL, "retry_after", "payload", NULL, NULL,
+    NULL FROM "jobs" ORDER BY "retry_after", "id" LIMIT $2;
 
 -- list what is due: $1 now, $2 limit
-SELECT "id", "queue", CASE WHEN "retry_after" > $1 THEN 'delayed' ELSE 'due' END, NULL,
-    "retry_after", "payload" FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= $1) ORDER
-    BY "retry_after", "id" LIMIT $2;
+SELECT "id", "queue", CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 'due' WHEN
+    "retry_after" > $1 THEN 'delayed' ELSE 'other' END, NULL, "retry_after", "payload", NULL, NULL,
+    NULL FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY "retry_after",
+    "id" LIMIT $2;
 
 -- list what is dead: $1 queue, $2 limit
-SELECT "id", "queue", 'dead', NULL, "retry_after", "payload" FROM "jobs" WHERE "queue" = $1 ORDER BY
-    "retry_after", "id" LIMIT $2;
+SELECT "id", "queue", 'dead', NULL, "retry_after", "payload", NULL, NULL, NULL FROM "jobs" WHERE
+    "queue" = $1 ORDER BY "retry_after", "id" LIMIT $2;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id");
@@ -249,24 +253,26 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
 -- stats: $1 now
 SELECT "queue", count(CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after"
     <= $1) THEN 1 END), count(CASE WHEN "processed_at" IS NULL AND "retry_after" > $1 THEN 1 END),
-    NULL, count(CASE WHEN "processed_at" IS NOT NULL THEN 1 END), min(CASE WHEN "processed_at" IS
-    NULL AND ("retry_after" IS NULL OR "retry_after" <= $1) THEN "retry_after" END) FROM "jobs"
-    GROUP BY 1 ORDER BY 1;
+    NULL, count(CASE WHEN "processed_at" IS NOT NULL THEN 1 END), 0, min(CASE WHEN "processed_at" IS
+    NULL AND ("retry_after" IS NULL OR "retry_after" <= $1) THEN "retry_after" END), NULL FROM
+    "jobs" GROUP BY 1 ORDER BY 1;
 
 -- list: $1 now, $2 limit
-SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt", "retry_after", "payload" FROM
-    "jobs" ORDER BY "priority", "retry_after", "id" LIMIT $2;
+SELECT "id", "queue", CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after"
+    <= $1) THEN 'due' WHEN "processed_at" IS NULL AND "retry_after" > $1 THEN 'delayed' WHEN
+    "processed_at" IS NOT NULL THEN 'done' ELSE 'other' END, "attempt", "retry_after", "payload",
+    NULL, NULL, NULL FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- list what is due: $1 now, $2 limit
-SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt", "retry_after", "payload" FROM
-    "jobs" WHERE "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY
-    "priority", "retry_after", "id" LIMIT $2;
+SELECT "id", "queue", CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after"
+    <= $1) THEN 'due' WHEN "processed_at" IS NULL AND "retry_after" > $1 THEN 'delayed' WHEN
+    "processed_at" IS NOT NULL THEN 'done' ELSE 'other' END, "attempt", "retry_after", "payload",
+    NULL, NULL, NULL FROM "jobs" WHERE "processed_at" IS NULL AND ("retry_after" IS NULL OR
+    "retry_after" <= $1) ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- list what is dead: $1 queue, $2 limit
-SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "processed_at"
-    IS NULL AND "queue" = $1 ORDER BY "priority", "retry_after", "id" LIMIT $2;
+SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
+    WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after", "id")
@@ -355,24 +361,26 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
 -- stats: $1 now
 SELECT "queue", count(CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after"
     <= $1) THEN 1 END), count(CASE WHEN "processed_at" IS NULL AND "retry_after" > $1 THEN 1 END),
-    NULL, count(CASE WHEN "processed_at" IS NOT NULL THEN 1 END), min(CASE WHEN "processed_at" IS
-    NULL AND ("retry_after" IS NULL OR "retry_after" <= $1) THEN "retry_after" END) FROM "jobs"
-    GROUP BY 1 ORDER BY 1;
+    NULL, count(CASE WHEN "processed_at" IS NOT NULL THEN 1 END), 0, min(CASE WHEN "processed_at" IS
+    NULL AND ("retry_after" IS NULL OR "retry_after" <= $1) THEN "retry_after" END), NULL FROM
+    "jobs" GROUP BY 1 ORDER BY 1;
 
 -- list: $1 now, $2 limit
-SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt", "retry_after", "payload" FROM
-    "jobs" ORDER BY "priority", "retry_after", "id" LIMIT $2;
+SELECT "id", "queue", CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after"
+    <= $1) THEN 'due' WHEN "processed_at" IS NULL AND "retry_after" > $1 THEN 'delayed' WHEN
+    "processed_at" IS NOT NULL THEN 'done' ELSE 'other' END, "attempt", "retry_after", "payload",
+    NULL, NULL, NULL FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- list what is due: $1 now, $2 limit
-SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt", "retry_after", "payload" FROM
-    "jobs" WHERE "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY
-    "priority", "retry_after", "id" LIMIT $2;
+SELECT "id", "queue", CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after"
+    <= $1) THEN 'due' WHEN "processed_at" IS NULL AND "retry_after" > $1 THEN 'delayed' WHEN
+    "processed_at" IS NOT NULL THEN 'done' ELSE 'other' END, "attempt", "retry_after", "payload",
+    NULL, NULL, NULL FROM "jobs" WHERE "processed_at" IS NULL AND ("retry_after" IS NULL OR
+    "retry_after" <= $1) ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- list what is dead: $1 queue, $2 limit
-SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "processed_at"
-    IS NULL AND "queue" = $1 ORDER BY "priority", "retry_after", "id" LIMIT $2;
+SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
+    WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priority", "retry_after",
@@ -446,21 +454,23 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
 
 -- stats: $1 now
 SELECT "queue", count(CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 1 END),
-    count(CASE WHEN "retry_after" > $1 THEN 1 END), NULL, 0, min(CASE WHEN ("retry_after" IS NULL OR
-    "retry_after" <= $1) THEN "retry_after" END) FROM "jobs" GROUP BY 1 ORDER BY 1;
+    count(CASE WHEN "retry_after" > $1 THEN 1 END), NULL, 0, 0, min(CASE WHEN ("retry_after" IS NULL
+    OR "retry_after" <= $1) THEN "retry_after" END), NULL FROM "jobs" GROUP BY 1 ORDER BY 1;
 
 -- list: $1 now, $2 limit
-SELECT "id", "queue", CASE WHEN "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt",
-    "retry_after", "payload" FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT $2;
+SELECT "id", "queue", CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 'due' WHEN
+    "retry_after" > $1 THEN 'delayed' ELSE 'other' END, "attempt", "retry_after", "payload", NULL,
+    NULL, NULL FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- list what is due: $1 now, $2 limit
-SELECT "id", "queue", CASE WHEN "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt",
-    "retry_after", "payload" FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= $1) ORDER
-    BY "priority", "retry_after", "id" LIMIT $2;
+SELECT "id", "queue", CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 'due' WHEN
+    "retry_after" > $1 THEN 'delayed' ELSE 'other' END, "attempt", "retry_after", "payload", NULL,
+    NULL, NULL FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY "priority",
+    "retry_after", "id" LIMIT $2;
 
 -- list what is dead: $1 queue, $2 limit
-SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "queue" = $1
-    ORDER BY "priority", "retry_after", "id" LIMIT $2;
+SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
+    WHERE "queue" = $1 ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id");
@@ -526,24 +536,26 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
 -- stats: $1 now
 SELECT "queue", count(CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after"
     <= $1) THEN 1 END), count(CASE WHEN "processed_at" IS NULL AND "retry_after" > $1 THEN 1 END),
-    NULL, count(CASE WHEN "processed_at" IS NOT NULL THEN 1 END), min(CASE WHEN "processed_at" IS
-    NULL AND ("retry_after" IS NULL OR "retry_after" <= $1) THEN "retry_after" END) FROM "jobs"
-    GROUP BY 1 ORDER BY 1;
+    NULL, count(CASE WHEN "processed_at" IS NOT NULL THEN 1 END), 0, min(CASE WHEN "processed_at" IS
+    NULL AND ("retry_after" IS NULL OR "retry_after" <= $1) THEN "retry_after" END), NULL FROM
+    "jobs" GROUP BY 1 ORDER BY 1;
 
 -- list: $1 now, $2 limit
-SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt", "retry_after", "payload" FROM
-    "jobs" ORDER BY "priority", "retry_after", "id" LIMIT $2;
+SELECT "id", "queue", CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after"
+    <= $1) THEN 'due' WHEN "processed_at" IS NULL AND "retry_after" > $1 THEN 'delayed' WHEN
+    "processed_at" IS NOT NULL THEN 'done' ELSE 'other' END, "attempt", "retry_after", "payload",
+    NULL, NULL, NULL FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- list what is due: $1 now, $2 limit
-SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt", "retry_after", "payload" FROM
-    "jobs" WHERE "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY
-    "priority", "retry_after", "id" LIMIT $2;
+SELECT "id", "queue", CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after"
+    <= $1) THEN 'due' WHEN "processed_at" IS NULL AND "retry_after" > $1 THEN 'delayed' WHEN
+    "processed_at" IS NOT NULL THEN 'done' ELSE 'other' END, "attempt", "retry_after", "payload",
+    NULL, NULL, NULL FROM "jobs" WHERE "processed_at" IS NULL AND ("retry_after" IS NULL OR
+    "retry_after" <= $1) ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- list what is dead: $1 queue, $2 limit
-SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "processed_at"
-    IS NULL AND "queue" = $1 ORDER BY "priority", "retry_after", "id" LIMIT $2;
+SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
+    WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- insert two rows: $1 payload, $2 queue, $3 payload -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES ($1, $2), ($3, $2) RETURNING "id";
@@ -560,22 +572,25 @@ SELECT "id" FROM "jobs" WHERE true AND "id" > $1 AND "queue" = $2 AND "processed
 SELECT "id" FROM "jobs" WHERE "id" = ANY($1) AND "queue" = $2 AND "processed_at" IS NULL FOR UPDATE
     SKIP LOCKED;
 
--- redrive: change: $1 destination, $2 now, $3 ids
-UPDATE "jobs" SET "queue" = $1, "attempt" = 1, "retry_after" = $2 WHERE "id" = ANY($3);
+-- redrive: change: $1 destination, $2 now, $3 ids, $4 queue
+UPDATE "jobs" SET "queue" = $1, "retry_after" = $2, "attempt" = 1, "processed_at" = NULL WHERE "id"
+    = ANY($3) AND ("queue" = $4 AND "processed_at" IS NULL) IS TRUE;
 
 -- purge: find: $1 now, $2 queue, $3 limit -> id
-SELECT "id" FROM "jobs" WHERE true AND "processed_at" <= $1 AND "queue" = $2 ORDER BY "id" LIMIT $3;
+SELECT "id" FROM "jobs" WHERE true AND "processed_at" IS NOT NULL AND "processed_at" <= $1 AND
+    "queue" = $2 ORDER BY "id" LIMIT $3;
 
 -- purge: find after a row: $1 cursor id, $2 now, $3 queue, $4 limit -> id
-SELECT "id" FROM "jobs" WHERE true AND "id" > $1 AND "processed_at" <= $2 AND "queue" = $3 ORDER BY
-    "id" LIMIT $4;
+SELECT "id" FROM "jobs" WHERE true AND "id" > $1 AND "processed_at" IS NOT NULL AND "processed_at"
+    <= $2 AND "queue" = $3 ORDER BY "id" LIMIT $4;
 
 -- purge: lock: $1 ids, $2 now, $3 queue -> id
-SELECT "id" FROM "jobs" WHERE "id" = ANY($1) AND "processed_at" <= $2 AND "queue" = $3 FOR UPDATE
-    SKIP LOCKED;
+SELECT "id" FROM "jobs" WHERE "id" = ANY($1) AND "processed_at" IS NOT NULL AND "processed_at" <= $2
+    AND "queue" = $3 FOR UPDATE SKIP LOCKED;
 
--- purge: change: $1 ids
-DELETE FROM "jobs" WHERE "id" = ANY($1);
+-- purge: change: $1 ids, $2 now, $3 queue
+DELETE FROM "jobs" WHERE "id" = ANY($1) AND ("processed_at" IS NOT NULL AND "processed_at" <= $2 AND
+    "queue" = $3) IS TRUE;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after", "id")
@@ -635,21 +650,23 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "account") VA
 
 -- stats: $1 now
 SELECT "queue", count(CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 1 END),
-    count(CASE WHEN "retry_after" > $1 THEN 1 END), NULL, 0, min(CASE WHEN ("retry_after" IS NULL OR
-    "retry_after" <= $1) THEN "retry_after" END) FROM "jobs" GROUP BY 1 ORDER BY 1;
+    count(CASE WHEN "retry_after" > $1 THEN 1 END), NULL, 0, 0, min(CASE WHEN ("retry_after" IS NULL
+    OR "retry_after" <= $1) THEN "retry_after" END), NULL FROM "jobs" GROUP BY 1 ORDER BY 1;
 
 -- list: $1 now, $2 limit
-SELECT "id", "queue", CASE WHEN "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt",
-    "retry_after", "payload" FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT $2;
+SELECT "id", "queue", CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 'due' WHEN
+    "retry_after" > $1 THEN 'delayed' ELSE 'other' END, "attempt", "retry_after", "payload", NULL,
+    NULL, NULL FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- list what is due: $1 now, $2 limit
-SELECT "id", "queue", CASE WHEN "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt",
-    "retry_after", "payload" FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= $1) ORDER
-    BY "priority", "retry_after", "id" LIMIT $2;
+SELECT "id", "queue", CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 'due' WHEN
+    "retry_after" > $1 THEN 'delayed' ELSE 'other' END, "attempt", "retry_after", "payload", NULL,
+    NULL, NULL FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY "priority",
+    "retry_after", "id" LIMIT $2;
 
 -- list what is dead: $1 queue, $2 limit
-SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "queue" = $1
-    ORDER BY "priority", "retry_after", "id" LIMIT $2;
+SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
+    WHERE "queue" = $1 ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id");
@@ -783,12 +800,12 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     enumtypid = t.oid) ELSE format_type(a.atttypid, a.atttypmod) END, NOT (a.attnotnull OR
     t.typnotnull), a.attgenerated <> '', CASE WHEN a.attidentity <> '' THEN 'identity' ELSE
     COALESCE((SELECT pg_get_expr(adbin, 0) FROM pg_attrdef WHERE adrelid = a.attrelid AND adnum =
-    a.attnum AND a.attgenerated = ''), t.typdefault) END FROM pg_attribute a JOIN pg_type t ON t.oid
-    = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped
-    ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its
-    columns during the move') AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN
-    CAST(concat('rowq: ', '"graveyard"', ' did not store the moved row; check its triggers and
-    rules') AS integer) END FROM rowq_gone;
+    a.attnum AND a.attgenerated = ''), t.typdefault) END, CASE getdatabaseencoding() WHEN 'UTF8'
+    THEN 4 ELSE 1 END FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid WHERE a.attrelid =
+    to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum) AS
+    rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its columns during the move')
+    AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"',
+    ' did not store the moved row; check its triggers and rules') AS integer) END FROM rowq_gone;
 
 -- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
@@ -810,21 +827,23 @@ INSERT INTO "jobs" ("payload", "priority", "retry_after", "headers") VALUES ($1,
 
 -- stats: $1 now
 SELECT '', count(CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 1 END), count(CASE
-    WHEN "retry_after" > $1 THEN 1 END), NULL, 0, min(CASE WHEN ("retry_after" IS NULL OR
-    "retry_after" <= $1) THEN "retry_after" END) FROM "jobs";
+    WHEN "retry_after" > $1 THEN 1 END), NULL, 0, 0, min(CASE WHEN ("retry_after" IS NULL OR
+    "retry_after" <= $1) THEN "retry_after" END), NULL FROM "jobs";
 
 -- list: $1 now, $2 limit
-SELECT "id", NULL, CASE WHEN "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt",
-    "retry_after", "payload" FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT $2;
+SELECT "id", '', CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 'due' WHEN
+    "retry_after" > $1 THEN 'delayed' ELSE 'other' END, "attempt", "retry_after", "payload", NULL,
+    NULL, NULL FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT $2;
 
 -- list what is due: $1 now, $2 limit
-SELECT "id", NULL, CASE WHEN "retry_after" > $1 THEN 'delayed' ELSE 'due' END, "attempt",
-    "retry_after", "payload" FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= $1) ORDER
-    BY "priority", "retry_after", "id" LIMIT $2;
+SELECT "id", '', CASE WHEN ("retry_after" IS NULL OR "retry_after" <= $1) THEN 'due' WHEN
+    "retry_after" > $1 THEN 'delayed' ELSE 'other' END, "attempt", "retry_after", "payload", NULL,
+    NULL, NULL FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= $1) ORDER BY "priority",
+    "retry_after", "id" LIMIT $2;
 
 -- list what is dead: $1 limit
-SELECT "id", NULL, 'dead', "attempt", "retry_after", "payload" FROM "jobs" ORDER BY "priority",
-    "retry_after", "id" LIMIT $1;
+SELECT "id", '', 'dead', "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs" ORDER BY
+    "priority", "retry_after", "id" LIMIT $1;
 
 -- insert two rows: $1 payload, $2 payload -> id
 INSERT INTO "jobs" ("payload") VALUES ($1), ($2) RETURNING "id";
@@ -885,12 +904,12 @@ WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "
     enumtypid = t.oid) ELSE format_type(a.atttypid, a.atttypmod) END, NOT (a.attnotnull OR
     t.typnotnull), a.attgenerated <> '', CASE WHEN a.attidentity <> '' THEN 'identity' ELSE
     COALESCE((SELECT pg_get_expr(adbin, 0) FROM pg_attrdef WHERE adrelid = a.attrelid AND adnum =
-    a.attnum AND a.attgenerated = ''), t.typdefault) END FROM pg_attribute a JOIN pg_type t ON t.oid
-    = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped
-    ORDER BY a.attnum) AS rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its
-    columns during the move') AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN
-    CAST(concat('rowq: ', '"graveyard"', ' did not store the moved row; check its triggers and
-    rules') AS integer) END FROM rowq_gone;
+    a.attnum AND a.attgenerated = ''), t.typdefault) END, CASE getdatabaseencoding() WHEN 'UTF8'
+    THEN 4 ELSE 1 END FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid WHERE a.attrelid =
+    to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum) AS
+    rowq_columns) = 12 THEN CAST(concat('rowq: ', '"jobs"', ' changed its columns during the move')
+    AS integer) WHEN NOT EXISTS (SELECT 1 FROM rowq_moved) THEN CAST(concat('rowq: ', '"graveyard"',
+    ' did not store the moved row; check its triggers and rules') AS integer) END FROM rowq_gone;
 
 -- inspecting a row: $1 id -> id
 SELECT "id" FROM "jobs" WHERE "id" = $1;
@@ -910,16 +929,16 @@ INSERT INTO "jobs" ("id", "account") VALUES ($1, $2) RETURNING "id";
 INSERT INTO "jobs" ("id", "account") VALUES ($1, $2) RETURNING "id";
 
 -- stats
-SELECT '', count(*), 0, NULL, 0, NULL FROM "jobs";
+SELECT '', count(*), 0, NULL, 0, 0, NULL, NULL FROM "jobs";
 
 -- list: $1 limit
-SELECT "id", NULL, 'due', "attempt", NULL, NULL FROM "jobs" ORDER BY "id" LIMIT $1;
+SELECT "id", '', 'due', "attempt", NULL, NULL, NULL, NULL, NULL FROM "jobs" ORDER BY "id" LIMIT $1;
 
 -- list what is due: $1 limit
-SELECT "id", NULL, 'due', "attempt", NULL, NULL FROM "jobs" ORDER BY "id" LIMIT $1;
+SELECT "id", '', 'due', "attempt", NULL, NULL, NULL, NULL, NULL FROM "jobs" ORDER BY "id" LIMIT $1;
 
 -- list what is dead: $1 limit
-SELECT "id", NULL, 'dead', "attempt", NULL, NULL FROM "jobs" ORDER BY "id" LIMIT $1;
+SELECT "id", '', 'dead', "attempt", NULL, NULL, NULL, NULL, NULL FROM "jobs" ORDER BY "id" LIMIT $1;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");

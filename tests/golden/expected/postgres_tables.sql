@@ -6,6 +6,8 @@ CREATE TABLE IF NOT EXISTS "rowq_jobs" (
     retry_after timestamptz NOT NULL DEFAULT clock_timestamp(),
     attempt integer NOT NULL DEFAULT 1,
     locked_until timestamptz,
+    failed_at timestamptz,
+    errors jsonb,
     headers jsonb NOT NULL DEFAULT '{}',
     payload text NOT NULL,
     created_at timestamptz NOT NULL DEFAULT clock_timestamp()
@@ -13,8 +15,8 @@ CREATE TABLE IF NOT EXISTS "rowq_jobs" (
     autovacuum_analyze_scale_factor = 0.02, autovacuum_vacuum_cost_delay = 0);
 
 -- init, lease
-CREATE INDEX IF NOT EXISTS "rowq_jobs_claim" ON "rowq_jobs" ("queue", "priority", "retry_after",
-    "id");
+CREATE INDEX IF NOT EXISTS "rowq_jobs_claim_pending" ON "rowq_jobs" ("queue", "priority",
+    "retry_after", "id") WHERE "failed_at" IS NULL;
 
 -- init, row lock
 CREATE TABLE IF NOT EXISTS "app"."jobs" (
@@ -23,6 +25,8 @@ CREATE TABLE IF NOT EXISTS "app"."jobs" (
     priority integer NOT NULL DEFAULT 0,
     retry_after timestamptz NOT NULL DEFAULT clock_timestamp(),
     attempt integer NOT NULL DEFAULT 1,
+    failed_at timestamptz,
+    errors jsonb,
     headers jsonb NOT NULL DEFAULT '{}',
     payload text NOT NULL,
     created_at timestamptz NOT NULL DEFAULT clock_timestamp()
@@ -30,7 +34,8 @@ CREATE TABLE IF NOT EXISTS "app"."jobs" (
     autovacuum_analyze_scale_factor = 0.02, autovacuum_vacuum_cost_delay = 0);
 
 -- init, row lock
-CREATE INDEX IF NOT EXISTS "jobs_claim" ON "app"."jobs" ("queue", "priority", "retry_after", "id");
+CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "app"."jobs" ("queue", "priority", "retry_after",
+    "id") WHERE "failed_at" IS NULL;
 
 -- init, advisory lock
 CREATE TABLE IF NOT EXISTS "rowq_jobs" (
@@ -39,6 +44,8 @@ CREATE TABLE IF NOT EXISTS "rowq_jobs" (
     priority integer NOT NULL DEFAULT 0,
     retry_after timestamptz NOT NULL DEFAULT clock_timestamp(),
     attempt integer NOT NULL DEFAULT 1,
+    failed_at timestamptz,
+    errors jsonb,
     headers jsonb NOT NULL DEFAULT '{}',
     payload text NOT NULL,
     created_at timestamptz NOT NULL DEFAULT clock_timestamp()
@@ -46,8 +53,8 @@ CREATE TABLE IF NOT EXISTS "rowq_jobs" (
     autovacuum_analyze_scale_factor = 0.02, autovacuum_vacuum_cost_delay = 0);
 
 -- init, advisory lock
-CREATE INDEX IF NOT EXISTS "rowq_jobs_claim" ON "rowq_jobs" ("queue", "priority", "retry_after",
-    "id");
+CREATE INDEX IF NOT EXISTS "rowq_jobs_claim_pending" ON "rowq_jobs" ("queue", "priority",
+    "retry_after", "id") WHERE "failed_at" IS NULL;
 
 -- the columns of jobs
 SELECT CAST(a.attname AS text), CASE WHEN t.typtype = 'd' THEN format_type(t.typbasetype,
@@ -56,8 +63,9 @@ SELECT CAST(a.attname AS text), CASE WHEN t.typtype = 'd' THEN format_type(t.typ
     format_type(a.atttypid, a.atttypmod) END, NOT (a.attnotnull OR t.typnotnull), a.attgenerated <>
     '', CASE WHEN a.attidentity <> '' THEN 'identity' ELSE COALESCE((SELECT pg_get_expr(adbin, 0)
     FROM pg_attrdef WHERE adrelid = a.attrelid AND adnum = a.attnum AND a.attgenerated = ''),
-    t.typdefault) END FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid WHERE a.attrelid =
-    to_regclass('"jobs"') AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum;
+    t.typdefault) END, CASE getdatabaseencoding() WHEN 'UTF8' THEN 4 ELSE 1 END FROM pg_attribute a
+    JOIN pg_type t ON t.oid = a.atttypid WHERE a.attrelid = to_regclass('"jobs"') AND a.attnum > 0
+    AND NOT a.attisdropped ORDER BY a.attnum;
 
 -- the indexes of jobs
 SELECT CAST(c.relname AS text), k.position, CAST(a.attname AS text), i.indoption[CAST(k.position AS
@@ -65,8 +73,15 @@ SELECT CAST(c.relname AS text), k.position, CAST(a.attname AS text), i.indoption
     = i.indexrelid JOIN pg_am m ON m.oid = c.relam AND m.amname = 'btree' CROSS JOIN LATERAL
     unnest(CAST(i.indkey AS smallint[])) WITH ORDINALITY AS k(number, position) LEFT JOIN
     pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = k.number AND k.number > 0 WHERE
-    i.indrelid = to_regclass('"jobs"') AND i.indisvalid AND k.position <= i.indnkeyatts ORDER BY 1,
-    2;
+    i.indexrelid = ANY(ARRAY(WITH rowq_leaves AS (WITH RECURSIVE rowq_tree(relid) AS (SELECT
+    inhrelid FROM pg_inherits WHERE inhparent = to_regclass('"jobs"') UNION ALL SELECT inhrelid FROM
+    pg_inherits JOIN rowq_tree ON inhparent = relid) SELECT relid FROM rowq_tree WHERE (SELECT
+    relispartition AND relkind = 'r' FROM pg_class WHERE oid = relid)) SELECT min(indexrelid) FROM
+    pg_index WHERE indrelid = ANY(ARRAY(TABLE rowq_leaves)) AND indisvalid AND NOT (SELECT
+    relispartition FROM pg_class WHERE oid = indexrelid) GROUP BY
+    substring(pg_get_indexdef(indexrelid) FROM ' USING .*') HAVING count(DISTINCT indrelid) =
+    (SELECT count(*) FROM rowq_leaves) UNION ALL SELECT indexrelid FROM pg_index WHERE indrelid =
+    to_regclass('"jobs"'))) AND i.indisvalid AND k.position <= i.indnkeyatts ORDER BY 1, 2;
 
 -- the columns of main.It's "mine"
 SELECT CAST(a.attname AS text), CASE WHEN t.typtype = 'd' THEN format_type(t.typbasetype,
@@ -75,8 +90,9 @@ SELECT CAST(a.attname AS text), CASE WHEN t.typtype = 'd' THEN format_type(t.typ
     format_type(a.atttypid, a.atttypmod) END, NOT (a.attnotnull OR t.typnotnull), a.attgenerated <>
     '', CASE WHEN a.attidentity <> '' THEN 'identity' ELSE COALESCE((SELECT pg_get_expr(adbin, 0)
     FROM pg_attrdef WHERE adrelid = a.attrelid AND adnum = a.attnum AND a.attgenerated = ''),
-    t.typdefault) END FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid WHERE a.attrelid =
-    to_regclass('"main"."It''s ""mine"""') AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum;
+    t.typdefault) END, CASE getdatabaseencoding() WHEN 'UTF8' THEN 4 ELSE 1 END FROM pg_attribute a
+    JOIN pg_type t ON t.oid = a.atttypid WHERE a.attrelid = to_regclass('"main"."It''s ""mine"""')
+    AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum;
 
 -- the indexes of main.It's "mine"
 SELECT CAST(c.relname AS text), k.position, CAST(a.attname AS text), i.indoption[CAST(k.position AS
@@ -84,8 +100,16 @@ SELECT CAST(c.relname AS text), k.position, CAST(a.attname AS text), i.indoption
     = i.indexrelid JOIN pg_am m ON m.oid = c.relam AND m.amname = 'btree' CROSS JOIN LATERAL
     unnest(CAST(i.indkey AS smallint[])) WITH ORDINALITY AS k(number, position) LEFT JOIN
     pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = k.number AND k.number > 0 WHERE
-    i.indrelid = to_regclass('"main"."It''s ""mine"""') AND i.indisvalid AND k.position <=
-    i.indnkeyatts ORDER BY 1, 2;
+    i.indexrelid = ANY(ARRAY(WITH rowq_leaves AS (WITH RECURSIVE rowq_tree(relid) AS (SELECT
+    inhrelid FROM pg_inherits WHERE inhparent = to_regclass('"main"."It''s ""mine"""') UNION ALL
+    SELECT inhrelid FROM pg_inherits JOIN rowq_tree ON inhparent = relid) SELECT relid FROM
+    rowq_tree WHERE (SELECT relispartition AND relkind = 'r' FROM pg_class WHERE oid = relid))
+    SELECT min(indexrelid) FROM pg_index WHERE indrelid = ANY(ARRAY(TABLE rowq_leaves)) AND
+    indisvalid AND NOT (SELECT relispartition FROM pg_class WHERE oid = indexrelid) GROUP BY
+    substring(pg_get_indexdef(indexrelid) FROM ' USING .*') HAVING count(DISTINCT indrelid) =
+    (SELECT count(*) FROM rowq_leaves) UNION ALL SELECT indexrelid FROM pg_index WHERE indrelid =
+    to_regclass('"main"."It''s ""mine"""'))) AND i.indisvalid AND k.position <= i.indnkeyatts ORDER
+    BY 1, 2;
 
 -- the server's clock
 SELECT clock_timestamp();

@@ -67,19 +67,20 @@ INSERT INTO "jobs" ("payload") VALUES (?1) RETURNING "id";
 
 -- stats: ?1 now
 SELECT '', count(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) THEN 1 END), 0,
-    count(CASE WHEN "locked_until" > ?1 THEN 1 END), 0, NULL FROM "jobs";
+    count(CASE WHEN "locked_until" > ?1 THEN 1 END), 0, 0, NULL, NULL FROM "jobs";
 
 -- list: ?1 now, ?2 limit
-SELECT "id", NULL, CASE WHEN "locked_until" > ?1 THEN 'running' ELSE 'due' END, NULL, NULL,
-    "payload" FROM "jobs" ORDER BY "id" LIMIT ?2;
+SELECT "id", '', CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) THEN 'due' WHEN
+    "locked_until" > ?1 THEN 'running' ELSE 'other' END, NULL, NULL, "payload", NULL, NULL, NULL
+    FROM "jobs" ORDER BY "id" LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT "id", NULL, CASE WHEN "locked_until" > ?1 THEN 'running' ELSE 'due' END, NULL, NULL,
-    "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) ORDER BY "id" LIMIT
-    ?2;
+SELECT "id", '', CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) THEN 'due' WHEN
+    "locked_until" > ?1 THEN 'running' ELSE 'other' END, NULL, NULL, "payload", NULL, NULL, NULL
+    FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) ORDER BY "id" LIMIT ?2;
 
 -- list what is dead: ?1 limit
-SELECT "id", NULL, 'dead', NULL, NULL, "payload" FROM "jobs" ORDER BY "id" LIMIT ?1;
+SELECT "id", '', 'dead', NULL, NULL, "payload", NULL, NULL, NULL FROM "jobs" ORDER BY "id" LIMIT ?1;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
@@ -157,24 +158,28 @@ INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES (?1, ?2, ?3) RETUR
 SELECT "queue", count(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after"
     IS NULL OR "retry_after" <= ?1) THEN 1 END), count(CASE WHEN ("locked_until" IS NULL OR
     "locked_until" <= ?1) AND "retry_after" > ?1 THEN 1 END), count(CASE WHEN "locked_until" > ?1
-    THEN 1 END), 0, min(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND
-    ("retry_after" IS NULL OR "retry_after" <= ?1) THEN "retry_after" END) FROM "jobs" GROUP BY 1
-    ORDER BY 1;
+    THEN 1 END), 0, 0, min(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND
+    ("retry_after" IS NULL OR "retry_after" <= ?1) THEN "retry_after" END), NULL FROM "jobs" GROUP
+    BY 1 ORDER BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "locked_until" > ?1 THEN 'running' WHEN ("locked_until" IS NULL OR
-    "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
-    "retry_after", "payload" FROM "jobs" ORDER BY "retry_after", "id" LIMIT ?2;
+SELECT "id", "queue", CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after"
+    IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN ("locked_until" IS NULL OR "locked_until" <= ?1)
+    AND "retry_after" > ?1 THEN 'delayed' WHEN "locked_until" > ?1 THEN 'running' ELSE 'other' END,
+    "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs" ORDER BY "retry_after", "id"
+    LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "locked_until" > ?1 THEN 'running' WHEN ("locked_until" IS NULL OR
-    "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
-    "retry_after", "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND
-    ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "retry_after", "id" LIMIT ?2;
+SELECT "id", "queue", CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after"
+    IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN ("locked_until" IS NULL OR "locked_until" <= ?1)
+    AND "retry_after" > ?1 THEN 'delayed' WHEN "locked_until" > ?1 THEN 'running' ELSE 'other' END,
+    "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs" WHERE ("locked_until" IS NULL
+    OR "locked_until" <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY
+    "retry_after", "id" LIMIT ?2;
 
 -- list what is dead: ?1 queue, ?2 limit
-SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "queue" = ?1
-    ORDER BY "retry_after", "id" LIMIT ?2;
+SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
+    WHERE "queue" = ?1 ORDER BY "retry_after", "id" LIMIT ?2;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id");
@@ -248,24 +253,28 @@ INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES (?1, ?2, ?3) RETUR
 SELECT "queue", count(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after"
     IS NULL OR "retry_after" <= ?1) THEN 1 END), count(CASE WHEN ("locked_until" IS NULL OR
     "locked_until" <= ?1) AND "retry_after" > ?1 THEN 1 END), count(CASE WHEN "locked_until" > ?1
-    THEN 1 END), 0, min(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND
-    ("retry_after" IS NULL OR "retry_after" <= ?1) THEN "retry_after" END) FROM "jobs" GROUP BY 1
-    ORDER BY 1;
+    THEN 1 END), 0, 0, min(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND
+    ("retry_after" IS NULL OR "retry_after" <= ?1) THEN "retry_after" END), NULL FROM "jobs" GROUP
+    BY 1 ORDER BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "locked_until" > ?1 THEN 'running' WHEN ("locked_until" IS NULL OR
-    "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, NULL, "retry_after",
-    "payload" FROM "jobs" ORDER BY "retry_after", "id" LIMIT ?2;
+SELECT "id", "queue", CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after"
+    IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN ("locked_until" IS NULL OR "locked_until" <= ?1)
+    AND "retry_after" > ?1 THEN 'delayed' WHEN "locked_until" > ?1 THEN 'running' ELSE 'other' END,
+    NULL, "retry_after", "payload", NULL, NULL, NULL FROM "jobs" ORDER BY "retry_after", "id" LIMIT
+    ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "locked_until" > ?1 THEN 'running' WHEN ("locked_until" IS NULL OR
-    "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, NULL, "retry_after",
-    "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after"
-    IS NULL OR "retry_after" <= ?1) ORDER BY "retry_after", "id" LIMIT ?2;
+SELECT "id", "queue", CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after"
+    IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN ("locked_until" IS NULL OR "locked_until" <= ?1)
+    AND "retry_after" > ?1 THEN 'delayed' WHEN "locked_until" > ?1 THEN 'running' ELSE 'other' END,
+    NULL, "retry_after", "payload", NULL, NULL, NULL FROM "jobs" WHERE ("locked_until" IS NULL OR
+    "locked_until" <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "retry_after",
+    "id" LIMIT ?2;
 
 -- list what is dead: ?1 queue, ?2 limit
-SELECT "id", "queue", 'dead', NULL, "retry_after", "payload" FROM "jobs" WHERE "queue" = ?1 ORDER BY
-    "retry_after", "id" LIMIT ?2;
+SELECT "id", "queue", 'dead', NULL, "retry_after", "payload", NULL, NULL, NULL FROM "jobs" WHERE
+    "queue" = ?1 ORDER BY "retry_after", "id" LIMIT ?2;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id");
@@ -339,27 +348,30 @@ SELECT "queue", count(CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NU
     <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 1 END), count(CASE WHEN
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?1) AND "retry_after" >
     ?1 THEN 1 END), count(CASE WHEN "processed_at" IS NULL AND "locked_until" > ?1 THEN 1 END),
-    count(CASE WHEN "processed_at" IS NOT NULL THEN 1 END), min(CASE WHEN "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after" IS NULL OR "retry_after" <=
-    ?1) THEN "retry_after" END) FROM "jobs" GROUP BY 1 ORDER BY 1;
+    count(CASE WHEN "processed_at" IS NOT NULL THEN 1 END), 0, min(CASE WHEN "processed_at" IS NULL
+    AND ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after" IS NULL OR "retry_after"
+    <= ?1) THEN "retry_after" END), NULL FROM "jobs" GROUP BY 1 ORDER BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "locked_until" > ?1 THEN 'running' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
-    OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
-    "retry_after", "payload" FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT ?2;
+SELECT "id", "queue", CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until"
+    <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN "processed_at" IS NULL
+    AND ("locked_until" IS NULL OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' WHEN
+    "processed_at" IS NULL AND "locked_until" > ?1 THEN 'running' WHEN "processed_at" IS NOT NULL
+    THEN 'done' ELSE 'other' END, "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
+    ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "locked_until" > ?1 THEN 'running' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
-    OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
-    "retry_after", "payload" FROM "jobs" WHERE "processed_at" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?2;
+SELECT "id", "queue", CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until"
+    <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN "processed_at" IS NULL
+    AND ("locked_until" IS NULL OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' WHEN
+    "processed_at" IS NULL AND "locked_until" > ?1 THEN 'running' WHEN "processed_at" IS NOT NULL
+    THEN 'done' ELSE 'other' END, "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
+    WHERE "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?1) AND
+    ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
 -- list what is dead: ?1 queue, ?2 limit
-SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "processed_at"
-    IS NULL AND "queue" = ?1 ORDER BY "priority", "retry_after", "id" LIMIT ?2;
+SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
+    WHERE "queue" = ?1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after", "id")
@@ -458,27 +470,30 @@ SELECT "queue", count(CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NU
     <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 1 END), count(CASE WHEN
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?1) AND "retry_after" >
     ?1 THEN 1 END), count(CASE WHEN "processed_at" IS NULL AND "locked_until" > ?1 THEN 1 END),
-    count(CASE WHEN "processed_at" IS NOT NULL THEN 1 END), min(CASE WHEN "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after" IS NULL OR "retry_after" <=
-    ?1) THEN "retry_after" END) FROM "jobs" GROUP BY 1 ORDER BY 1;
+    count(CASE WHEN "processed_at" IS NOT NULL THEN 1 END), 0, min(CASE WHEN "processed_at" IS NULL
+    AND ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after" IS NULL OR "retry_after"
+    <= ?1) THEN "retry_after" END), NULL FROM "jobs" GROUP BY 1 ORDER BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "locked_until" > ?1 THEN 'running' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
-    OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
-    "retry_after", "payload" FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT ?2;
+SELECT "id", "queue", CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until"
+    <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN "processed_at" IS NULL
+    AND ("locked_until" IS NULL OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' WHEN
+    "processed_at" IS NULL AND "locked_until" > ?1 THEN 'running' WHEN "processed_at" IS NOT NULL
+    THEN 'done' ELSE 'other' END, "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
+    ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "locked_until" > ?1 THEN 'running' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
-    OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
-    "retry_after", "payload" FROM "jobs" WHERE "processed_at" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?2;
+SELECT "id", "queue", CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until"
+    <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN "processed_at" IS NULL
+    AND ("locked_until" IS NULL OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' WHEN
+    "processed_at" IS NULL AND "locked_until" > ?1 THEN 'running' WHEN "processed_at" IS NOT NULL
+    THEN 'done' ELSE 'other' END, "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
+    WHERE "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?1) AND
+    ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
 -- list what is dead: ?1 queue, ?2 limit
-SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "processed_at"
-    IS NULL AND "queue" = ?1 ORDER BY "priority", "retry_after", "id" LIMIT ?2;
+SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
+    WHERE "queue" = ?1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priority", "retry_after",
@@ -566,27 +581,30 @@ SELECT "queue", count(CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NU
     <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 1 END), count(CASE WHEN
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?1) AND "retry_after" >
     ?1 THEN 1 END), count(CASE WHEN "processed_at" IS NULL AND "locked_until" > ?1 THEN 1 END),
-    count(CASE WHEN "processed_at" IS NOT NULL THEN 1 END), min(CASE WHEN "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after" IS NULL OR "retry_after" <=
-    ?1) THEN "retry_after" END) FROM "jobs" GROUP BY 1 ORDER BY 1;
+    count(CASE WHEN "processed_at" IS NOT NULL THEN 1 END), 0, min(CASE WHEN "processed_at" IS NULL
+    AND ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after" IS NULL OR "retry_after"
+    <= ?1) THEN "retry_after" END), NULL FROM "jobs" GROUP BY 1 ORDER BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "locked_until" > ?1 THEN 'running' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
-    OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
-    "retry_after", "payload" FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT ?2;
+SELECT "id", "queue", CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until"
+    <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN "processed_at" IS NULL
+    AND ("locked_until" IS NULL OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' WHEN
+    "processed_at" IS NULL AND "locked_until" > ?1 THEN 'running' WHEN "processed_at" IS NOT NULL
+    THEN 'done' ELSE 'other' END, "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
+    ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "processed_at" IS NOT NULL THEN 'done' WHEN "processed_at" IS NULL
-    AND "locked_until" > ?1 THEN 'running' WHEN "processed_at" IS NULL AND ("locked_until" IS NULL
-    OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
-    "retry_after", "payload" FROM "jobs" WHERE "processed_at" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?2;
+SELECT "id", "queue", CASE WHEN "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until"
+    <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN "processed_at" IS NULL
+    AND ("locked_until" IS NULL OR "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' WHEN
+    "processed_at" IS NULL AND "locked_until" > ?1 THEN 'running' WHEN "processed_at" IS NOT NULL
+    THEN 'done' ELSE 'other' END, "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
+    WHERE "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?1) AND
+    ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
 -- list what is dead: ?1 queue, ?2 limit
-SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "processed_at"
-    IS NULL AND "queue" = ?1 ORDER BY "priority", "retry_after", "id" LIMIT ?2;
+SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
+    WHERE "queue" = ?1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
 -- insert two rows: ?1 payload, ?2 queue, ?3 payload -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2), (?3, ?2) RETURNING "id";
@@ -603,23 +621,26 @@ SELECT "id" FROM "jobs" WHERE true AND "id" > ?1 AND "queue" = ?2 AND "processed
 SELECT "id" FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND "queue" = ?2 AND
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3);
 
--- redrive: change: ?1 destination, ?2 now, ?3 ids
-UPDATE "jobs" SET "queue" = ?1, "attempt" = 1, "retry_after" = ?2, "locked_until" = NULL WHERE "id"
-    IN (SELECT value FROM json_each(?3));
+-- redrive: change: ?1 destination, ?2 now, ?3 ids, ?4 queue, ?5 lease cutoff
+UPDATE "jobs" SET "queue" = ?1, "retry_after" = ?2, "attempt" = 1, "processed_at" = NULL,
+    "locked_until" = NULL WHERE "id" IN (SELECT value FROM json_each(?3)) AND ("queue" = ?4 AND
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?5)) IS TRUE;
 
 -- purge: find: ?1 now, ?2 queue, ?3 limit -> id
-SELECT "id" FROM "jobs" WHERE true AND "processed_at" <= ?1 AND "queue" = ?2 ORDER BY "id" LIMIT ?3;
+SELECT "id" FROM "jobs" WHERE true AND "processed_at" IS NOT NULL AND "processed_at" <= ?1 AND
+    "queue" = ?2 ORDER BY "id" LIMIT ?3;
 
 -- purge: find after a row: ?1 cursor id, ?2 now, ?3 queue, ?4 limit -> id
-SELECT "id" FROM "jobs" WHERE true AND "id" > ?1 AND "processed_at" <= ?2 AND "queue" = ?3 ORDER BY
-    "id" LIMIT ?4;
+SELECT "id" FROM "jobs" WHERE true AND "id" > ?1 AND "processed_at" IS NOT NULL AND "processed_at"
+    <= ?2 AND "queue" = ?3 ORDER BY "id" LIMIT ?4;
 
 -- purge: lock: ?1 ids, ?2 now, ?3 queue -> id
-SELECT "id" FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND "processed_at" <= ?2 AND
-    "queue" = ?3;
+SELECT "id" FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND "processed_at" IS NOT
+    NULL AND "processed_at" <= ?2 AND "queue" = ?3;
 
--- purge: change: ?1 ids
-DELETE FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1));
+-- purge: change: ?1 ids, ?2 now, ?3 queue
+DELETE FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND ("processed_at" IS NOT NULL
+    AND "processed_at" <= ?2 AND "queue" = ?3) IS TRUE;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after", "id")
@@ -709,24 +730,28 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "account") VA
 SELECT "queue", count(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after"
     IS NULL OR "retry_after" <= ?1) THEN 1 END), count(CASE WHEN ("locked_until" IS NULL OR
     "locked_until" <= ?1) AND "retry_after" > ?1 THEN 1 END), count(CASE WHEN "locked_until" > ?1
-    THEN 1 END), 0, min(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND
-    ("retry_after" IS NULL OR "retry_after" <= ?1) THEN "retry_after" END) FROM "jobs" GROUP BY 1
-    ORDER BY 1;
+    THEN 1 END), 0, 0, min(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND
+    ("retry_after" IS NULL OR "retry_after" <= ?1) THEN "retry_after" END), NULL FROM "jobs" GROUP
+    BY 1 ORDER BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "locked_until" > ?1 THEN 'running' WHEN ("locked_until" IS NULL OR
-    "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
-    "retry_after", "payload" FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT ?2;
+SELECT "id", "queue", CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after"
+    IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN ("locked_until" IS NULL OR "locked_until" <= ?1)
+    AND "retry_after" > ?1 THEN 'delayed' WHEN "locked_until" > ?1 THEN 'running' ELSE 'other' END,
+    "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs" ORDER BY "priority",
+    "retry_after", "id" LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "locked_until" > ?1 THEN 'running' WHEN ("locked_until" IS NULL OR
-    "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
-    "retry_after", "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND
-    ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority", "retry_after", "id" LIMIT ?2;
+SELECT "id", "queue", CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after"
+    IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN ("locked_until" IS NULL OR "locked_until" <= ?1)
+    AND "retry_after" > ?1 THEN 'delayed' WHEN "locked_until" > ?1 THEN 'running' ELSE 'other' END,
+    "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs" WHERE ("locked_until" IS NULL
+    OR "locked_until" <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?2;
 
 -- list what is dead: ?1 queue, ?2 limit
-SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload" FROM "jobs" WHERE "queue" = ?1
-    ORDER BY "priority", "retry_after", "id" LIMIT ?2;
+SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
+    WHERE "queue" = ?1 ORDER BY "priority", "retry_after", "id" LIMIT ?2;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id");
@@ -909,23 +934,27 @@ INSERT INTO "jobs" ("payload", "priority", "retry_after", "headers") VALUES (?1,
 SELECT '', count(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after" IS
     NULL OR "retry_after" <= ?1) THEN 1 END), count(CASE WHEN ("locked_until" IS NULL OR
     "locked_until" <= ?1) AND "retry_after" > ?1 THEN 1 END), count(CASE WHEN "locked_until" > ?1
-    THEN 1 END), 0, min(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND
-    ("retry_after" IS NULL OR "retry_after" <= ?1) THEN "retry_after" END) FROM "jobs";
+    THEN 1 END), 0, 0, min(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND
+    ("retry_after" IS NULL OR "retry_after" <= ?1) THEN "retry_after" END), NULL FROM "jobs";
 
 -- list: ?1 now, ?2 limit
-SELECT "id", NULL, CASE WHEN "locked_until" > ?1 THEN 'running' WHEN ("locked_until" IS NULL OR
-    "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
-    "retry_after", "payload" FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT ?2;
+SELECT "id", '', CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after" IS
+    NULL OR "retry_after" <= ?1) THEN 'due' WHEN ("locked_until" IS NULL OR "locked_until" <= ?1)
+    AND "retry_after" > ?1 THEN 'delayed' WHEN "locked_until" > ?1 THEN 'running' ELSE 'other' END,
+    "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs" ORDER BY "priority",
+    "retry_after", "id" LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT "id", NULL, CASE WHEN "locked_until" > ?1 THEN 'running' WHEN ("locked_until" IS NULL OR
-    "locked_until" <= ?1) AND "retry_after" > ?1 THEN 'delayed' ELSE 'due' END, "attempt",
-    "retry_after", "payload" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) AND
-    ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority", "retry_after", "id" LIMIT ?2;
+SELECT "id", '', CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) AND ("retry_after" IS
+    NULL OR "retry_after" <= ?1) THEN 'due' WHEN ("locked_until" IS NULL OR "locked_until" <= ?1)
+    AND "retry_after" > ?1 THEN 'delayed' WHEN "locked_until" > ?1 THEN 'running' ELSE 'other' END,
+    "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs" WHERE ("locked_until" IS NULL
+    OR "locked_until" <= ?1) AND ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority",
+    "retry_after", "id" LIMIT ?2;
 
 -- list what is dead: ?1 limit
-SELECT "id", NULL, 'dead', "attempt", "retry_after", "payload" FROM "jobs" ORDER BY "priority",
-    "retry_after", "id" LIMIT ?1;
+SELECT "id", '', 'dead', "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs" ORDER BY
+    "priority", "retry_after", "id" LIMIT ?1;
 
 -- insert two rows: ?1 payload, ?2 payload -> id
 INSERT INTO "jobs" ("payload") VALUES (?1), (?2) RETURNING "id";
@@ -942,14 +971,15 @@ SELECT "id" FROM "graveyard" WHERE true AND "id" > ?1 AND ("locked_until" IS NUL
 SELECT "id" FROM "graveyard" WHERE "id" IN (SELECT value FROM json_each(?1)) AND ("locked_until" IS
     NULL OR "locked_until" <= ?2);
 
--- redrive: change: ?1 now, ?2 ids
+-- redrive: change: ?1 now, ?2 ids, ?3 lease cutoff
 INSERT INTO "jobs" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",
     "processed_at", "account", "cents", "headers", "payload") SELECT "id", "queue", "priority", ?1,
     1, NULL, "processed_at", "account", "cents", "headers", "payload" FROM "graveyard" WHERE "id" IN
-    (SELECT value FROM json_each(?2));
+    (SELECT value FROM json_each(?2)) AND (("locked_until" IS NULL OR "locked_until" <= ?3)) IS TRUE;
 
--- redrive: change: ?1 ids
-DELETE FROM "graveyard" WHERE "id" IN (SELECT value FROM json_each(?1));
+-- redrive: change: ?1 ids, ?2 lease cutoff
+DELETE FROM "graveyard" WHERE "id" IN (SELECT value FROM json_each(?1)) AND (("locked_until" IS NULL
+    OR "locked_until" <= ?2)) IS TRUE;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "id");
@@ -1031,18 +1061,20 @@ INSERT INTO "jobs" ("id", "account") VALUES (?1, ?2) RETURNING "id";
 
 -- stats: ?1 now
 SELECT '', count(CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) THEN 1 END), 0,
-    count(CASE WHEN "locked_until" > ?1 THEN 1 END), 0, NULL FROM "jobs";
+    count(CASE WHEN "locked_until" > ?1 THEN 1 END), 0, 0, NULL, NULL FROM "jobs";
 
 -- list: ?1 now, ?2 limit
-SELECT "id", NULL, CASE WHEN "locked_until" > ?1 THEN 'running' ELSE 'due' END, "attempt", NULL,
-    NULL FROM "jobs" ORDER BY "id" LIMIT ?2;
+SELECT "id", '', CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) THEN 'due' WHEN
+    "locked_until" > ?1 THEN 'running' ELSE 'other' END, "attempt", NULL, NULL, NULL, NULL, NULL
+    FROM "jobs" ORDER BY "id" LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT "id", NULL, CASE WHEN "locked_until" > ?1 THEN 'running' ELSE 'due' END, "attempt", NULL,
-    NULL FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) ORDER BY "id" LIMIT ?2;
+SELECT "id", '', CASE WHEN ("locked_until" IS NULL OR "locked_until" <= ?1) THEN 'due' WHEN
+    "locked_until" > ?1 THEN 'running' ELSE 'other' END, "attempt", NULL, NULL, NULL, NULL, NULL
+    FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= ?1) ORDER BY "id" LIMIT ?2;
 
 -- list what is dead: ?1 limit
-SELECT "id", NULL, 'dead', "attempt", NULL, NULL FROM "jobs" ORDER BY "id" LIMIT ?1;
+SELECT "id", '', 'dead', "attempt", NULL, NULL, NULL, NULL, NULL FROM "jobs" ORDER BY "id" LIMIT ?1;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
@@ -1115,21 +1147,23 @@ INSERT INTO "main"."Two ""Words""" ("select", "payload") VALUES (?1, ?2) RETURNI
 
 -- stats: ?1 now
 SELECT "select", count(CASE WHEN ("lease end" IS NULL OR "lease end" <= ?1) THEN 1 END), 0,
-    count(CASE WHEN "lease end" > ?1 THEN 1 END), 0, NULL FROM "main"."Two ""Words""" GROUP BY 1
-    ORDER BY 1;
+    count(CASE WHEN "lease end" > ?1 THEN 1 END), 0, 0, NULL, NULL FROM "main"."Two ""Words""" GROUP
+    BY 1 ORDER BY 1;
 
 -- list: ?1 now, ?2 limit
-SELECT "The ""Id""", "select", CASE WHEN "lease end" > ?1 THEN 'running' ELSE 'due' END, NULL, NULL,
-    "payload" FROM "main"."Two ""Words""" ORDER BY "The ""Id""" LIMIT ?2;
+SELECT "The ""Id""", "select", CASE WHEN ("lease end" IS NULL OR "lease end" <= ?1) THEN 'due' WHEN
+    "lease end" > ?1 THEN 'running' ELSE 'other' END, NULL, NULL, "payload", NULL, NULL, NULL FROM
+    "main"."Two ""Words""" ORDER BY "The ""Id""" LIMIT ?2;
 
 -- list what is due: ?1 now, ?2 limit
-SELECT "The ""Id""", "select", CASE WHEN "lease end" > ?1 THEN 'running' ELSE 'due' END, NULL, NULL,
-    "payload" FROM "main"."Two ""Words""" WHERE ("lease end" IS NULL OR "lease end" <= ?1) ORDER BY
-    "The ""Id""" LIMIT ?2;
+SELECT "The ""Id""", "select", CASE WHEN ("lease end" IS NULL OR "lease end" <= ?1) THEN 'due' WHEN
+    "lease end" > ?1 THEN 'running' ELSE 'other' END, NULL, NULL, "payload", NULL, NULL, NULL FROM
+    "main"."Two ""Words""" WHERE ("lease end" IS NULL OR "lease end" <= ?1) ORDER BY "The ""Id"""
+    LIMIT ?2;
 
 -- list what is dead: ?1 queue, ?2 limit
-SELECT "The ""Id""", "select", 'dead', NULL, NULL, "payload" FROM "main"."Two ""Words""" WHERE
-    "select" = ?1 ORDER BY "The ""Id""" LIMIT ?2;
+SELECT "The ""Id""", "select", 'dead', NULL, NULL, "payload", NULL, NULL, NULL FROM "main"."Two
+    ""Words""" WHERE "select" = ?1 ORDER BY "The ""Id""" LIMIT ?2;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "main"."Two ""Words""_claim" ON "Two ""Words""" ("select", "The ""Id""");

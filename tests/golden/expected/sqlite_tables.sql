@@ -6,14 +6,16 @@ CREATE TABLE IF NOT EXISTS "rowq_jobs" (
     retry_after TEXT NOT NULL DEFAULT (strftime('%Y-%m-%d %H:%M:%f000', 'now')),
     attempt INTEGER NOT NULL DEFAULT 1,
     locked_until TEXT,
+    failed_at TEXT,
+    errors TEXT,
     headers TEXT NOT NULL DEFAULT '{}',
     payload TEXT NOT NULL,
     created_at TEXT NOT NULL DEFAULT (strftime('%Y-%m-%d %H:%M:%f000', 'now'))
 );
 
 -- init, lease
-CREATE INDEX IF NOT EXISTS "rowq_jobs_claim" ON "rowq_jobs" ("queue", "priority", "retry_after",
-    "id");
+CREATE INDEX IF NOT EXISTS "rowq_jobs_claim_pending" ON "rowq_jobs" ("queue", "priority",
+    "retry_after", "id") WHERE "failed_at" IS NULL;
 
 -- init, row lock
 CREATE TABLE IF NOT EXISTS "app"."jobs" (
@@ -22,13 +24,16 @@ CREATE TABLE IF NOT EXISTS "app"."jobs" (
     priority INTEGER NOT NULL DEFAULT 0,
     retry_after TEXT NOT NULL DEFAULT (strftime('%Y-%m-%d %H:%M:%f000', 'now')),
     attempt INTEGER NOT NULL DEFAULT 1,
+    failed_at TEXT,
+    errors TEXT,
     headers TEXT NOT NULL DEFAULT '{}',
     payload TEXT NOT NULL,
     created_at TEXT NOT NULL DEFAULT (strftime('%Y-%m-%d %H:%M:%f000', 'now'))
 );
 
 -- init, row lock
-CREATE INDEX IF NOT EXISTS "app"."jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id");
+CREATE INDEX IF NOT EXISTS "app"."jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after",
+    "id") WHERE "failed_at" IS NULL;
 
 -- init, advisory lock
 CREATE TABLE IF NOT EXISTS "rowq_jobs" (
@@ -37,14 +42,16 @@ CREATE TABLE IF NOT EXISTS "rowq_jobs" (
     priority INTEGER NOT NULL DEFAULT 0,
     retry_after TEXT NOT NULL DEFAULT (strftime('%Y-%m-%d %H:%M:%f000', 'now')),
     attempt INTEGER NOT NULL DEFAULT 1,
+    failed_at TEXT,
+    errors TEXT,
     headers TEXT NOT NULL DEFAULT '{}',
     payload TEXT NOT NULL,
     created_at TEXT NOT NULL DEFAULT (strftime('%Y-%m-%d %H:%M:%f000', 'now'))
 );
 
 -- init, advisory lock
-CREATE INDEX IF NOT EXISTS "rowq_jobs_claim" ON "rowq_jobs" ("queue", "priority", "retry_after",
-    "id");
+CREATE INDEX IF NOT EXISTS "rowq_jobs_claim_pending" ON "rowq_jobs" ("queue", "priority",
+    "retry_after", "id") WHERE "failed_at" IS NULL;
 
 -- the columns of jobs
 SELECT name, type, "notnull" = 0 AND NOT (pk = 1 AND upper(type) = 'INTEGER' AND (SELECT count(*)

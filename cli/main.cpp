@@ -56,6 +56,7 @@ void reject_empty_values(std::span<char*> arguments) {
 
 int run(int argc, char** argv) {
     reject_empty_values({argv + 1, argv + argc});
+    static_cast<void>(std::signal(SIGCHLD, SIG_DFL)); // if ignored, exit statuses would be lost
     rowq::cli::GlobalOptions globals;
     CLI::App app(about, "rowq");
     app.set_version_flag("--version", "rowq " ROWQ_VERSION);

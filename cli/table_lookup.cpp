@@ -67,6 +67,13 @@ detail::Description describe_recommended_table(
             fmt::format(
                 "there is no table {} in {}: create it with \"rowq init\", or name another with --table",
                 globals.table, database->name()));
+    if (catalog.find("retry_after") == nullptr && catalog.find("attempt") == nullptr)
+        throw Error(
+            ErrorCode::schema,
+            fmt::format(
+                "{0} was not created by \"rowq init\": it has no column \"retry_after\"; describe it "
+                "with \"rowq adopt {0} > rowq.toml\" and pass --config rowq.toml",
+                globals.table));
     const bool has_lease = catalog.find("locked_until") != nullptr;
     detail::control::Schema schema(*database, globals.table);
     const auto registered = detail::control::look_up_registration(schema).registration;

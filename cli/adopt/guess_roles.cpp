@@ -50,6 +50,8 @@ bool holds_worker(const CatalogColumn& c) { return c.nullable && (is_text(c) || 
 // Whether the column is NULL until something happens to the job.
 bool holds_event(const CatalogColumn& c) { return holds_time(c) && c.nullable && !c.default_value; }
 
+bool is_iso_time(const std::string& value) { return value.size() > 10 && value[10] == 'T'; }
+
 // A framework is recognized by three of its columns, because its table can have any name.
 struct Framework {
     const char* name;
@@ -105,8 +107,9 @@ private:
         for (const auto name : names) {
             for (const auto& column : survey_.catalog().columns) {
                 const auto folded = folded_name(column.name);
-                const bool named =
-                    folded == folded_name(name) || folded == folded_name(name) + "ms";
+                const auto wanted = folded_name(name);
+                const bool named = folded == wanted || folded == "is" + wanted ||
+                                   folded == wanted + "ms" || folded == wanted + "utc";
                 if (named && !column.computed && fits(column) && used_.insert(column.name).second)
                     return &column;
             }
@@ -142,6 +145,11 @@ private:
                 setting, "format", uses_milliseconds_ ? "epoch_milliseconds" : "epoch_seconds");
             if (framework_ != &laravel)
                 setting.guess += " The unit may be epoch_seconds or epoch_milliseconds.";
+        } else if (std::ranges::any_of(survey_.sample(column), is_iso_time)) {
+            proposal_.notes.push_back(fmt::format(
+                "PROBLEM: column {} has a T between date and time. rowq compares times as text in "
+                "the form YYYY-MM-DD HH:MM:SS, so these count as up to a day later.",
+                column.name));
         } else if (detail::sql::dialect_for(survey_.kind()).time_precision(column) == 0) {
             set_option(setting, "format", "whole_seconds");
         }
@@ -256,8 +264,7 @@ private:
             proposal_.settings.push_back(guess_status(survey_, *status));
         else if (
             const auto* flag = take(
-                {"processed", "is_processed", "done", "is_done", "sent", "published", "completed",
-                 "dispatched"},
+                {"processed", "done", "delivered", "sent", "published", "completed", "dispatched"},
                 holds_flag))
             add("status", *flag, "Marks finished jobs.").value = {
                 {"column", flag->name}, {"pending", false}, {"done", true}};
@@ -289,7 +296,8 @@ private:
         if (order == nullptr) order = created_;
         if (order != nullptr)
             add("order_by", *order).guess =
-                "jobs run in the order of this column, because the ids may be random.";
+                "jobs run in the order of this column, because the ids may be random. Jobs with "
+                "equal values, such as the times of one transaction, run in id order.";
     }
 
     // Finds the columns of an outbox, and lists those that remain.

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <sstream>
 
 namespace rowq::cli {
@@ -107,7 +108,11 @@ std::string format_cpp(const Proposal& proposal) {
                        scalar(proposal.table) + ")";
     for (const auto& setting : proposal.settings) {
         text += explanation(setting, "    //");
-        if (setting.key == "header_columns") {
+        if (setting.key == "fifo_order") {
+            std::string order = setting.value;
+            std::ranges::replace(order, '-', '_');
+            text += fmt::format("\n    .fifo(rowq::FifoOrder::{})", order);
+        } else if (setting.key == "header_columns") {
             for (const auto& column : setting.value)
                 text += fmt::format("\n    .header_column({})", scalar(column));
         } else {

@@ -2,6 +2,7 @@
 #include "adopt/guess_roles.hpp"
 #include "commands/commands.hpp"
 #include "config.hpp"
+#include "control/registry.hpp"
 #include "preflight/config_checks.hpp"
 #include "preflight/role_checks.hpp"
 #include "sql/recommended_indexes.hpp"
@@ -21,7 +22,8 @@ struct AdoptCommand {
 void explain_missing_roles(const detail::Table& table, std::vector<std::string>& notes) {
     if (!table.keeps_done_jobs())
         notes.emplace_back(
-            "A finished job's row is DELETED, because no status or processed_at column was found.");
+            "GUESS: every row is a job, and is DELETED after it has run. If a column marks finished "
+            "jobs, describe it as status or processed_at.");
     if (table.has(detail::Status::running) && !table.writes_running())
         notes.emplace_back(
             "There is no lease column, so a running job is protected by a row lock and keeps the status pending. Rows that other programs have marked as running are left alone.");
@@ -47,13 +49,33 @@ void review(Proposal& proposal, const detail::admin::TableSurvey& survey) {
     for (const auto& finding : detail::preflight::role_warnings(table, survey.catalog()))
         proposal.notes.push_back("WARNING: " + finding.text() + ".");
     if (!index_advice(dialect, table, survey.catalog()).empty())
-        proposal.indexes = {claim_index_ddl(dialect, table)};
+        proposal.indexes = required_indexes_ddl(dialect, table);
+}
+
+// Adds the claim settings that the table's workers must use.
+void add_registration(Proposal& proposal, detail::db::Database& database) {
+    detail::control::Schema schema(database, proposal.table);
+    const auto registered = detail::control::look_up_registration(schema).registration;
+    if (!registered) return;
+    if (registered->claim != "lease")
+        std::erase_if(proposal.settings, [](const Setting& setting) {
+            return setting.key == "locked_at" || setting.key == "locked_until";
+        });
+    const char* const comment = "As registered for this table.";
+    if (!registered->lock_key.empty())
+        proposal.settings.push_back({"lock_key", registered->lock_key, comment});
+    if (!registered->fifo_order) return;
+    std::erase_if(proposal.settings, [](const Setting& setting) {
+        return setting.key == "partition_key" || setting.key == "null_queue";
+    });
+    proposal.settings.push_back({"fifo_order", to_string(*registered->fifo_order), comment});
 }
 
 void run(const GlobalOptions& globals, const AdoptCommand& command) {
     const auto database = open_database(globals);
     const detail::admin::TableSurvey survey(*database, command.table);
     auto proposal = guess_roles(survey);
+    add_registration(proposal, *database);
     review(proposal, survey);
     if (globals.json) {
         auto guesses = nlohmann::json::object();

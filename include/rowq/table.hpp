@@ -554,7 +554,7 @@ public:
     [[nodiscard]] constexpr auto id(std::string_view column, Generated) const {
         return unbound_id(column, true);
     }
-    /// Sets an id column of UUIDs. Publishers generate a random one (version 4) for each job,
+    /// Sets an id column of UUIDs. Publishers generate an ascending one (version 7) for each job,
     /// unless PushOptions::columns sets it.
     /// @param format rowq::uuid or rowq::binary_uuid.
     [[nodiscard]] constexpr auto id(std::string_view column, IdFormat format) const {
@@ -571,7 +571,7 @@ public:
         return bound_id(column, member, true);
     }
     /// Binds an id column of UUIDs to a member that holds them as text. Publishers generate a
-    /// random UUID if the member is empty.
+    /// UUID if the member is empty.
     template <class M, class R>
     [[nodiscard]] constexpr auto id(std::string_view column, M R::*member, IdFormat format) const {
         return with_format(format).bound_id(column, member, false);

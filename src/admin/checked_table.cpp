@@ -31,6 +31,10 @@ sql::Catalog checked_columns(db::Database& database, const Table& table) {
 }
 
 Table checked_table(db::Database& database, Table table) {
+    // A subscription's custom fetch may take the payload from another table.
+    if (table.has(Role::payload) &&
+        require_table(database, table).find(table.column(Role::payload)) == nullptr)
+        table.use_custom_fetch();
     const auto catalog = checked_columns(database, table);
     claim::apply_time_precision(sql::dialect_for(database.kind()), catalog, table);
     return table;

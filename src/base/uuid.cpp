@@ -2,17 +2,38 @@
 
 #include <unistd.h>
 
+#include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <charconv>
+#include <chrono>
 #include <system_error>
 
 namespace rowq::detail {
 
-Bytes random_uuid() {
+namespace {
+
+// The time in units of 1/4096 ms. Each call returns a larger number.
+std::int64_t next_uuid_time() {
+    static std::atomic<std::int64_t> last{0};
+    const auto micros =
+        std::chrono::system_clock::now().time_since_epoch() / std::chrono::microseconds(1);
+    const std::int64_t now = micros / 1'000 * 4'096 + micros % 1'000 * 4;
+    for (auto previous = last.load();;) {
+        const auto next = std::max(now, previous + 1);
+        if (last.compare_exchange_weak(previous, next)) return next;
+    }
+}
+
+} // namespace
+
+Bytes generate_uuid() {
     Bytes bytes(uuid_size);
     if (getentropy(bytes.data(), bytes.size()) != 0)
         throw std::system_error(errno, std::generic_category(), "cannot generate a UUID");
-    bytes[6] = (bytes[6] & std::byte{0x0f}) | std::byte{0x40}; // version
+    const auto time = static_cast<std::uint64_t>(next_uuid_time());
+    const std::uint64_t prefix = time >> 12U << 16U | 0x7000U | (time & 0xfffU); // with the version
+    for (std::size_t i = 0; i < 8; ++i) bytes[i] = static_cast<std::byte>(prefix >> (56 - 8 * i));
     bytes[8] = (bytes[8] & std::byte{0x3f}) | std::byte{0x80}; // variant
     return bytes;
 }

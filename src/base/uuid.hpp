@@ -11,8 +11,9 @@ namespace rowq::detail {
 
 inline constexpr std::size_t uuid_size = 16;
 
-// Returns a version 4 UUID. It comes from the kernel, so forked processes never repeat one.
-[[nodiscard]] Bytes random_uuid();
+// Returns a version 7 UUID (RFC 9562), so that jobs whose order ties sort as they were pushed. Its
+// random part comes from the kernel, so forked processes never repeat one.
+[[nodiscard]] Bytes generate_uuid();
 
 // Returns the canonical text of 16 bytes. Other lengths become plain hexadecimal, so that every
 // value of a binary id column is a usable id.

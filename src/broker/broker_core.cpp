@@ -161,7 +161,9 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
          .options = *config.options,
          .lease = config.options->lease.value_or(
              config.table.declared_lease().value_or(options_.lease))});
-    const auto findings = registrations.check(config.table);
+    Table declared = config.table;
+    declared.set_lease(opened.queue.lease);
+    const auto findings = registrations.check(declared);
     preflight::throw_errors(findings);
     opened.warnings.insert(opened.warnings.end(), findings.begin(), findings.end());
     opened.queue.gate = gates_.try_emplace(config.table.name(), opened.queue.gate).first->second;

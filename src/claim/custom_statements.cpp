@@ -25,11 +25,12 @@ sql::CustomStatements custom_statements(
         return statement;
     };
     sql::CustomStatements statements;
+    const bool delays_in_memory = custom.retry_after.empty() && !table.has(Role::retry_after);
     const std::array<std::pair<Kind, std::string_view>, 5> texts{
         {{Kind::ack, custom.ack},
          {Kind::drop, custom.drop.empty() ? custom.ack : custom.drop},
          {Kind::retry, custom.retry},
-         {Kind::retry_after, custom.retry_after},
+         {Kind::retry_after, delays_in_memory ? custom.retry : custom.retry_after},
          {Kind::dead_letter, custom.dead_letter}}};
     for (const auto& [kind, text] : texts) {
         if (!text.empty())
@@ -88,6 +89,7 @@ bool settle_with_custom_sql(
     if (queue.name.empty()) inputs.queue = content.queue;
     inputs.id = content.id;
     inputs.token = token;
+    inputs.failure = settlement.failure.get();
     inputs.due_at = settlement.due_at;
     if (run(query::bind(queue.plan.settlement.retry.front(), inputs)).affected == 0) return false;
     if (run(query::bind(*custom_settlement(queue, settlement), inputs)).affected == 0)

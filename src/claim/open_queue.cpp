@@ -40,6 +40,22 @@ void apply_default_isolation(
     if (level == "serializable") table.set_isolation(Isolation::serializable);
 }
 
+// The table of `rowq init` keeps dead and, optionally, done jobs. They must not run again even if
+// the description omits the columns that mark them.
+void exclude_undescribed_finished_jobs(const sql::Catalog& catalog, Table& table) {
+    for (const char* name : {"retry_after", "failed_at", "errors"}) {
+        if (catalog.find(name) == nullptr) return;
+    }
+    std::vector<std::string> terms;
+    for (const char* name : {"processed_at", "failed_at"}) {
+        if (catalog.find(name) != nullptr && table.find_named(name) == nullptr)
+            terms.push_back(std::string(name) + " IS NULL");
+    }
+    if (terms.empty() || table.has(Role::status)) return;
+    if (!table.condition().empty()) terms.push_back("(" + table.condition() + ")");
+    table.set_condition(sql::joined(terms, " AND "));
+}
+
 // Combines the `where` of the table with that of the subscription.
 std::string combined_filter(const sql::Dialect& dialect, const Request& request) {
     const auto first = sql::custom_condition(dialect, request.table.condition());
@@ -73,6 +89,7 @@ Opened open_queue(
     preflight::throw_errors(checks.check_table());
     const auto& catalog = checks.catalog();
     Table table = request.table;
+    exclude_undescribed_finished_jobs(catalog, table);
     if (table.row_json() || table.has(Role::header_column))
         table.set_json_columns(query::find_json_columns(database, table, catalog));
     if (request.options.ordered_by_key) table.order_by_key(request.options.key_order);

@@ -82,7 +82,7 @@ bool DeliveryHistory::record_locked(
         return dropped;
     }
     if (failure != nullptr) {
-        // Batches now shrink until the job at fault runs alone, and only that run counts.
+        // The scheduler shrinks batches until the job at fault runs alone, and only that run counts.
         if (failure->code() == ErrorCode::batch_rolled_back && job.has_transaction()) return true;
         const bool counted_by_claim =
             failure->code() == ErrorCode::lease_lost && !job.attempt_was_raised();

@@ -1,6 +1,7 @@
 #include "control/registration_check.hpp"
 
 #include "control/registry.hpp"
+#include "preflight/role_checks.hpp"
 
 #include <fmt/format.h>
 
@@ -22,6 +23,10 @@ preflight::Findings RegistrationCheck::check(const Table& table) {
                 schema.statements().grant_reading() + " to this user", Severity::warning}};
     }
     auto& [registered, warned_of_fifo] = tables_.at(table.name());
+    if (auto conflict = preflight::check_lease_length(table); conflict && registered) {
+        conflict->severity = Severity::error;
+        return {*conflict};
+    }
     const auto wanted = registration_of(table);
     if (!registered || *registered == wanted) return {};
 

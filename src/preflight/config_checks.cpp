@@ -84,7 +84,8 @@ Findings check_options(const Request& request, db::Kind kind) {
     if (!table.null_queue().empty() &&
         (!table.has(Role::queue) || table.fifo() || options.ordered_by_key))
         reject(
-            "null_queue needs a queue column, and cannot be combined with fifo or ordered_by_key");
+            "null_queue needs a queue column, and cannot be combined with fifo or ordered_by_key",
+            "remove null_queue, and give every job a queue");
     const auto order = options.ordered_by_key ? options.key_order : table.fifo_order();
     if (order != FifoOrder::relaxed && table.declares_order_by_due_time())
         reject(
@@ -165,6 +166,7 @@ Findings check_columns(
     for (auto& finding :
          check_role_options(request.table, catalog, request.options.max_attempts.value_or(0)))
         findings.push_back(std::move(finding));
+    if (auto error = check_filter(dialect, request.table)) findings.push_back(std::move(*error));
     if (!request.options.ordered_by_key) return findings;
     // A job without a key would belong to no FIFO group.
     const auto* key = catalog.find(request.table.column(Role::partition_key));

@@ -2,6 +2,7 @@
 
 #include "base/value_conversions.hpp"
 #include "sql/column_types.hpp"
+#include "sql/custom_sql.hpp"
 #include "sql/text.hpp"
 
 #include <fmt/format.h>
@@ -42,6 +43,31 @@ void check_status(const Table& table, const sql::CatalogColumn& column, Findings
                  column.type, sql::constant(table.value(status)), to_string(status)),
              hint});
     }
+}
+
+void check_status_default(
+    const Table& table, const sql::CatalogColumn& column, Findings& findings) {
+    const auto is_default = [&](Status status) {
+        const auto* text = std::get_if<std::string>(&table.value(status));
+        return text != nullptr &&
+               column.default_value.value_or("").find(*text) != std::string::npos;
+    };
+    if (!sql::is_text(column) || !column.default_value ||
+        std::ranges::any_of(all_statuses, is_default))
+        return;
+    findings.push_back(
+        {ErrorCode::schema,
+         fmt::format(
+             "column \"{}\" defaults to {}, which is not a described status, so such rows never run",
+             column.name, *column.default_value),
+         "check the value of pending", Severity::warning});
+}
+
+// Whether jobs sort by a column of whole seconds, so that many tie and are sorted by their id.
+bool order_has_many_ties(const Table& table, const sql::Catalog& catalog) {
+    const auto* column = catalog.find(table.column(table.order_role()));
+    const auto type = column == nullptr ? "" : sql::lower(column->type);
+    return type == "datetime" || type == "timestamp" || type.starts_with("timestamp(0)");
 }
 
 void check_attempt(
@@ -106,20 +132,61 @@ Findings role_warnings(const Table& table, const sql::Catalog& catalog) {
                  "jobs are ordered by their id, column \"{}\" ({}), so with random ids such as UUIDs they run in random order",
                  id->name, id->type),
              "set order_by to a sequence or time column", Severity::warning});
+    if (table.fifo() && id != nullptr && !sql::is_integer(*id) &&
+        order_has_many_ties(table, catalog))
+        findings.push_back(
+            {ErrorCode::schema,
+             fmt::format(
+                 "jobs with the same second in column \"{}\" are ordered by their id, which may differ from the order of insertion",
+                 table.column(table.order_role())),
+             "set order_by to a sequence column, or use ascending ids", Severity::warning});
     if (table.max_attempts() > 0 && !table.has(Role::attempt))
         findings.push_back(
             {ErrorCode::invalid_config,
              "the table has no attempt column, so each process counts max_attempts in memory, "
              "starts again after a restart and cannot count crashes",
              "describe an attempt column for an exact limit", Severity::warning});
-    if (const auto declared = table.declared_lease(); declared && *declared != table.lease())
-        findings.push_back(
-            {ErrorCode::invalid_config,
-             fmt::format(
-                 "the subscription's lease of {} ms differs from the {} ms declared for column \"{}\", so the workers with the shorter lease may take over jobs that are still running",
-                 table.lease().count(), declared->count(), table.column(Role::locked_until)),
-             "use one lease length for all consumers of this table", Severity::warning});
+    if (auto warning = check_lease_length(table)) findings.push_back(std::move(*warning));
+    if (const auto* status =
+            table.has(Role::status) ? catalog.find(table.column(Role::status)) : nullptr)
+        check_status_default(table, *status, findings);
     return findings;
+}
+
+std::optional<Finding> check_lease_length(const Table& table) {
+    const auto* column = table.find(Role::locked_until);
+    const auto declared = table.declared_lease().value_or(std::chrono::seconds(30));
+    if (column == nullptr || !column->is_lease_start || declared == table.lease())
+        return std::nullopt;
+    return Finding{
+        ErrorCode::invalid_config,
+        fmt::format(
+            "the subscription's lease of {} ms differs from the {} ms of the table's description, "
+            "and column \"{}\" stores only when a lease began, so workers with the shorter lease "
+            "may take over jobs that are still running",
+            table.lease().count(), declared.count(), column->name),
+        "set the length on locked_at instead, for all consumers of this table", Severity::warning};
+}
+
+std::optional<Finding> check_filter(const sql::Dialect& dialect, const Table& table) {
+    if (!table.writes_running()) return std::nullopt;
+    const auto tokens = sql::fragment_tokens(dialect, table.condition());
+    for (const Role role : {Role::status, Role::attempt, Role::locked_until, Role::locked_by}) {
+        if (!table.has(role)) continue;
+        const auto& name = table.column(role);
+        const auto is_column = [&](std::string_view token) {
+            return sql::lower(token) == sql::lower(name) || token == dialect.quote(name);
+        };
+        if (std::ranges::any_of(tokens, is_column))
+            return Finding{
+                ErrorCode::invalid_config,
+                fmt::format(
+                    "the where condition uses column \"{}\", which each claim changes, so a crashed "
+                    "job could stay running forever",
+                    name),
+                "remove it from the condition; status and max_attempts already select the jobs"};
+    }
+    return std::nullopt;
 }
 
 } // namespace rowq::detail::preflight

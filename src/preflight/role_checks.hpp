@@ -13,4 +13,10 @@ namespace rowq::detail::preflight {
 // Returns warnings about a description that works, but probably not as intended.
 [[nodiscard]] Findings role_warnings(const Table& table, const sql::Catalog& catalog);
 
+// Returns a warning if a subscription overrides the lease length of a locked_at column.
+[[nodiscard]] std::optional<Finding> check_lease_length(const Table& table);
+
+// Returns an error if a claim could make its own job fail the `where` condition.
+[[nodiscard]] std::optional<Finding> check_filter(const sql::Dialect& dialect, const Table& table);
+
 } // namespace rowq::detail::preflight

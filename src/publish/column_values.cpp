@@ -128,7 +128,7 @@ Value ColumnValues::job_id(Value given) const {
         return given;
     }
     const auto text = as_text(given).value_or("");
-    const auto bytes = text.empty() ? random_uuid() : parse_uuid(text).value_or(Bytes());
+    const auto bytes = text.empty() ? generate_uuid() : parse_uuid(text).value_or(Bytes());
     if (bytes.size() != uuid_size)
         throw Error(
             ErrorCode::publish,

@@ -211,4 +211,50 @@ TEST_P(ExistingTables, adopt_reads_check_constraints_and_marks_its_guesses) {
     EXPECT_NE(run("rowq adopt nope").err.find("there is no table nope"), std::string::npos);
 }
 
+TEST_P(ExistingTables, finished_jobs_of_the_standard_table_never_run_with_a_partial_description) {
+    ASSERT_EQ(
+        run("rowq init --table tasks --keep-done; seq 3 | rowq push --table tasks --lines").status,
+        0);
+    session().run("UPDATE tasks SET failed_at = created_at WHERE id = 1");
+    session().run("UPDATE tasks SET processed_at = created_at WHERE id = 2");
+    std::ofstream(folder / "rowq.toml")
+        << "[[table]]\nname = 'tasks'\nid = 'id'\npayload = 'payload'\nlocked_until = 'locked_until'";
+    EXPECT_EQ(succeed("work --drain --exec cat").out, "3");
+}
+
+TEST_P(ExistingTables, pushed_uuids_keep_their_order_within_a_second) {
+    adopt(
+        "id char(36) NOT NULL PRIMARY KEY, payload text, created_at " + seconds() +
+        " NOT NULL DEFAULT CURRENT_TIMESTAMP");
+    ASSERT_EQ(run("seq 9 > numbers").status, 0);
+    succeed("push --lines < numbers");
+    EXPECT_EQ(succeed("work --drain --exec cat").out, "123456789");
+}
+
+TEST_P(ExistingTables, settings_that_would_repeat_or_strand_jobs_are_refused) {
+    adopt(serial() + "status varchar(10), payload text, worker_id text, started_at " + seconds());
+    const std::string worker = "rowq --config rowq.toml --table tasks work --drain --exec true";
+    EXPECT_NE(run(worker + " --lease 1s").err.find("may take over"), std::string::npos);
+    succeed("register");
+    EXPECT_EQ(run(worker + " --lease 1s").status, 1);
+    std::ofstream(folder / "rowq.toml", std::ios::app) << "\nwhere = 'worker_id IS NULL'";
+    EXPECT_NE(run(worker).err.find("each claim changes"), std::string::npos);
+}
+
+TEST_P(ExistingTables, failure_runs_the_custom_retry_and_is_recorded) {
+    adopt(
+        serial() + "payload text, n int DEFAULT 0, last_error text, failed_at int, locked_at int");
+    succeed("push a");
+    std::ofstream(folder / "rowq.toml", std::ios::app)
+        << "\n[[subscription]]\ntable = 'tasks'\nexec = 'false'\nmax_attempts = 2\n"
+           "sql = { where = 'n = 0', retry = 'UPDATE tasks SET n = 1 WHERE id = {id}' }";
+    EXPECT_EQ(run("rowq --config rowq.toml work --drain").status, 0);
+    EXPECT_EQ(rows("tasks WHERE n = 1 AND last_error IS NOT NULL"), 1);
+}
+
+TEST_P(ExistingTables, adopt_includes_the_registered_settings) {
+    ASSERT_EQ(run("rowq init --table tasks --fifo; rowq adopt tasks > rowq.toml").status, 0);
+    succeed("work --drain --exec true");
+}
+
 }} // namespace rowq::test

@@ -136,7 +136,7 @@ TEST_P(Outcomes, retry_after_delays_the_job_and_counts_the_attempt) {
     const double left = std::stod(
         session().one("SELECT " + seconds_until(database(), "retry_after") + " FROM jobs"));
     EXPECT_GE(left, 3'480);
-    EXPECT_LE(left, 3'600);
+    EXPECT_LE(left, 3'600.01); // SQLite's clock has only milliseconds
     ASSERT_TRUE(eventually_reported(Event::Kind::idle, recorder->count(Event::Kind::idle) + 2));
     EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
 }

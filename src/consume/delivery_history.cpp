@@ -156,7 +156,7 @@ std::optional<PendingOutcomes::Entry> DeliveryHistory::take_pending_outcome(cons
     const Time read_only = pool != nullptr ? pool->last_read_only() : Time{};
     if (std::max(last_pending_.load(), read_only) + retention < Time::clock::now())
         pending_outcomes_.clear();
-    const auto pending = pending_outcomes_.take(job.id(), job.fingerprint());
+    auto pending = pending_outcomes_.take(job.id(), job.fingerprint());
     // If the application assigns ids, a first attempt may be a new job with the same id and data.
     const bool may_be_new = !queue_.table.find(Role::id)->generated && job.attempt() <= 1;
     if (!pending || may_be_new || job.attempt() < pending->attempt) return std::nullopt;

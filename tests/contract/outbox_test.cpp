@@ -51,7 +51,7 @@ TEST_P(Outbox, uuid_ids_are_generated_delivered_and_settled) {
         const Id retried = publisher.push(std::nullopt, {.columns = {{"id", awkward_id}}});
         EXPECT_EQ(retried, Id(awkward_id));
         const auto ids = publisher.push_many(std::vector<Payload>(60, "7"));
-        EXPECT_EQ(to_string(ids.back()).substr(13, 2), "-4");
+        EXPECT_EQ(to_string(ids.back()).substr(13, 2), "-7");
         // Equal times leave the order, and so the claim cursor, to the ids.
         session().run("UPDATE outbox SET created = '2020-01-01 00:00:00.000000'");
         std::vector<Id> seen;

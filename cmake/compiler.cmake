@@ -66,6 +66,21 @@ function(rowq_unity target count)
     endforeach()
 endfunction()
 
+# In a unity build, compiles one unit per folder below `root`, so that file-local names cannot clash
+# across folders.
+function(rowq_unity_by_folder target root)
+    set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
+    get_target_property(sources ${target} SOURCES)
+    foreach(source ${sources})
+        cmake_path(GET source PARENT_PATH folder)
+        cmake_path(RELATIVE_PATH folder BASE_DIRECTORY ${root})
+        string(REGEX REPLACE "^claim/.*" "claim" folder ${folder})   # too small for a unit each
+        string(REGEX REPLACE "^(\\.|adopt|exec)$" "cli" folder ${folder})
+        string(MAKE_C_IDENTIFIER ${folder} folder)
+        set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${folder})
+    endforeach()
+endfunction()
+
 # Defines ROWQ_WITH_<DRIVER> as 0 or 1 for each driver.
 function(rowq_define_drivers target)
     foreach(driver POSTGRES MYSQL SQLITE)

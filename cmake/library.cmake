@@ -19,14 +19,8 @@ add_library(rowq STATIC ${rowq_sources})
 add_library(rowq::rowq ALIAS rowq)
 rowq_target(rowq)
 rowq_define_drivers(rowq)
-set_target_properties(rowq PROPERTIES POSITION_INDEPENDENT_CODE ON UNITY_BUILD_MODE GROUP)
-foreach(source ${rowq_sources})   # one unity unit per folder, so that file-local names cannot clash
-    cmake_path(GET source PARENT_PATH folder)
-    cmake_path(RELATIVE_PATH folder BASE_DIRECTORY ${PROJECT_SOURCE_DIR}/src)
-    string(REGEX REPLACE "^claim/.*" "claim" folder ${folder})   # too small for a unit each
-    string(MAKE_C_IDENTIFIER ${folder} folder)
-    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${folder})
-endforeach()
+set_target_properties(rowq PROPERTIES POSITION_INDEPENDENT_CODE ON)
+rowq_unity_by_folder(rowq ${PROJECT_SOURCE_DIR}/src)
 target_include_directories(rowq
     PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include> $<INSTALL_INTERFACE:include>
     PRIVATE ${PROJECT_SOURCE_DIR}/src)

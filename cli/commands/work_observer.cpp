@@ -14,21 +14,11 @@ namespace rowq::cli {
 
 namespace {
 
-std::string_view outcome_name(Outcome outcome) {
-    switch (outcome.kind()) {
-    case Outcome::Kind::ack: return "ack";
-    case Outcome::Kind::drop: return "drop";
-    case Outcome::Kind::retry: return "retry";
-    case Outcome::Kind::retry_after: return "retry_after";
-    case Outcome::Kind::dead_letter: return "dead_letter";
-    }
-    return "";
-}
-
 bool concerns_a_delivery(Event::Kind kind) {
     return kind == Event::Kind::started || kind == Event::Kind::settled ||
            kind == Event::Kind::lost || kind == Event::Kind::failed ||
-           kind == Event::Kind::undecodable || kind == Event::Kind::released;
+           kind == Event::Kind::undecodable || kind == Event::Kind::released ||
+           kind == Event::Kind::cancelled;
 }
 
 } // namespace
@@ -59,6 +49,7 @@ void WorkObserver::count(const Event& event) noexcept {
     case Outcome::Kind::retry:
     case Outcome::Kind::retry_after: ++retried_; break;
     case Outcome::Kind::dead_letter: ++dead_; break;
+    case Outcome::Kind::snooze: break;
     }
 }
 
@@ -68,7 +59,7 @@ void WorkObserver::print(const Event& event) const {
         if (event.row != nullptr)
             text += fmt::format(" row {} attempt {}", to_string(*event.row), event.attempt);
         if (event.count > 0) text += fmt::format(" {}", event.count);
-        if (event.outcome) text += fmt::format(" {}", outcome_name(*event.outcome));
+        if (event.outcome) text += fmt::format(" {}", to_string(event.outcome->kind()));
         if (!event.text.empty()) text += fmt::format(": {}", event.text);
         spdlog::get("rowq")->info(detail::on_one_line(std::move(text)));
     } else if (verbosity_ == Verbosity::normal || event.kind == Event::Kind::error) {
@@ -84,7 +75,7 @@ void WorkObserver::print_json(const Event& event) {
     if (event.row != nullptr) std::visit([&](const auto& id) { object["id"] = id; }, *event.row);
     if (event.attempt > 0) object["attempt"] = event.attempt;
     if (event.count > 0) object["count"] = event.count;
-    if (event.outcome) object["outcome"] = outcome_name(*event.outcome);
+    if (event.outcome) object["outcome"] = to_string(event.outcome->kind());
     if (!event.text.empty()) object["text"] = event.text;
     try {
         rowq::cli::print_json(object);

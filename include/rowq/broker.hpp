@@ -4,6 +4,8 @@
 #include <rowq/clock.hpp>
 #include <rowq/detail/batch_handler.hpp>
 #include <rowq/dialect.hpp>
+#include <rowq/health.hpp>
+#include <rowq/middleware.hpp>
 #include <rowq/new_connection.hpp>
 #include <rowq/observer.hpp>
 #include <rowq/routes.hpp>
@@ -15,6 +17,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace rowq {
 
@@ -31,6 +34,8 @@ struct BrokerConfig {
     std::shared_ptr<const PostgresDialect> dialect;
     std::function<void(NewConnection&)> on_connect;
     std::function<std::string()> password;
+    std::vector<std::shared_ptr<Middleware>> middleware;
+    bool heartbeats = true;
 };
 } // namespace detail
 
@@ -80,6 +85,19 @@ public:
     /// Sets the observer that receives the broker's events. Default: log_observer().
     BrokerOptions& observer(std::shared_ptr<Observer> observer) {
         config_.observer = std::move(observer);
+        return *this;
+    }
+    /// Adds middleware around every handler call and push. The first one added is the outermost.
+    /// @throws Error `invalid_config` from Broker's constructor if `middleware` is null.
+    BrokerOptions& middleware(std::shared_ptr<Middleware> middleware) {
+        config_.middleware.push_back(std::move(middleware));
+        return *this;
+    }
+    /// Sets whether the broker writes heartbeats and activity counters to the control tables, if
+    /// they exist. Without heartbeats, Admin does not see this broker or the jobs that it runs under
+    /// row or advisory locks. Pauses and cancellations apply either way. Default: on.
+    BrokerOptions& heartbeats(bool on) {
+        config_.heartbeats = on;
         return *this;
     }
     /// Sets the wall clock for leases and due times. Default: the host's system clock.
@@ -152,6 +170,7 @@ class Notifier;
 [[nodiscard]] std::weak_ptr<db::Database> database_of(Broker& broker);
 [[nodiscard]] std::shared_ptr<const Clock> clock_of(Broker& broker);
 [[nodiscard]] std::weak_ptr<notify::Notifier> notifier_of(Broker& broker);
+[[nodiscard]] const std::vector<std::shared_ptr<Middleware>>& middleware_of(Broker& broker);
 // Calls Broker::wake() on every broker in this process.
 void wake_process(std::string_view table, std::string_view queue);
 } // namespace detail
@@ -276,6 +295,10 @@ public:
     /// If the count grows as fast as jobs are settled, check for other sessions that lock the same
     /// rows in a different order, or lower the isolation level.
     [[nodiscard]] std::uint64_t conflicts() const noexcept;
+
+    /// Returns the broker's current state, for probes and metrics. Does not use the database and
+    /// does not wait for start() or stop(), so it answers at once during an outage.
+    [[nodiscard]] Health health() const;
 
 private:
     friend struct detail::Access;

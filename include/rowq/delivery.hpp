@@ -72,13 +72,20 @@ public:
         return detail::decoded([&]() -> T { return DefaultCodec<T>{}.decode(headers()); });
     }
 
-    /// Returns a token that is triggered when the lease or lock is lost or the broker stops.
-    /// Long-running handlers should check it.
+    /// Returns a token that is triggered when the lease or lock is lost, the broker stops, the job
+    /// is cancelled or it exceeds Subscription::timeout(). Long-running handlers should check it.
     [[nodiscard]] std::stop_token stop_token() const { return state_->stop_token(); }
 
     /// True once the lease or lock is known to be lost. Another worker may be running the job, and
     /// settle() will fail.
     [[nodiscard]] bool lost() const noexcept { return state_->lost(); }
+
+    /// True once an operator has cancelled or deleted the job. It will not run again, unless it is
+    /// redriven. An ack still completes it; any other outcome is ignored.
+    [[nodiscard]] bool cancelled() const noexcept { return state_->cancelled(); }
+
+    /// True once the job has exceeded Subscription::timeout().
+    [[nodiscard]] bool timed_out() const noexcept { return state_->timed_out(); }
 
     /// Settles an owned delivery and blocks until the database has committed.
     ///

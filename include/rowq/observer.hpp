@@ -40,6 +40,12 @@ struct Event {
         /// reported as started or released.
         stopping,
         stopped, ///< shutdown finished; `count` unfinished deliveries were released
+        paused,  ///< an operator paused the queue
+        resumed, ///< the pause ended
+        /// An operator cancelled or deleted job `row`, and its handler's stop token has fired.
+        cancelled,
+        timed_out, ///< job `row` exceeded Subscription::timeout(), and its stop token has fired
+        stuck,     ///< the handler of job `row` still runs, long after it timed out
     };
 
     Kind kind = Kind::opened;           ///< what happened
@@ -54,6 +60,13 @@ struct Event {
     std::string_view text = {};         ///< a description or reason; see Kind
     const Error* error = nullptr;       ///< the error behind the event, if any
     const Delivery* delivery = nullptr; ///< the job of a `started` event; otherwise null
+    /// The time from when the job was due until its handler started. Set in the events of a job
+    /// that has started, if the table has a `retry_after` or `created_at` column.
+    std::optional<std::chrono::microseconds> wait_time = {};
+    /// The time from the start of the handler until its outcome, or until now if it has none yet.
+    /// Set in the events of a job after `started`. A batch's jobs each get the whole time.
+    std::optional<std::chrono::microseconds> run_time = {};
+    std::optional<std::chrono::microseconds> claim_time = {}; ///< how long a `claimed` took
 };
 
 /// Returns the enumerator's name, such as "settled".
@@ -72,7 +85,8 @@ public:
 };
 
 /// Returns the default observer. It logs one line to standard error for `opened`, `warning`,
-/// `lost`, `failed`, `undecodable` and `error`, and for `stopped` if deliveries were released.
+/// `lost`, `failed`, `undecodable`, `error`, `paused`, `resumed`, `cancelled`, `timed_out` and
+/// `stuck`, and for `stopped` if deliveries were released.
 [[nodiscard]] std::shared_ptr<Observer> log_observer();
 
 } // namespace rowq

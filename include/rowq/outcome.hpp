@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <string_view>
 
 namespace rowq {
 
@@ -10,16 +11,16 @@ namespace rowq {
 class Outcome {
 public:
     /// The possible decisions. See the functions of the same names.
-    enum class Kind : std::uint8_t { ack, drop, retry, retry_after, dead_letter };
+    enum class Kind : std::uint8_t { ack, drop, retry, retry_after, dead_letter, snooze };
 
-    /// Creates an outcome. Prefer ack(), drop(), retry(), retry_after() and dead_letter().
+    /// Creates an outcome. Prefer ack(), drop(), retry(), retry_after(), snooze() and dead_letter().
     constexpr explicit Outcome(Kind kind, std::chrono::microseconds delay = {}) noexcept
         : kind_(kind), delay_(delay) {}
 
     /// Returns the decision.
     [[nodiscard]] constexpr Kind kind() const noexcept { return kind_; }
 
-    /// Returns the retry delay, which is zero unless the kind is retry_after.
+    /// Returns the retry delay, which is zero unless the kind is retry_after or snooze.
     [[nodiscard]] constexpr std::chrono::microseconds delay() const noexcept { return delay_; }
 
     /// Compares kind and delay.
@@ -29,6 +30,9 @@ private:
     Kind kind_;
     std::chrono::microseconds delay_;
 };
+
+/// Returns the enumerator's name, such as "retry_after".
+[[nodiscard]] std::string_view to_string(Outcome::Kind kind) noexcept;
 
 /// Completes the job. Its row is deleted, or marked if the table has a `processed_at` column.
 [[nodiscard]] constexpr Outcome ack() noexcept { return Outcome{Outcome::Kind::ack}; }
@@ -52,6 +56,14 @@ template <class Rep, class Period>
     if (seconds(delay) > seconds(max_delay)) return Outcome{Outcome::Kind::retry_after, max_delay};
     return Outcome{
         Outcome::Kind::retry_after, std::chrono::duration_cast<std::chrono::microseconds>(delay)};
+}
+
+/// Runs the job again after a delay, without using an attempt or recording a failure. Use it when
+/// a job cannot proceed yet, as after a rate limit. Otherwise it behaves like retry_after().
+/// @param delay Measured from now and clamped to between zero and 100 years.
+template <class Rep, class Period>
+[[nodiscard]] constexpr Outcome snooze(std::chrono::duration<Rep, Period> delay) noexcept {
+    return Outcome{Outcome::Kind::snooze, retry_after(delay).delay()};
 }
 
 /// Moves the job to the destination set by Subscription::dead_letter(). If none is set, marks the

@@ -5,7 +5,7 @@
 #include <rowq/codec.hpp>
 #include <rowq/detail/job_codec.hpp>
 #include <rowq/detail/session_of.hpp>
-#include <rowq/headers.hpp>
+#include <rowq/push_options.hpp>
 #include <rowq/routes.hpp>
 #include <rowq/table.hpp>
 #include <rowq/tx.hpp>
@@ -16,7 +16,6 @@
 #include <cstdint>
 #include <functional>
 #include <initializer_list>
-#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -26,33 +25,6 @@
 #include <vector>
 
 namespace rowq {
-
-/// Options for a push, as in `push(job, {.delay = 5min})`.
-///
-/// If an option is unset and its column is `generated`, the database's column default applies
-/// instead of the default given here.
-struct PushOptions {
-    /// The time until the job is due, by the broker's clock. At most 100 years. Requires a
-    /// `retry_after` column. Default: due now.
-    std::optional<std::chrono::microseconds> delay = {};
-    /// An absolute due time, as an alternative to `delay`: from 1970 to 100 years from now. A job
-    /// with a past time is due immediately, ahead of jobs due later. Jobs pushed in one call are
-    /// due one microsecond apart. Requires a `retry_after` column.
-    std::optional<Timestamp> due_at = {};
-    /// Lower values are claimed first. Requires a `priority` column. Default: 0.
-    std::optional<std::int64_t> priority = {};
-    /// A JSON object; see Headers. A member named like a Table::header_column() fills that
-    /// column; other members require a `headers` column. Default: `{}`.
-    std::optional<Headers> headers = {};
-    /// Text or an integer. Requires a `partition_key` column. In row mode, set the row's member
-    /// instead. Default: NULL.
-    std::optional<Id> partition_key = {};
-    /// Values for other columns, the same for each job: `{{"tenant", 7}, {"kind", "email"}}`. The
-    /// database converts text to the column's type. Of the columns with a role, this may set header
-    /// columns, `partition_key`, `created_at`, `order_by` and, for a single job, `id`. Any other
-    /// role causes Error `invalid_config`, and an unknown column causes `schema`. Default: none.
-    std::map<std::string, Value> columns = {};
-};
 
 /// The statement that a publisher uses to insert one job.
 struct InsertStatement {

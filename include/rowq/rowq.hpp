@@ -1,6 +1,7 @@
-// The main header: table descriptions, brokers, publishers and JSON codecs.
+// The main header: table descriptions, brokers, publishers, administration and JSON codecs.
 #pragma once
 
+#include <rowq/admin.hpp>
 #include <rowq/broker.hpp>
 #include <rowq/control.hpp>
 #include <rowq/json.hpp>

@@ -17,6 +17,8 @@
 namespace rowq {
 
 namespace detail {
+inline constexpr std::chrono::milliseconds default_stuck_after{10'000};
+
 struct SubscriptionOptions {
     std::size_t workers = 1;
     std::optional<std::size_t> max_in_flight;
@@ -24,6 +26,8 @@ struct SubscriptionOptions {
     std::chrono::milliseconds batch_wait{0};
     bool sync_settle = false;
     std::optional<std::chrono::milliseconds> lease;
+    std::optional<std::chrono::milliseconds> timeout;
+    std::chrono::milliseconds stuck_after = default_stuck_after;
     std::optional<int> max_attempts;
     std::string dead_letter;
     std::chrono::milliseconds poll_interval{1'000};
@@ -108,6 +112,25 @@ public:
     /// @param length At least 1 s. Default: BrokerOptions::lease (30 s).
     Subscription& lease(std::chrono::milliseconds length) {
         options_->lease = length;
+        return *this;
+    }
+
+    /// Limits the time from the start of a handler until the job's outcome. Default: no limit.
+    ///
+    /// At the limit, the job's stop token fires and the observer gets `timed_out`. If the handler
+    /// then throws or returns retry(), the attempt fails with a timeout error and on_failure()
+    /// applies. Any other outcome stands.
+    ///
+    /// A thread cannot be killed, so a handler that ignores the token keeps its worker and its
+    /// claim. It is reported as `stuck`, also by Broker::health() and Admin::workers().
+    ///
+    /// @param limit 1 ms to 1 year.
+    /// @param stuck_after The time from the timeout until the report: 0 to 1 year. Default: 10 s.
+    Subscription& timeout(
+        std::chrono::milliseconds limit,
+        std::chrono::milliseconds stuck_after = detail::default_stuck_after) {
+        options_->timeout = limit;
+        options_->stuck_after = stuck_after;
         return *this;
     }
 

@@ -37,6 +37,7 @@ void Broker::request_stop() noexcept {
     if (core_->process().is_current()) core_->request_stop();
 }
 std::uint64_t Broker::conflicts() const noexcept { return core_->database()->conflicts(); }
+Health Broker::health() const { return {}; }
 void Broker::wake(std::string_view table, std::string_view queue) {
     if (core_->process().is_current()) core_->wake(table, queue);
 }
@@ -67,6 +68,9 @@ std::shared_ptr<const Clock> clock_of(Broker& broker) {
 }
 std::weak_ptr<notify::Notifier> notifier_of(Broker& broker) {
     return detail::Access::core(broker).notifier();
+}
+const std::vector<std::shared_ptr<Middleware>>& middleware_of(Broker& broker) {
+    return detail::Access::core(broker).middleware();
 }
 } // namespace detail
 

@@ -55,6 +55,7 @@ public:
     [[nodiscard]] const std::shared_ptr<notify::Notifier>& notifier() const noexcept {
         return notifier_;
     }
+    [[nodiscard]] const auto& middleware() const noexcept { return options_.middleware; }
 
 private:
     enum class State { fresh, started, stopped };

@@ -12,25 +12,19 @@
 namespace rowq {
 
 std::string_view to_string(Event::Kind kind) noexcept {
-    static constexpr std::array<std::string_view, 13> names{
-        "opened", "warning",     "claimed", "started", "settled",  "renewed", "lost",
-        "failed", "undecodable", "error",   "idle",    "released", "stopping"};
-    const auto index = static_cast<std::size_t>(kind);
-    return index < names.size() ? names[index] : "stopped";
+    static constexpr std::array<std::string_view, 19> names{
+        "opened", "warning",     "claimed",   "started",   "settled",  "renewed",  "lost",
+        "failed", "undecodable", "error",     "idle",      "released", "stopping", "stopped",
+        "paused", "resumed",     "cancelled", "timed_out", "stuck"};
+    return names[static_cast<std::size_t>(kind)];
 }
 
 namespace {
 
 std::string_view outcome_name(const std::optional<Outcome>& outcome) {
     if (!outcome) return "nothing";
-    switch (outcome->kind()) {
-    case Outcome::Kind::ack: return "ack";
-    case Outcome::Kind::drop: return "drop";
-    case Outcome::Kind::retry: return "retry";
-    case Outcome::Kind::retry_after: return "delayed retry";
-    case Outcome::Kind::dead_letter: return "dead letter";
-    }
-    return "";
+    if (outcome->kind() == Outcome::Kind::retry_after) return "delayed retry";
+    return outcome == dead_letter() ? "dead letter" : to_string(outcome->kind());
 }
 
 class LogObserver final : public Observer {
@@ -75,6 +69,11 @@ private:
             return event.count == 0
                        ? std::string()
                        : fmt::format("stopped; {} unfinished jobs were released", event.count);
+        case Event::Kind::paused:
+        case Event::Kind::resumed:
+        case Event::Kind::cancelled:
+        case Event::Kind::timed_out:
+        case Event::Kind::stuck: return std::string(event.text);
         default: return {};
         }
     }

@@ -431,7 +431,7 @@ bool Consumer::wait_for_claims(Time deadline) {
 void Consumer::wait_for_settlements(Time deadline) {
     Lock lock(mutex_);
     changed_.wait_until(
-        lock, deadline, [&] { return scheduler_.jobs().count(JobState::settling) == 0; });
+        lock, deadline, [&] { return scheduler_.jobs().count(DeliveryPhase::settling) == 0; });
 }
 
 void Consumer::join() {

@@ -9,7 +9,7 @@ namespace rowq::detail::consume {
 namespace {
 
 bool is_started(const ScheduledJob& job) {
-    return job.state() == JobState::running || job.state() == JobState::deferred;
+    return job.state() == DeliveryPhase::running || job.state() == DeliveryPhase::deferred;
 }
 
 JobList only(JobPtr job) {
@@ -26,7 +26,7 @@ void JobIndex::insert(const JobPtr& job) {
     ++counts_[static_cast<std::size_t>(job->state_)];
 }
 
-void JobIndex::set_state(ScheduledJob& job, JobState state) noexcept {
+void JobIndex::set_state(ScheduledJob& job, DeliveryPhase state) noexcept {
     assert(state > job.state_);
     --counts_[static_cast<std::size_t>(job.state_)];
     ++counts_[static_cast<std::size_t>(state)];
@@ -62,7 +62,7 @@ bool JobIndex::has_earlier_delivery(const ScheduledJob& job) const {
 void JobIndex::enqueue(JobList jobs, Time now) {
     if (std::ranges::any_of(jobs, [&](const auto& job) { return has_earlier_delivery(*job); }))
         return redeliveries_.push_back({std::move(jobs), now});
-    for (const auto& job : jobs) set_state(*job, JobState::ready);
+    for (const auto& job : jobs) set_state(*job, DeliveryPhase::ready);
     const auto sequence_of = [](const Task& task) { return task.jobs.front()->sequence_; };
     const auto sequence = jobs.front()->sequence_;
     if (ready_.empty() || sequence_of(ready_.back()) < sequence)
@@ -74,16 +74,16 @@ void JobIndex::enqueue(JobList jobs, Time now) {
 JobList JobIndex::start_task() {
     auto jobs = std::move(ready_.front().jobs);
     ready_.pop_front();
-    for (const auto& job : jobs) set_state(*job, JobState::running);
+    for (const auto& job : jobs) set_state(*job, DeliveryPhase::running);
     return jobs;
 }
 
 void JobIndex::defer_if_running(ScheduledJob& job) noexcept {
-    if (job.state_ == JobState::running) set_state(job, JobState::deferred);
+    if (job.state_ == DeliveryPhase::running) set_state(job, DeliveryPhase::deferred);
 }
 
 void JobIndex::begin_settling(ScheduledJob& job, bool may_return, Time now) {
-    set_state(job, JobState::settling);
+    set_state(job, DeliveryPhase::settling);
     if (!may_return) advance_partition(job, false, now);
 }
 
@@ -92,7 +92,7 @@ void JobIndex::advance_partition(const ScheduledJob& job, bool returned, Time no
 }
 
 bool JobIndex::finish(ScheduledJob& job, bool returned, Time now) {
-    set_state(job, JobState::done);
+    set_state(job, DeliveryPhase::done);
     const auto [first, last] = by_id_.equal_range(job.id());
     const bool redelivered = std::next(first) != last;
     by_id_.erase(

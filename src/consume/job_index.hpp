@@ -46,7 +46,7 @@ public:
 
     [[nodiscard]] bool empty() const noexcept { return by_id_.empty(); }
     [[nodiscard]] std::set<Id> ids() const;
-    [[nodiscard]] std::size_t count(JobState state) const noexcept {
+    [[nodiscard]] std::size_t count(DeliveryPhase state) const noexcept {
         return counts_[static_cast<std::size_t>(state)];
     }
     [[nodiscard]] std::size_t ready_tasks() const noexcept { return ready_.size(); }
@@ -56,7 +56,7 @@ public:
 
     // Counts jobs whose handler is running, or has returned and kept the delivery to settle later.
     [[nodiscard]] std::size_t started_count() const noexcept {
-        return count(JobState::running) + count(JobState::deferred);
+        return count(DeliveryPhase::running) + count(DeliveryPhase::deferred);
     }
     [[nodiscard]] JobList started() const;
     [[nodiscard]] JobPtr find_started(const Id& id) const; // null if there is none
@@ -68,7 +68,7 @@ private:
     };
 
     void insert(const JobPtr& job);
-    void set_state(ScheduledJob& job, JobState state) noexcept;
+    void set_state(ScheduledJob& job, DeliveryPhase state) noexcept;
     void advance_partition(const ScheduledJob& job, bool returned, Time now);
     void enqueue(JobList jobs, Time now);
     void release(JobPtr job);
@@ -78,7 +78,7 @@ private:
 
     std::pmr::unsynchronized_pool_resource nodes_; // avoids one allocation per job
     std::pmr::unordered_multimap<Id, JobPtr> by_id_{&nodes_};
-    std::array<std::size_t, 6> counts_{}; // indexed by JobState
+    std::array<std::size_t, 6> counts_{}; // indexed by DeliveryPhase
     std::uint64_t last_sequence_ = 0;
     std::deque<Task> ready_;        // in claim order
     std::deque<Task> redeliveries_; // blocked by an earlier delivery of one of their jobs

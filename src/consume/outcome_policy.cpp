@@ -2,8 +2,8 @@
 
 #include "base/backoff.hpp"
 #include "base/sanitize_text.hpp"
-#include "consume/failure_record.hpp"
 #include "consume/retry_policy.hpp"
+#include "query/failure_record.hpp"
 
 #include <algorithm>
 #include <stdexcept>
@@ -204,7 +204,9 @@ Decision OutcomePolicy::with_failure(
     if (!dies && !queue_.table.records_failures()) return decision;
     std::string_view left_queue;
     if (dies && !queue_.dead_letter.empty()) left_queue = job.content.queue;
-    decision.failure = failure_record(queue_, attempt, message, left_queue);
+    decision.failure = query::failure_record(
+        queue_.table, queue_.plan.settlement.failure_limits,
+        {attempt, queue_.clock.now(), message, left_queue});
     return decision;
 }
 

@@ -12,7 +12,7 @@
 namespace rowq::detail::consume {
 
 // A delivery only moves down this list, and may skip states before `settling`.
-enum class JobState : std::uint8_t {
+enum class DeliveryPhase : std::uint8_t {
     blocked,  // waits for an earlier job of its partition key, or an earlier delivery of itself
     ready,    // waits for a worker
     running,  // a worker is executing its handler
@@ -41,14 +41,14 @@ public:
     [[nodiscard]] virtual bool lost() const noexcept = 0;
 
     // Needs the lock that guards the scheduler.
-    [[nodiscard]] JobState state() const noexcept { return state_; }
+    [[nodiscard]] DeliveryPhase state() const noexcept { return state_; }
 
 private:
     friend class JobIndex;
 
     const Content& row_;
     bool lease_expired_;
-    JobState state_ = JobState::blocked;
+    DeliveryPhase state_ = DeliveryPhase::blocked;
     std::uint64_t sequence_ = 0; // position in claim order
 };
 

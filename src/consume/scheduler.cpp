@@ -84,7 +84,7 @@ Scheduler::Time Scheduler::next_isolated_claim_time() const noexcept {
 // settled; a claim sent together with that settlement inherits the job's slot.
 std::size_t Scheduler::free_slots() const noexcept {
     const std::size_t settling =
-        prefetches() ? 0 : std::max(jobs_.count(JobState::settling), chained_claims_);
+        prefetches() ? 0 : std::max(jobs_.count(DeliveryPhase::settling), chained_claims_);
     return saturating_sub(
         config_.max_in_flight.value_or(config_.workers), jobs_.started_count() + settling);
 }
@@ -103,7 +103,7 @@ std::size_t Scheduler::prefetch_target() const noexcept {
 
 // How many jobs the next claim may ask for.
 std::size_t Scheduler::claim_budget() const noexcept {
-    if (jobs_.count(JobState::settling) >= max_settling) return 0;
+    if (jobs_.count(DeliveryPhase::settling) >= max_settling) return 0;
     if (config_.single_fifo_group) return jobs_.empty() && pending_claims() == 0 ? 1 : 0;
     const std::size_t supply = jobs_.ready_tasks() + claims_;
     if (batches() || !prefetches())
@@ -130,7 +130,7 @@ Scheduler::Claim Scheduler::begin_claim(std::size_t limit, bool chained, Time no
         .isolated = poison_.isolating(now),
         .suspect_threshold = poison_.suspect_threshold(now),
         .epoch = pacer_.epoch(),
-        .jobs_done = jobs_.count(JobState::done),
+        .jobs_done = jobs_.count(DeliveryPhase::done),
         .excludes_keys = config_.has_partition_keys && !jobs_.partitions().empty()};
 }
 
@@ -148,7 +148,7 @@ void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now
     const JobList& jobs = result.jobs;
     if (result.blocked || (claim.excludes_keys && !result.full)) {
         wake_when_job_done_ = true;
-        if (jobs_.count(JobState::done) != claim.jobs_done) pacer_.wake();
+        if (jobs_.count(DeliveryPhase::done) != claim.jobs_done) pacer_.wake();
     }
 
     const std::size_t limit = stopping_ ? 0 : count_before_suspect(claim, jobs, now);

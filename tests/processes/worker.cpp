@@ -98,14 +98,7 @@ public:
 
 private:
     static std::string_view name(const Event& event) {
-        switch (event.outcome->kind()) {
-        case Outcome::Kind::ack: return "ack";
-        case Outcome::Kind::drop: return "drop";
-        case Outcome::Kind::retry: return "retry";
-        case Outcome::Kind::retry_after: return "retry_after";
-        case Outcome::Kind::dead_letter: return "dead_letter";
-        }
-        return "";
+        return rowq::to_string(event.outcome->kind());
     }
     HistoryWriter& history_;
 };

@@ -49,7 +49,9 @@ public:
             if (event_is_next) events_.extract(events_.begin()).mapped()();
         }
         require(scheduler_.idle(), "work is left in flight");
-        require(scheduler_.jobs().count(JobState::done) == deliveries_, "a delivery has not ended");
+        require(
+            scheduler_.jobs().count(DeliveryPhase::done) == deliveries_,
+            "a delivery has not ended");
     }
 
 private:
@@ -253,7 +255,7 @@ private:
     }
 
     void end_delivery(const JobPtr& job, bool deletes) {
-        require(job->state() == JobState::settling, "a delivery ends twice");
+        require(job->state() == DeliveryPhase::settling, "a delivery ends twice");
         Row& row = rows_[simulated(job).row];
         if (!job->lost()) row.claimed = false;
         row.deleted |= deletes;

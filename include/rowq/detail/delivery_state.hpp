@@ -20,9 +20,10 @@ namespace rowq::detail {
 struct Content {
     Id id;
     int attempt = 0;
-    bool lease_expired = false;     // the claim took over an expired lease
-    bool attempt_uncounted = false; // the claim counted no attempt, so the job must not run
-    bool not_fetched = false;       // the custom fetch query returned no row
+    bool lease_expired = false;           // the claim took over an expired lease
+    bool attempt_uncounted = false;       // the claim counted no attempt, so the job must not run
+    bool not_fetched = false;             // the custom fetch query returned no row
+    std::optional<Timestamp> due_at = {}; // retry_after, or else created_at
     std::string queue;
     std::optional<std::string> partition_key; // as text
     std::string headers = "{}";
@@ -50,6 +51,8 @@ public:
 
     [[nodiscard]] virtual std::stop_token stop_token() const = 0;
     [[nodiscard]] virtual bool lost() const noexcept = 0;
+    [[nodiscard]] virtual bool cancelled() const noexcept { return false; }
+    [[nodiscard]] virtual bool timed_out() const noexcept { return false; }
 
     // Returns the transaction in which the job will be acked. Called at most once.
     [[nodiscard]] virtual std::shared_ptr<TxState> open_transaction() { return nullptr; }

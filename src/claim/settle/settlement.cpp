@@ -23,6 +23,7 @@ std::span<const sql::Statement> statements_for(const Queue& queue, const Settlem
     case Outcome::Kind::retry: return plan.retry;
     case Outcome::Kind::retry_after: return plan.retry_after;
     case Outcome::Kind::dead_letter: return plan.dead_letter;
+    case Outcome::Kind::snooze: return plan.release_later;
     }
     return {};
 }
@@ -51,14 +52,7 @@ bool SessionClaims::settled(FinishedJob finished) {
 }
 
 std::string_view event_name(Outcome::Kind kind) noexcept {
-    switch (kind) {
-    case Outcome::Kind::ack: return "ack";
-    case Outcome::Kind::drop: return "drop";
-    case Outcome::Kind::retry: return "retry";
-    case Outcome::Kind::retry_after: return "retry_after";
-    case Outcome::Kind::dead_letter: return "dead letter";
-    }
-    return "";
+    return kind == Outcome::Kind::dead_letter ? "dead letter" : to_string(kind);
 }
 
 void LockWaitWarning::blocked() {

@@ -38,7 +38,7 @@ public:
 private:
     using Snapshot = std::vector<std::string>; // a statement that restores each setting
 
-    struct JobState {
+    struct DeliveryPhase {
         bool dirty = false;
         bool unreported = false; // MySQL reports changes only in a response without rows
         bool native = false;
@@ -59,7 +59,7 @@ private:
 
     MysqlConnection& connection_;
     Snapshot baseline_; // rowq's own settings; read when a handler first uses the connection
-    JobState job_;
+    DeliveryPhase job_;
 };
 
 } // namespace rowq::detail::db

@@ -1,0 +1,200 @@
+#include "admin_json.hpp"
+
+#include "base/value_conversions.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+namespace rowq::cli {
+
+namespace {
+
+using nlohmann::json;
+
+void put_count(json& object, const char* name, const Count& count) {
+    object[name] = count.value;
+    if (count.accuracy == Count::Accuracy::exact) return;
+    object["accuracy"][name] =
+        count.accuracy == Count::Accuracy::at_least ? "at_least" : "estimate";
+}
+
+void put_text(json& object, const char* name, const std::string& text) {
+    if (!text.empty()) object[name] = text;
+}
+
+json json_array(const auto& elements, const auto& convert) {
+    json array = json::array();
+    for (const auto& element : elements) array.push_back(convert(element));
+    return array;
+}
+
+// An array, because the order matters and a name may repeat.
+json evidence_json(const Evidence& evidence) {
+    return json_array(evidence, [](const auto& fact) {
+        return json{{"name", fact.first}, {"value", fact.second}};
+    });
+}
+
+double in_seconds(std::chrono::microseconds duration) {
+    return std::chrono::duration<double>(duration).count();
+}
+
+} // namespace
+
+std::string time_text(Timestamp time) { return detail::format_timestamp(time) + "Z"; }
+
+std::string value_text(const Value& value) {
+    if (const auto* time = std::get_if<Timestamp>(&value)) return time_text(*time);
+    auto text = detail::as_text(value).value_or("NULL");
+    if (detail::is_utf8(text) && text.find('\0') == std::string::npos) return text;
+    std::string hex = "\\x";
+    for (const char byte : text) hex += fmt::format("{:02x}", static_cast<unsigned char>(byte));
+    return hex;
+}
+
+json AdminJson::id(const Id& id) const {
+    return column(std::visit([](const auto& key) { return Value(key); }, id));
+}
+
+json AdminJson::column(const Value& value) const {
+    if (std::holds_alternative<Null>(value)) return nullptr;
+    if (const auto* flag = std::get_if<bool>(&value)) return *flag;
+    if (const auto* real = std::get_if<double>(&value)) return *real;
+    const auto* integer = std::get_if<std::int64_t>(&value);
+    if (integer != nullptr && integers_ == Integers::as_numbers) return *integer;
+    return value_text(value);
+}
+
+json AdminJson::of(const JobInfo& job) const {
+    json object{{"id", nullptr}, {"queue", job.queue}, {"state", to_string(job.state)}};
+    if (job.id) object["id"] = id(*job.id);
+    if (job.attempt) object["attempt"] = *job.attempt;
+    if (job.due_at) object["due"] = time_text(*job.due_at);
+    if (job.worker) object["worker"] = *job.worker;
+    if (job.last_error) object["last_error"] = *job.last_error;
+    if (job.payload) object["payload"] = *job.payload;
+    if (job.payload_truncated) object["payload_truncated"] = true;
+    return object;
+}
+
+json AdminJson::of(const JobDetails& details) const {
+    auto object = of(details.job);
+    for (const auto& [name, value] : details.columns) object["columns"][name] = column(value);
+    object["errors"] = json_array(details.job.errors, [](const RecordedFailure& failure) {
+        json entry{
+            {"time", failure.time}, {"worker", failure.worker}, {"message", failure.message}};
+        if (failure.attempt) entry["attempt"] = *failure.attempt;
+        put_text(entry, "queue", failure.queue);
+        return entry;
+    });
+    return object;
+}
+
+json AdminJson::of(const ErrorGroup& group) const {
+    json object{{"error", group.error}, {"queues", group.queues}};
+    put_count(object, "count", group.count);
+    if (group.example) object["example"] = id(*group.example);
+    return object;
+}
+
+json AdminJson::of(const WorkerInfo& worker) const {
+    const auto running_json = [&](const RunningJob& job) {
+        return json{
+            {"id", id(job.id)},
+            {"queue", job.queue},
+            {"started_at", time_text(job.started_at)},
+            {"stuck", job.stuck}};
+    };
+    const auto subscription_json = [&](const WorkerSubscription& one) {
+        json object{{"queue", one.queue},     {"all_queues", one.all_queues},
+                    {"workers", one.workers}, {"busy", one.busy},
+                    {"paused", one.paused},   {"running", json_array(one.running, running_json)}};
+        put_text(object, "error", one.error);
+        return object;
+    };
+    return {
+        {"id", worker.id},
+        {"name", worker.name},
+        {"version", worker.version},
+        {"started_at", time_text(worker.started_at)},
+        {"heartbeat_at", time_text(worker.heartbeat_at)},
+        {"stopping", worker.stopping},
+        {"subscriptions", json_array(worker.subscriptions, subscription_json)}};
+}
+
+json AdminJson::of(const Explanation& explanation) const {
+    json object{{"notes", explanation.notes}};
+    if (explanation.job) object["job"] = of(*explanation.job);
+    object["reasons"] = json_array(explanation.reasons, [&](const Reason& reason) {
+        json entry{
+            {"code", reason.code},
+            {"message", reason.message},
+            {"evidence", evidence_json(reason.evidence)}};
+        put_text(entry, "remedy", reason.remedy);
+        if (reason.blocking_job) entry["blocking_job"] = id(*reason.blocking_job);
+        return entry;
+    });
+    return object;
+}
+
+json AdminJson::of(const QueueStats& queue, Timestamp now) {
+    json object{{"queue", queue.queue}, {"paused", queue.paused}};
+    put_count(object, "due", queue.due);
+    put_count(object, "delayed", queue.delayed);
+    if (queue.running) put_count(object, "running", *queue.running);
+    put_count(object, "done", queue.done);
+    put_count(object, "dead", queue.dead);
+    if (queue.oldest_due) object["oldest_due_seconds"] = in_seconds(now - *queue.oldest_due);
+    if (queue.workers) object["workers"] = *queue.workers;
+    return object;
+}
+
+json AdminJson::of(const Activity& activity) {
+    json object{
+        {"minute", time_text(activity.minute)},
+        {"started", activity.started},
+        {"succeeded", activity.succeeded},
+        {"retried", activity.retried},
+        {"dead", activity.dead}};
+    if (activity.mean_wait) object["mean_wait_seconds"] = in_seconds(*activity.mean_wait);
+    if (activity.max_wait) object["max_wait_seconds"] = in_seconds(*activity.max_wait);
+    return object;
+}
+
+json AdminJson::of(const TableInfo& table) {
+    json object{
+        {"table", table.table},
+        {"database", table.database},
+        {"server", table.server},
+        {"claim", table.claim},
+        {"now", time_text(table.now)},
+        {"has_queues", table.has_queues},
+        {"has_due_times", table.has_due_times},
+        {"has_dead_state", table.has_dead_state},
+        {"keeps_done_jobs", table.keeps_done_jobs},
+        {"records_errors", table.records_errors},
+        {"has_control_tables", table.has_control_tables}};
+    put_text(object, "dead_letter", table.dead_letter);
+    return object;
+}
+
+json AdminJson::of(const DoctorReport& report) {
+    const auto finding_json = [](const Finding& finding) {
+        return json{
+            {"code", finding.code},
+            {"severity", to_string(finding.severity)},
+            {"message", finding.message},
+            {"evidence", evidence_json(finding.evidence)},
+            {"fix", finding.fix}};
+    };
+    const auto skipped_json = [](const SkippedCheck& check) {
+        return json{{"check", check.check}, {"reason", check.reason}, {"fix", check.fix}};
+    };
+    return {
+        {"healthy", report.healthy()},
+        {"findings", json_array(report.findings, finding_json)},
+        {"checks", report.checks},
+        {"skipped", json_array(report.skipped, skipped_json)}};
+}
+
+} // namespace rowq::cli

@@ -1,0 +1,12 @@
+#include "admin_session.hpp"
+
+#include "connection_options.hpp"
+#include "table_lookup.hpp"
+
+namespace rowq::cli {
+
+AdminSession::AdminSession(const GlobalOptions& globals, const AdminOptions& options)
+    : broker(without_file_creation(globals.db), broker_options(globals)),
+      admin(broker, detail::Access::make<Table<void>>(describe(globals)), options) {}
+
+} // namespace rowq::cli

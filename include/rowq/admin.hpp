@@ -1,0 +1,217 @@
+// Inspects and operates the queues of a table. The CLI and the dashboard are clients of this API.
+#pragma once
+
+#include <rowq/any_table.hpp>
+#include <rowq/diagnosis.hpp>
+#include <rowq/job_info.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace rowq {
+
+class Broker;
+
+namespace detail::admin {
+class Source;
+}
+
+/// The options of an Admin.
+struct AdminOptions {
+    /// The workers' Subscription::dead_letter(): a queue, or a table if there is no queue column.
+    /// Its jobs count as dead. Default: none; only jobs that are marked in place are dead.
+    std::string dead_letter = {};
+};
+
+/// Selects jobs. A job must meet every condition that is set, and the table's `where`.
+struct JobFilter {
+    std::optional<JobState> state = {};
+    std::optional<std::string> queue = {};
+    std::vector<Id> ids = {};               ///< an integer id may be given as text
+    std::optional<std::string> error = {};  ///< the exact last error, as in ErrorGroup::error
+    std::optional<std::string> search = {}; ///< occurs in the payload or the last error
+};
+
+/// Asks for one page of jobs.
+struct JobQuery {
+    JobFilter filter = {};
+    std::size_t limit = 20;        ///< jobs per page: 1 to 10,000
+    std::string cursor = {};       ///< JobPage::next_cursor of the previous page; empty: the start
+    std::size_t payload_bytes = 0; ///< how much of each payload to read; 0: none
+};
+
+/// One page of jobs.
+struct JobPage {
+    Timestamp now = {}; ///< the database's time
+    /// May be short or empty before the end, because one call examines a bounded number of rows.
+    std::vector<JobInfo> jobs = {};
+    std::string next_cursor = {}; ///< opaque and URL-safe; empty on the last page
+};
+
+/// The options of Admin::stats().
+struct StatsOptions {
+    /// Counts every row, however long that takes. Default: large counts are capped or estimated.
+    bool exact = false;
+};
+
+/// The options of an action on many jobs.
+struct BulkOptions {
+    bool dry_run = false;                   ///< only counts the jobs that would change
+    std::optional<std::int64_t> limit = {}; ///< the maximum number of jobs; default: all
+    /// Called after each transaction with the number of jobs so far. An exception stops the action
+    /// and propagates; the jobs that were changed stay changed.
+    std::function<void(std::int64_t)> progress = {};
+};
+
+/// What Admin::cancel() or Admin::remove() did.
+enum class CancelResult : std::uint8_t {
+    cancelled, ///< the job is now dead, or marked as done if the table has no dead state
+    deleted,   ///< the row is gone
+    /// The job is still in flight, or locked by another session. It will not start again, and a
+    /// worker completes the request once the row is free.
+    requested,
+    finished,  ///< nothing changed: the job was done or dead already, or its handler finished first
+    not_found, ///< there is no such job
+};
+
+/// Returns the enumerator's name, such as "not_found".
+[[nodiscard]] std::string_view to_string(CancelResult result) noexcept;
+
+/// What a table's columns allow, and where it is.
+struct TableInfo {
+    std::string table = {};
+    std::string database = {}; ///< the connection URL without its password
+    std::string server = {};   ///< such as "PostgreSQL 15.13"
+    std::string claim = {};    ///< "lease", "row-lock" or "advisory"
+    std::string dead_letter = {};
+    Timestamp now = {}; ///< the database's time
+    bool has_queues = false;
+    bool has_due_times = false;
+    bool has_dead_state = false;
+    bool keeps_done_jobs = false;
+    bool records_errors = false;
+    bool has_control_tables = false; ///< pause(), workers() and activity() are available
+};
+
+/// Inspects and operates the queues of one table, on any database and with any claim strategy.
+///
+/// Methods that need the [control tables](docs/control-tables.md) say so. Without them they throw
+/// Error `schema` with a hint to run `rowq migrate`. Every method may throw Error `connect` or
+/// `database` if the database fails or refuses, `schema` if the table is not as described, and
+/// `invalid_config` if an argument is invalid or the table lacks a column that the call needs.
+///
+/// @par Lifetime
+/// Uses the broker's connections. The broker need not be started. After it has stopped or been
+/// destroyed, methods throw `closed`.
+/// @par Thread safety
+/// Safe to use from any thread. Cheap to copy.
+class Admin {
+public:
+    /// Creates an Admin without connecting. Copies the table description.
+    Admin(Broker& broker, const AnyTable& table, AdminOptions options = {});
+
+    /// Describes the table and its database.
+    [[nodiscard]] TableInfo info() const;
+
+    /// Counts the jobs of each queue by state.
+    [[nodiscard]] TableStats stats(const StatsOptions& options = {}) const;
+
+    /// Returns one page of jobs. Paging is by key, so later pages are as fast as the first.
+    [[nodiscard]] JobPage list(const JobQuery& query = {}) const;
+
+    /// Returns one job with all its columns, or std::nullopt if there is none.
+    [[nodiscard]] std::optional<JobDetails> find(const Id& id) const;
+
+    /// Groups dead jobs by their last error, the largest group first.
+    /// @param queue Default: all queues.
+    [[nodiscard]] std::vector<ErrorGroup> dead_by_error(
+        const std::optional<std::string>& queue = {}) const;
+
+    /// Returns one entry per minute, oldest first, ending with the current minute. Workers report
+    /// every 5 s. Needs the control tables.
+    /// @param queue Default: the sum of all queues.
+    /// @param period 1 min to 24 h, which is how long the counters are kept.
+    [[nodiscard]] std::vector<Activity> activity(
+        const std::optional<std::string>& queue = {},
+        std::chrono::minutes period = std::chrono::minutes(60)) const;
+
+    /// Lists the live processes that subscribe to this table. Needs the control tables.
+    [[nodiscard]] std::vector<WorkerInfo> workers() const;
+
+    /// Stops all processes from starting jobs of a queue, within 2 s and until resume(). Running
+    /// handlers finish, and prefetched jobs are released. Needs the control tables.
+    /// @param queue Default: the whole table, including queues that are created later.
+    /// @return False if it was paused already.
+    bool pause(const std::optional<std::string>& queue = {}) const;
+
+    /// Ends a pause, within 2 s. Needs the control tables.
+    /// @param queue Default: ends every pause of the table.
+    /// @return False if nothing was paused.
+    /// @throws Error `invalid_config` if `queue` is given while the whole table is paused.
+    bool resume(const std::optional<std::string>& queue = {}) const;
+
+    /// Lists the pauses in effect. Empty without control tables.
+    [[nodiscard]] std::vector<Pause> pauses() const;
+
+    /// Ends a job without running it again. It becomes dead with the error cancelled_message. If
+    /// the table has no dead state, it is deleted or marked as done, as by rowq::drop().
+    ///
+    /// A running handler's stop token fires within 2 s, which needs the control tables. If that
+    /// handler acks anyway, the job counts as done.
+    ///
+    /// @param wait How long to wait for a job in flight before returning `requested`.
+    CancelResult cancel(
+        const Id& id, std::chrono::milliseconds wait = std::chrono::seconds(3)) const;
+
+    /// Deletes a job in any state. A job in flight is stopped first, as by cancel().
+    CancelResult remove(
+        const Id& id, std::chrono::milliseconds wait = std::chrono::seconds(3)) const;
+
+    /// @name Actions on many jobs
+    /// Each changes at most 1,000 jobs per transaction, skips jobs that are running or locked, and
+    /// returns the number of jobs that it changed.
+    /// @{
+
+    /// Makes delayed jobs due now. They keep their attempt count.
+    std::int64_t retry_now(const JobFilter& filter, const BulkOptions& options = {}) const;
+
+    /// Cancels due and delayed jobs; see cancel().
+    std::int64_t cancel_all(const JobFilter& filter, const BulkOptions& options = {}) const;
+
+    /// Deletes jobs.
+    std::int64_t remove_all(const JobFilter& filter, const BulkOptions& options = {}) const;
+
+    /// Makes dead jobs due now, at attempt 1. They keep their failure history. Cancelled jobs are
+    /// revived only if the filter names their ids or their error.
+    /// @param to The queue to move them to. Default: the queue in which each one failed.
+    std::int64_t redrive(
+        const JobFilter& filter = {}, const BulkOptions& options = {},
+        const std::optional<std::string>& to = {}) const;
+
+    /// Deletes done jobs, or dead ones if the filter says so, that ended at least `age` ago.
+    std::int64_t purge(
+        std::chrono::milliseconds age, const JobFilter& filter = {},
+        const BulkOptions& options = {}) const;
+
+    /// @}
+
+    /// Says why a job is not running, and what to do about it.
+    [[nodiscard]] Explanation explain(const Id& id) const;
+
+    /// Checks the table, the server and the workers for known causes of trouble. Changes nothing.
+    /// Reports a missing table or an unreachable database as a finding instead of throwing.
+    [[nodiscard]] DoctorReport doctor() const;
+
+    /// Returns the statements that workers run on this table, with the database's plans.
+    [[nodiscard]] std::vector<StatementPlan> statements() const;
+
+private:
+    std::shared_ptr<const detail::admin::Source> source_;
+};
+
+} // namespace rowq

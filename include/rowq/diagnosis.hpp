@@ -1,0 +1,84 @@
+// The results of Admin::explain() and Admin::doctor().
+#pragma once
+
+#include <rowq/job_info.hpp>
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace rowq {
+
+/// Named facts that support a conclusion, such as {"pid", "4711"}. Values are untrusted text.
+using Evidence = std::vector<std::pair<std::string, std::string>>;
+
+/// One reason why a job is not running.
+struct Reason {
+    /// A stable name for scripts, such as "backing_off". docs/explain.md lists them.
+    std::string code = {};
+    std::string message = {}; ///< one sentence
+    std::string remedy = {};  ///< what to do; empty if nothing is needed
+    Evidence evidence = {};
+    std::optional<Id> blocking_job = {}; ///< the job that this one waits for
+};
+
+/// Why a job is or is not running.
+struct Explanation {
+    std::optional<JobInfo> job = {};     ///< empty if there is no such row
+    std::vector<Reason> reasons = {};    ///< never empty; the decisive one comes first
+    std::vector<std::string> notes = {}; ///< what could not be checked, and why
+};
+
+/// How urgent a Finding is.
+enum class Severity : std::uint8_t {
+    info,    ///< worth knowing; the database still counts as healthy
+    warning, ///< jobs are or will be slow or delayed
+    error,   ///< jobs cannot run, or may be lost
+};
+
+/// Returns the enumerator's name, such as "warning".
+[[nodiscard]] std::string_view to_string(Severity severity) noexcept;
+
+/// A problem that Admin::doctor() found.
+struct Finding {
+    /// A stable name for scripts, such as "missing_claim_index". docs/doctor.md lists them.
+    std::string code = {};
+    Severity severity = Severity::warning;
+    std::string message = {}; ///< one sentence: what is wrong and what it causes
+    Evidence evidence = {};
+    std::string fix = {}; ///< the SQL, setting or command that fixes it
+};
+
+/// A check that Admin::doctor() could not run, or not completely.
+struct SkippedCheck {
+    std::string check = {};
+    std::string reason = {}; ///< usually a missing privilege
+    std::string fix = {};    ///< such as a GRANT; may be empty
+};
+
+/// The result of Admin::doctor().
+struct DoctorReport {
+    std::vector<Finding> findings = {};   ///< the most severe first
+    std::vector<std::string> checks = {}; ///< the names of the checks that ran
+    std::vector<SkippedCheck> skipped = {};
+
+    /// True if no finding is a warning or an error.
+    [[nodiscard]] bool healthy() const noexcept {
+        for (const auto& finding : findings) {
+            if (finding.severity != Severity::info) return false;
+        }
+        return true;
+    }
+};
+
+/// A statement that rowq's workers run.
+struct StatementPlan {
+    std::string name = {}; ///< its purpose, such as "claim"
+    std::string sql = {};
+    std::string plan = {}; ///< the database's EXPLAIN output, or why there is none
+};
+
+} // namespace rowq

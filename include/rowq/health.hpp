@@ -1,0 +1,51 @@
+// A broker's state, for liveness and readiness probes.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace rowq {
+
+/// The state of one subscription.
+struct SubscriptionHealth {
+    std::string table = {};
+    std::string subscription = {}; ///< the queue name, or the table name if there is none
+    std::size_t workers = 0;       ///< how many handlers may run at once
+    std::size_t busy = 0;          ///< how many of them cannot take a job now
+    std::size_t in_flight = 0;     ///< jobs that are claimed and not yet settled or released
+    std::size_t stuck = 0;         ///< jobs that ignore their stop token after a timeout
+    bool paused = false;
+    std::string error = {}; ///< why the last claim or poll failed; empty if it succeeded
+};
+
+/// The use of the connection pool. All zero on SQLite.
+struct PoolHealth {
+    std::size_t size = 0;    ///< the maximum number of connections
+    std::size_t in_use = 0;  ///< connections that are checked out
+    std::size_t waiting = 0; ///< threads that wait for a connection
+};
+
+/// The result of Broker::health().
+struct Health {
+    /// The broker's lifecycle.
+    enum class State : std::uint8_t { starting, running, stopping, stopped };
+
+    State state = State::starting;
+    /// False if only a restart helps: the broker has stopped, or every worker of a subscription is
+    /// stuck. A database outage does not clear it, because the broker reconnects by itself.
+    bool live = true;
+    /// True if the broker is live and running, and its latest use of the database succeeded. A
+    /// pause does not clear it.
+    bool ready = false;
+    std::vector<std::string> problems = {};             ///< why `ready` is false; one sentence each
+    std::vector<SubscriptionHealth> subscriptions = {}; ///< empty until start() has succeeded
+    PoolHealth pool = {};
+};
+
+/// Returns the enumerator's name, such as "stopping".
+[[nodiscard]] std::string_view to_string(Health::State state) noexcept;
+
+} // namespace rowq

@@ -1,0 +1,171 @@
+// What rowq::Admin reports about jobs, queues and worker processes.
+#pragma once
+
+#include <rowq/value.hpp>
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace rowq {
+
+/// The state in which an operator sees a job.
+enum class JobState : std::uint8_t {
+    due,     ///< may be claimed now
+    delayed, ///< not due yet, because of a delay, a backoff or a snooze
+    running, ///< leased, or reported as running by a worker's heartbeat
+    done,    ///< finished, in a table that keeps finished jobs
+    dead,    ///< failed for good or cancelled; a redrive revives it
+    other,   ///< has a status that the table description does not name
+};
+
+/// Returns the enumerator's name, such as "delayed".
+[[nodiscard]] std::string_view to_string(JobState state) noexcept;
+/// The reverse of to_string(). Empty for an unknown name.
+[[nodiscard]] std::optional<JobState> parse_job_state(std::string_view name) noexcept;
+
+/// The error that a cancelled job records.
+inline constexpr std::string_view cancelled_message = "cancelled by an operator";
+
+/// An entry of a job's failure history. Fields that the stored entry lacks are empty.
+struct RecordedFailure {
+    std::optional<std::int64_t> attempt = {}; ///< counted from 1
+    std::string time = {};                    ///< UTC, as "2026-11-30 15:04:05.123456Z"
+    std::string worker = {};                  ///< "host:pid"
+    std::string message = {};                 ///< untrusted text
+    std::string queue = {}; ///< the queue that the job left for a dead-letter queue
+};
+
+/// One job. Fields are empty if the table has no column for them. All text is untrusted.
+struct JobInfo {
+    std::optional<Id> id = {}; ///< empty if the id column's value is undecodable
+    std::string queue = {};
+    JobState state = JobState::other;
+    /// Counted from 1: the next attempt if the job waits, otherwise the latest.
+    std::optional<std::int64_t> attempt = {};
+    std::optional<Timestamp> due_at = {};    ///< empty for done and dead jobs
+    std::optional<std::string> payload = {}; ///< may be binary; see JobQuery::payload_bytes
+    bool payload_truncated = false;          ///< `payload` is only the beginning
+    std::optional<std::string> last_error = {};
+    std::vector<RecordedFailure> errors = {}; ///< oldest first
+    std::optional<std::string> worker = {};   ///< who runs the job, or ran it last
+};
+
+/// One job with its whole row.
+struct JobDetails {
+    JobInfo job = {};
+    std::vector<std::pair<std::string, Value>> columns = {}; ///< names and values, as stored
+};
+
+/// A number of jobs. Admin bounds its work on large tables, so a count may be inexact.
+struct Count {
+    /// How `value` relates to the true number.
+    enum class Accuracy : std::uint8_t {
+        exact,
+        at_least, ///< counting stopped at a limit
+        estimate, ///< from a sample or the planner's statistics
+    };
+    std::int64_t value = 0;
+    Accuracy accuracy = Accuracy::exact;
+
+    bool operator==(const Count&) const = default;
+};
+
+/// Returns "12", "10000+" or "~2500000".
+[[nodiscard]] std::string to_string(const Count& count);
+
+/// The backlog of one queue.
+struct QueueStats {
+    std::string queue = {}; ///< empty if the table has no queue column
+    Count due = {};
+    Count delayed = {};
+    /// Empty if neither the rows nor heartbeats show running jobs. They then count as due.
+    std::optional<Count> running = {};
+    Count done = {};
+    Count dead = {};
+    std::optional<Timestamp> oldest_due = {}; ///< since when the oldest due job has been due
+    bool paused = false;
+    /// The concurrent handlers that live processes provide. Empty without control tables.
+    std::optional<std::size_t> workers = {};
+};
+
+/// The backlog of a table.
+struct TableStats {
+    Timestamp now = {};                  ///< the database's time
+    std::vector<QueueStats> queues = {}; ///< in name order
+    bool more_queues = false;            ///< the table may have queues that are not listed
+    bool paused = false;                 ///< the whole table is paused
+};
+
+/// Dead jobs whose last error is the same.
+struct ErrorGroup {
+    std::string error = {}; ///< pass it as JobFilter::error; empty if none was recorded
+    Count count = {};
+    std::vector<std::string> queues = {}; ///< some of the queues that these jobs are in
+    std::optional<Id> example = {};       ///< one of the jobs
+};
+
+/// What the workers of a queue did in one minute.
+struct Activity {
+    Timestamp minute = {};      ///< the start of the minute, by the database's clock
+    std::int64_t started = 0;   ///< handler runs that began
+    std::int64_t succeeded = 0; ///< acks and drops
+    std::int64_t retried = 0;   ///< failed attempts that will be repeated
+    std::int64_t dead = 0;      ///< jobs that died
+    /// The time from due to start, over the started jobs. Empty if the table has no due times.
+    std::optional<std::chrono::milliseconds> mean_wait = {}, max_wait = {};
+};
+
+/// A job whose handler is running, according to a heartbeat.
+struct RunningJob {
+    Id id = {};
+    std::string queue = {};
+    Timestamp started_at = {}; ///< by the database's clock
+    bool stuck = false;        ///< ignores its stop token; see Subscription::timeout()
+};
+
+/// A subscription of a live process.
+struct WorkerSubscription {
+    std::string queue = {};  ///< empty if the table has no queue column, or with `all_queues`
+    bool all_queues = false; ///< reads every FIFO group except `dead_letter`
+    std::size_t workers = 0; ///< how many handlers may run at once
+    std::size_t busy = 0;    ///< how many of them cannot take a job now
+    bool paused = false;     ///< has seen a pause and claims nothing
+    /// Empty without FIFO order; otherwise "relaxed", "strict" or "strict-skip-dead".
+    std::string fifo_order = {};
+    bool ordered_by_key = false;          ///< `fifo_order` applies to each partition key
+    std::string dead_letter = {};         ///< see Subscription::dead_letter()
+    std::string filter = {};              ///< the SQL conditions that its jobs must meet, if any
+    std::string error = {};               ///< why its last claim failed; empty if it succeeded
+    std::vector<RunningJob> running = {}; ///< at most 1,000, oldest first
+    std::vector<Id> undecodable = {};     ///< at most 100 jobs that it could not decode and skips
+
+    /// Whether this subscription takes the jobs of a queue.
+    [[nodiscard]] bool serves(std::string_view name) const noexcept {
+        return all_queues ? dead_letter.empty() || name != dead_letter : name == queue;
+    }
+};
+
+/// A broker that has sent a heartbeat within the last 15 s.
+struct WorkerInfo {
+    std::string id = {};      ///< unique to this broker and table
+    std::string name = {};    ///< "host:pid"
+    std::string version = {}; ///< of rowq
+    Timestamp started_at = {};
+    Timestamp heartbeat_at = {};
+    bool stopping = false; ///< shutting down: finishes its jobs and claims no more
+    std::vector<WorkerSubscription> subscriptions = {};
+};
+
+/// A pause that is in effect.
+struct Pause {
+    std::optional<std::string> queue = {}; ///< empty: the whole table
+    Timestamp since = {};
+};
+
+} // namespace rowq

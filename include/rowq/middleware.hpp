@@ -1,0 +1,70 @@
+// Code that wraps every handler call and every push of a broker, for tracing, logging context,
+// error reporting and the like.
+#pragma once
+
+#include <rowq/outcome.hpp>
+#include <rowq/push_options.hpp>
+#include <rowq/value.hpp>
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace rowq {
+
+/// A job that passes through Middleware::handle().
+struct HandledJob {
+    Id id = {};
+    int attempt = 0;          ///< see Delivery::attempt()
+    std::string queue = {};   ///< see Delivery::queue()
+    std::string headers = {}; ///< a copy of Delivery::headers()
+    /// What the handler returned. Empty before it ran, if it threw, and if it owns its delivery.
+    /// Middleware may set it, but that has no effect on a delivery that the handler has taken.
+    std::optional<Outcome> outcome = {};
+};
+
+/// One call of a handler. Valid only during Middleware::handle().
+struct HandleCall {
+    std::string_view table = {};
+    std::string_view subscription = {}; ///< the queue name, or the table name if there is none
+    /// One job, unless the handler takes batches. Do not add, remove or reorder elements.
+    std::vector<HandledJob> jobs = {};
+};
+
+/// One call of Publisher::push() or push_many(). Valid only during Middleware::publish().
+struct PublishCall {
+    std::string_view table = {};
+    std::string_view queue = {}; ///< empty if the table has no queue column
+    std::size_t count = 0;       ///< the number of jobs
+    bool stores_headers = false; ///< the table has a `headers` column
+    PushOptions options = {};    ///< middleware may change them before it calls `next`
+    std::vector<Id> ids = {};    ///< the new jobs, once `next` has returned
+};
+
+/// Wraps handling and publishing; see BrokerOptions::middleware(). Override either method.
+///
+/// @par Thread safety
+/// The methods are called concurrently, on the worker's or the publisher's thread.
+class Middleware {
+public:
+    /// Runs the remaining middleware and then the handler or the insert, and propagates their
+    /// exceptions. Call it on the same thread. A second call throws Error `invalid_config`.
+    using Next = std::function<void()>;
+
+    virtual ~Middleware() = default;
+
+    /// Wraps decoding and the handler. An exception that escapes counts as the handler's.
+    ///
+    /// To skip the handler or to absorb its exception, set each job's outcome. A job that is left
+    /// without one fails. After an exception, the writes of a Tx are rolled back in any case.
+    virtual void handle(HandleCall& /*call*/, const Next& next) { next(); }
+
+    /// Wraps the insert. To reject a push, throw before calling `next`. Returning without a
+    /// successful call of `next` makes the push throw Error `publish`.
+    virtual void publish(PublishCall& /*call*/, const Next& next) { next(); }
+};
+
+} // namespace rowq

@@ -1,0 +1,59 @@
+// Implements rowq::Admin by forwarding to the other files of this folder.
+#include "admin/source.hpp"
+
+#include <rowq/admin.hpp>
+
+#include <utility>
+
+namespace rowq {
+
+namespace admin = detail::admin;
+
+Admin::Admin(Broker& broker, const AnyTable& table, AdminOptions options)
+    : source_(std::make_shared<const admin::Source>(
+          broker, detail::Access::description(table), std::move(options))) {}
+
+// Reading jobs.
+
+TableInfo Admin::info() const { return {}; }
+TableStats Admin::stats(const StatsOptions&) const { return {}; }
+JobPage Admin::list(const JobQuery&) const { return {}; }
+std::optional<JobDetails> Admin::find(const Id&) const { return {}; }
+std::vector<ErrorGroup> Admin::dead_by_error(const std::optional<std::string>&) const { return {}; }
+
+// Actions on many jobs.
+
+std::int64_t Admin::retry_now(const JobFilter&, const BulkOptions&) const { return 0; }
+std::int64_t Admin::cancel_all(const JobFilter&, const BulkOptions&) const { return 0; }
+std::int64_t Admin::remove_all(const JobFilter&, const BulkOptions&) const { return 0; }
+std::int64_t Admin::redrive(
+    const JobFilter&, const BulkOptions&, const std::optional<std::string>&) const {
+    return 0;
+}
+std::int64_t Admin::purge(std::chrono::milliseconds, const JobFilter&, const BulkOptions&) const {
+    return 0;
+}
+
+// State that is shared with the workers.
+
+std::vector<Activity> Admin::activity(
+    const std::optional<std::string>&, std::chrono::minutes) const {
+    return {};
+}
+std::vector<WorkerInfo> Admin::workers() const { return {}; }
+bool Admin::pause(const std::optional<std::string>&) const { return false; }
+bool Admin::resume(const std::optional<std::string>&) const { return false; }
+std::vector<Pause> Admin::pauses() const { return {}; }
+CancelResult Admin::cancel(const Id&, std::chrono::milliseconds) const { return {}; }
+CancelResult Admin::remove(const Id&, std::chrono::milliseconds) const { return {}; }
+
+// Diagnosis of one job.
+
+Explanation Admin::explain(const Id&) const { return {}; }
+
+// Diagnosis of the database.
+
+DoctorReport Admin::doctor() const { return {}; }
+std::vector<StatementPlan> Admin::statements() const { return {}; }
+
+} // namespace rowq

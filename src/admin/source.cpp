@@ -1,0 +1,71 @@
+#include "admin/source.hpp"
+
+#include "admin/checked_table.hpp"
+#include "base/uuid.hpp"
+#include "base/value_conversions.hpp"
+#include "notify/notifier.hpp"
+#include "query/bind.hpp"
+#include "sql/column_types.hpp"
+
+#include <rowq/broker.hpp>
+
+#include <utility>
+
+namespace rowq::detail::admin {
+
+Source::Source(Broker& broker, const Description& table, AdminOptions options)
+    : database_(database_of(broker)),
+      notifier_(notifier_of(broker)),
+      table_(table),
+      options_(std::move(options)) {}
+
+std::shared_ptr<db::Database> Source::database() const {
+    process_.check("admin");
+    if (auto database = database_.lock()) return database;
+    throw Error(ErrorCode::closed, "the Admin's broker was destroyed: keep it alive for longer");
+}
+
+Target Source::open() const try {
+    const auto connection = database();
+    const auto& dialect = sql::dialect_for(connection->kind());
+    auto table = checked_table(*connection, table_);
+    const auto columns = query::fetch(*connection, dialect.catalog_columns(table), {});
+    const auto indexes = query::fetch(*connection, dialect.catalog_indexes(table), {});
+    auto now = Clock().now();
+    if (const auto clock = dialect.server_clock())
+        now = as_timestamp(query::fetch(*connection, *clock, {}).at(0, 0)).value();
+    return {
+        connection,
+        *connection,
+        dialect,
+        std::move(table),
+        sql::read_catalog(columns.values, columns.columns, indexes.values, indexes.columns),
+        now,
+        options_};
+} catch (const Error& error) {
+    throw error.at(table_.name(), "");
+}
+
+void Source::wake() const {
+    wake_process(table_.name(), "");
+    if (const auto notifier = notifier_.lock()) notifier->schedule(table_.name(), "");
+}
+
+std::optional<Id> canonical_id(const Target& target, const Id& id) {
+    const auto text = rowq::to_string(id);
+    if (!is_text_id(text)) return std::nullopt;
+    const auto* column = target.table_sql().find(Role::id);
+    if (target.table.has_binary_ids() || (column != nullptr && column->type == "uuid")) {
+        const auto bytes = parse_uuid(text);
+        if (!bytes || (!target.table.has_binary_ids() && bytes->size() != uuid_size))
+            return std::nullopt;
+        return format_uuid(as_chars(*bytes));
+    }
+    if (column == nullptr || !sql::is_integer(*column)) return text;
+    if (const auto number = parse_number<std::int64_t>(text)) return *number;
+    if (parse_number<std::uint64_t>(text) && column->type.find("unsigned") != std::string::npos)
+        return text;
+    return std::nullopt;
+}
+
+} // namespace rowq::detail::admin

@@ -1,0 +1,61 @@
+// The table that an Admin operates on.
+#pragma once
+
+#include "db/database.hpp"
+#include "db/fork.hpp"
+#include "sql/table_sql.hpp"
+
+#include <rowq/admin.hpp>
+
+#include <memory>
+
+namespace rowq::detail::notify {
+class Notifier;
+}
+
+namespace rowq::detail::admin {
+
+// A table that has been checked against the database, for the duration of one call. Nothing is
+// cached between calls, so a long-lived Admin follows schema changes.
+struct Target {
+    std::shared_ptr<db::Database> connection; // keeps `database` alive
+    db::Database& database;
+    const sql::Dialect& dialect;
+    Table table;
+    sql::Catalog catalog; // columns and indexes
+    Timestamp now;        // the database's time
+    const AdminOptions& options;
+
+    // The result refers to this object.
+    [[nodiscard]] sql::TableSql table_sql() const { return {dialect, table, catalog}; }
+};
+
+// What an Admin keeps between calls. Thread safe.
+class Source {
+public:
+    Source(Broker& broker, const Description& table, AdminOptions options);
+
+    // Throws `closed` if the broker is gone. Does not connect.
+    [[nodiscard]] std::shared_ptr<db::Database> database() const;
+    [[nodiscard]] const Table& described() const noexcept { return table_; }
+    [[nodiscard]] const AdminOptions& options() const noexcept { return options_; }
+
+    // Reads the catalog and the time. Throws `schema` if the table is not as described.
+    [[nodiscard]] Target open() const;
+
+    // Makes the table's subscriptions poll. Call after making jobs due.
+    void wake() const;
+
+private:
+    db::OwningProcess process_;
+    std::weak_ptr<db::Database> database_;
+    std::weak_ptr<notify::Notifier> notifier_;
+    Table table_;
+    AdminOptions options_;
+};
+
+// Converts an id that a user gave, possibly as text, to the form in which rowq reads it from the id
+// column. Empty if no row can have that id, as with "7b" for an integer column.
+[[nodiscard]] std::optional<Id> canonical_id(const Target& target, const Id& id);
+
+} // namespace rowq::detail::admin

@@ -205,7 +205,7 @@ public:
 
     /// Checks the table, the server and the workers for known causes of trouble. Changes nothing.
     /// Reports a missing table or an unreachable database as a finding instead of throwing.
-    [[nodiscard]] DoctorReport doctor() const;
+    [[nodiscard]] DoctorReport doctor(const DoctorOptions& options = {}) const;
 
     /// Returns the statements that workers run on this table, with the database's plans.
     [[nodiscard]] std::vector<StatementPlan> statements() const;

@@ -3,6 +3,7 @@
 
 #include <rowq/job_info.hpp>
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -41,6 +42,16 @@ enum class Severity : std::uint8_t {
 
 /// Returns the enumerator's name, such as "warning".
 [[nodiscard]] std::string_view to_string(Severity severity) noexcept;
+
+/// How long things may last before Admin::doctor() warns about them. Zero reports every case.
+struct DoctorOptions {
+    /// The age of an open transaction or snapshot. Raise it if row-lock handlers run longer.
+    std::chrono::milliseconds max_transaction_age = std::chrono::minutes(5);
+    /// How long a session may wait for a lock.
+    std::chrono::milliseconds max_lock_wait = std::chrono::seconds(5);
+    /// How long a job may be due in a queue that has no worker.
+    std::chrono::milliseconds max_due_age = std::chrono::minutes(1);
+};
 
 /// A problem that Admin::doctor() found.
 struct Finding {

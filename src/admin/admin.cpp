@@ -53,7 +53,7 @@ Explanation Admin::explain(const Id&) const { return {}; }
 
 // Diagnosis of the database.
 
-DoctorReport Admin::doctor() const { return {}; }
+DoctorReport Admin::doctor(const DoctorOptions&) const { return {}; }
 std::vector<StatementPlan> Admin::statements() const { return {}; }
 
 } // namespace rowq

@@ -5,6 +5,7 @@
 #include <rowq/detail/access.hpp>
 #include <rowq/detail/delivery_state.hpp>
 #include <rowq/outcome.hpp>
+#include <rowq/trace_context.hpp>
 #include <rowq/value.hpp>
 
 #include <exception>
@@ -71,6 +72,10 @@ public:
     [[nodiscard]] T headers() const {
         return detail::decoded([&]() -> T { return DefaultCodec<T>{}.decode(headers()); });
     }
+
+    /// Returns the trace context in the job's headers, which is empty if there is no valid one.
+    /// Pass it as PushOptions::trace to continue the trace.
+    [[nodiscard]] TraceContext trace() const { return TraceContext::from_headers(headers()); }
 
     /// Returns a token that is triggered when the lease or lock is lost, the broker stops, the job
     /// is cancelled or it exceeds Subscription::timeout(). Long-running handlers should check it.

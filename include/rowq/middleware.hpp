@@ -63,7 +63,8 @@ public:
     virtual void handle(HandleCall& /*call*/, const Next& next) { next(); }
 
     /// Wraps the insert. To reject a push, throw before calling `next`. Returning without a
-    /// successful call of `next` makes the push throw Error `publish`.
+    /// successful call of `next` makes the push throw Error `publish`. An exception after `next`
+    /// reaches the caller, but does not undo the insert. Not called for a push of no jobs.
     virtual void publish(PublishCall& /*call*/, const Next& next) { next(); }
 };
 

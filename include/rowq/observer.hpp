@@ -84,9 +84,15 @@ public:
     virtual void on(const Event& event) noexcept = 0;
 };
 
+/// The form of a log line. Both begin with the time in UTC.
+enum class LogFormat {
+    text, ///< `2026-11-30T15:04:05.123Z rowq: SUBSCRIPTION: MESSAGE`
+    json, ///< an object with `time`, `level`, `message`, `event` and the fields that the event has
+};
+
 /// Returns the default observer. It logs one line to standard error for `opened`, `warning`,
 /// `lost`, `failed`, `undecodable`, `error`, `paused`, `resumed`, `cancelled`, `timed_out` and
 /// `stuck`, and for `stopped` if deliveries were released.
-[[nodiscard]] std::shared_ptr<Observer> log_observer();
+[[nodiscard]] std::shared_ptr<Observer> log_observer(LogFormat format = LogFormat::text);
 
 } // namespace rowq

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <rowq/headers.hpp>
+#include <rowq/trace_context.hpp>
 #include <rowq/value.hpp>
 
 #include <chrono>
@@ -37,6 +38,9 @@ struct PushOptions {
     /// columns, `partition_key`, `created_at`, `order_by` and, for a single job, `id`. Any other
     /// role causes Error `invalid_config`, and an unknown column causes `schema`. Default: none.
     std::map<std::string, Value> columns = {};
+    /// The trace that the jobs belong to. It replaces the `traceparent` and `tracestate` of
+    /// `headers`. Ignored if it is invalid or the table has no column for it. Default: none.
+    TraceContext trace = {};
 };
 
 } // namespace rowq

@@ -81,6 +81,6 @@ private:
 
 } // namespace
 
-std::shared_ptr<Observer> log_observer() { return std::make_shared<LogObserver>(); }
+std::shared_ptr<Observer> log_observer(LogFormat) { return std::make_shared<LogObserver>(); }
 
 } // namespace rowq

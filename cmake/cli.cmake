@@ -8,15 +8,22 @@ endif()
 rowq_need(CLI11 libcli11-dev)
 rowq_need(tomlplusplus libtomlplusplus-dev)
 rowq_need(spdlog libspdlog-dev)
+rowq_need(Boost libboost-dev CONFIG)
+
+# The only user of Boost. It includes no rowq header, so it is rarely recompiled.
+add_library(rowq_http STATIC ${PROJECT_SOURCE_DIR}/cli/http/server.cpp)
+rowq_target(rowq_http)
+target_link_libraries(rowq_http PRIVATE Boost::headers Threads::Threads)
 
 # Everything but main(), so that the fuzzers can link it.
-list(FILTER rowq_cli_sources EXCLUDE REGEX "/main\\.cpp$")
+list(FILTER rowq_cli_sources EXCLUDE REGEX "/(main|http/server)\\.cpp$")
 add_library(rowq_cli_core STATIC ${rowq_cli_sources})
 rowq_target(rowq_cli_core)
 rowq_unity_by_folder(rowq_cli_core ${PROJECT_SOURCE_DIR}/cli)
 rowq_define_drivers(rowq_cli_core)
 target_include_directories(rowq_cli_core PUBLIC ${PROJECT_SOURCE_DIR}/cli)
 target_link_libraries(rowq_cli_core PUBLIC rowq_internal tomlplusplus::tomlplusplus spdlog::spdlog)
+target_link_libraries(rowq_cli_core PUBLIC rowq_http)
 
 add_executable(rowq_cli ${PROJECT_SOURCE_DIR}/cli/main.cpp)
 rowq_target(rowq_cli)

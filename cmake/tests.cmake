@@ -99,6 +99,7 @@ endforeach()
 rowq_test_folder(faults rowq_faults 1)
 if(TARGET rowq_cli)
     rowq_test_folder(cli rowq_cli_tests 1)
+    target_link_libraries(rowq_cli_tests PRIVATE rowq_http)
 endif()
 
 # Benchmarks share the tests' fixtures. The target `benchmarks` builds them; the default does not.

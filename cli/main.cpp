@@ -84,6 +84,9 @@ int run(int argc, char** argv) {
     rowq::cli::add_adopt(app, globals);
     rowq::cli::add_push(app, globals);
     rowq::cli::add_work(app, globals);
+    rowq::cli::add_workers(app, globals);
+    rowq::cli::add_pause(app, globals);
+    rowq::cli::add_resume(app, globals);
     rowq::cli::add_ls(app, globals);
     rowq::cli::add_show(app, globals);
     rowq::cli::add_stats(app, globals);

@@ -150,6 +150,12 @@ public:
     // True if the table has a partition key. Jobs with the same key run one at a time.
     [[nodiscard]] bool keyed() const noexcept { return has(Role::partition_key); }
 
+    // Makes each queue a FIFO group, as if the description had said so.
+    void order_by_queue(FifoOrder order) noexcept {
+        fifo_ = true;
+        fifo_order_ = order;
+    }
+
     // Makes each partition key in the subscription's queue a FIFO group, and reads all these
     // groups. The key column takes over Role::queue; queue_column() returns the original queue
     // column.

@@ -1,0 +1,91 @@
+// rowq pause and rowq resume: stop and restart a queue or a whole table in every process.
+#include "admin_session.hpp"
+#include "base/sanitize_text.hpp"
+#include "commands/commands.hpp"
+
+#include <rowq/error.hpp>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+
+namespace rowq::cli {
+
+namespace {
+
+using PauseScope = std::optional<std::string>; // a queue; empty: the whole table
+
+void print_pause_state(
+    const GlobalOptions& globals, const PauseScope& queue, bool paused, bool changed) {
+    if (globals.json) {
+        nlohmann::json object{{"table", globals.table}, {"paused", paused}, {"changed", changed}};
+        if (queue) object["queue"] = *queue;
+        print_json(object);
+    } else if (!globals.quiet) {
+        const auto scope = queue ? "queue " + *queue : "table " + globals.table;
+        const auto text = !changed ? scope + (paused ? " is paused already" : " is not paused")
+                          : paused ? "paused " + scope + "; running jobs will finish"
+                                   : "resumed " + scope;
+        print_line(detail::printable(detail::on_one_line(text)));
+    }
+    flush_output();
+}
+
+// Returns false only if the queue certainly has no jobs and no subscription.
+bool queue_is_in_use(const Admin& admin, const std::string& queue) try {
+    for (const auto& worker : admin.workers()) {
+        if (std::ranges::count(worker.subscriptions, queue, &WorkerSubscription::queue) > 0)
+            return true;
+    }
+    const auto page = admin.list({.filter = {.queue = queue}, .limit = 1});
+    return !page.jobs.empty() || !page.next_cursor.empty();
+} catch (const Error&) {
+    return true; // the pause is in effect, so the command must not fail
+}
+
+void warn_about_pause(const GlobalOptions& globals, const std::string& text) {
+    if (globals.quiet) return;
+    print_error(fmt::format("rowq: warning: {}\n", detail::printable(detail::on_one_line(text))));
+}
+
+void run_pause(const GlobalOptions& globals, const PauseScope& queue) {
+    static_cast<void>(resolve_queue(describe(globals), queue));
+    const AdminSession session(globals);
+    print_pause_state(globals, queue, true, session.admin.pause(queue));
+    if (queue && !queue_is_in_use(session.admin, *queue))
+        warn_about_pause(
+            globals,
+            fmt::format(
+                "queue {} has no jobs and no workers; check its name with \"rowq stats\"", *queue));
+}
+
+void run_resume(const GlobalOptions& globals, const PauseScope& queue) {
+    static_cast<void>(resolve_queue(describe(globals), queue));
+    const AdminSession session(globals);
+    print_pause_state(globals, queue, false, session.admin.resume(queue));
+}
+
+} // namespace
+
+void add_pause(CLI::App& app, const GlobalOptions& globals) {
+    const auto queue = std::make_shared<PauseScope>();
+    auto* pause = app.add_subcommand(
+        "pause", "Stop all workers from starting jobs until \"rowq resume\"; running jobs finish");
+    pause->footer("Example:\n  rowq pause --queue emails");
+    pause->add_option("--queue", *queue, "The queue to pause. Default: the whole table");
+    pause->callback([&globals, queue] { run_pause(globals, *queue); });
+}
+
+void add_resume(CLI::App& app, const GlobalOptions& globals) {
+    const auto queue = std::make_shared<PauseScope>();
+    auto* resume = app.add_subcommand("resume", "End a pause");
+    resume->footer("Example:\n  rowq resume --queue emails");
+    resume->add_option("--queue", *queue, "The queue to resume. Default: every pause of the table");
+    resume->callback([&globals, queue] { run_resume(globals, *queue); });
+}
+
+} // namespace rowq::cli

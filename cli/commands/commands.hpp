@@ -13,6 +13,7 @@ namespace rowq::cli {
 void add_init(CLI::App& app, const GlobalOptions& globals);
 void add_migrate(CLI::App& app, const GlobalOptions& globals);
 void add_register(CLI::App& app, const GlobalOptions& globals);
+void add_doctor(CLI::App& app, const GlobalOptions& globals);
 void add_adopt(CLI::App& app, const GlobalOptions& globals);
 void add_push(CLI::App& app, const GlobalOptions& globals);
 void add_work(CLI::App& app, const GlobalOptions& globals);

@@ -1,4 +1,5 @@
 // Implements rowq::Admin by forwarding to the other files of this folder.
+#include "admin/doctor/doctor.hpp"
 #include "admin/source.hpp"
 
 #include <rowq/admin.hpp>
@@ -53,7 +54,9 @@ Explanation Admin::explain(const Id&) const { return {}; }
 
 // Diagnosis of the database.
 
-DoctorReport Admin::doctor(const DoctorOptions&) const { return {}; }
-std::vector<StatementPlan> Admin::statements() const { return {}; }
+DoctorReport Admin::doctor(const DoctorOptions& options) const {
+    return admin::doctor(*source_, options);
+}
+std::vector<StatementPlan> Admin::statements() const { return admin::statements(*source_); }
 
 } // namespace rowq

@@ -25,6 +25,12 @@ std::shared_ptr<db::Database> Source::database() const {
     throw Error(ErrorCode::closed, "the Admin's broker was destroyed: keep it alive for longer");
 }
 
+Source Source::through(const std::shared_ptr<db::Database>& other) const {
+    Source copy = *this;
+    copy.database_ = other;
+    return copy;
+}
+
 Target Source::open() const try {
     const auto connection = database();
     const auto& dialect = sql::dialect_for(connection->kind());

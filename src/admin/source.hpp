@@ -40,6 +40,9 @@ public:
     [[nodiscard]] const Table& described() const noexcept { return table_; }
     [[nodiscard]] const AdminOptions& options() const noexcept { return options_; }
 
+    // A copy that uses another database, which the caller must keep alive.
+    [[nodiscard]] Source through(const std::shared_ptr<db::Database>& other) const;
+
     // Reads the catalog and the time. Throws `schema` if the table is not as described.
     [[nodiscard]] Target open() const;
 

@@ -78,16 +78,17 @@ void apply_time_precision(const sql::Dialect& dialect, const sql::Catalog& catal
     }
 }
 
-Opened open_queue(
-    db::Database& database, const Clock& clock, const sql::Dialect& dialect, Request request) {
+void apply_options(const sql::Dialect& dialect, Request& request) {
     if (!request.options.custom.fetch.empty()) request.table.use_custom_fetch();
     if (!request.options.custom.claim.empty()) request.table.use_custom_claim();
     request.table.set_condition(combined_filter(dialect, request));
     request.table.set_lease(request.lease);
     request.table.set_key_lock({request.options.custom.lock, request.options.custom.unlock});
-    preflight::StartupChecks checks(database, dialect, request);
-    preflight::throw_errors(checks.check_table());
-    const auto& catalog = checks.catalog();
+}
+
+Planned plan_queue(
+    db::Database& database, const sql::Dialect& dialect, const Request& request,
+    const sql::Catalog& catalog) {
     Table table = request.table;
     exclude_undescribed_finished_jobs(catalog, table);
     if (table.row_json() || table.has(Role::header_column))
@@ -100,6 +101,16 @@ Opened open_queue(
     plan.custom = custom_statements(request.options.custom, table, catalog, dialect);
     if (request.options.batch_wait.count() > 0 && batch_size_of(request, table) > 1)
         plan.due_ids = sql::select_due_ids({dialect, table, catalog});
+    return {std::move(table), std::move(plan)};
+}
+
+Opened open_queue(
+    db::Database& database, const Clock& clock, const sql::Dialect& dialect, Request request) {
+    apply_options(dialect, request);
+    preflight::StartupChecks checks(database, dialect, request);
+    preflight::throw_errors(checks.check_table());
+    const auto& catalog = checks.catalog();
+    auto [table, plan] = plan_queue(database, dialect, request, catalog);
     auto findings = checks.check_operation(table, sql::list_statements(plan), clock);
     preflight::throw_errors(findings);
     const std::size_t batch = batch_size_of(request, table);

@@ -15,6 +15,19 @@ struct Opened {
 // Records the precision of the lease and retry_after columns, which must be in `catalog`.
 void apply_time_precision(const sql::Dialect& dialect, const sql::Catalog& catalog, Table& table);
 
+// Copies the subscription's options that affect the startup checks into `request.table`.
+void apply_options(const sql::Dialect& dialect, preflight::Request& request);
+
+struct Planned {
+    Table table; // the description that the statements were generated from
+    sql::QueuePlan plan;
+};
+
+// Generates the statements for a request that has passed StartupChecks::check_table().
+[[nodiscard]] Planned plan_queue(
+    db::Database& database, const sql::Dialect& dialect, const preflight::Request& request,
+    const sql::Catalog& catalog);
+
 // Generates the statements and runs the startup checks. Throws one Error for all errors found.
 [[nodiscard]] Opened open_queue(
     db::Database& database, const Clock& clock, const sql::Dialect& dialect,

@@ -39,28 +39,42 @@ Findings StartupChecks::check_table() {
 
 Findings StartupChecks::check_operation(
     const Table& table, std::span<const sql::NamedStatement> statements, const Clock& clock) {
-    findings_.clear();
+    Findings all;
+    const auto add = [&](const Findings& more) { all.insert(all.end(), more.begin(), more.end()); };
     try {
-        check_dead_letter_columns();
-        if (findings_.empty()) check_statements(statements);
-        if (findings_.empty()) check_privileges();
-        if (findings_.empty()) findings_ = check_content(database_, table, catalog_);
-        check_clock(clock);
-        check_session_timeouts();
+        add(check_access(table, statements));
+        add(check_clock(clock));
+        add(check_session_timeouts());
     } catch (const Error& error) {
-        findings_.push_back({error.code(), error.text(), {}, Severity::error, error.details()});
+        all.push_back({error.code(), error.text(), {}, Severity::error, error.details()});
     }
+    add(schema_warnings(table));
+    return all;
+}
+
+Findings StartupChecks::check_access(
+    const Table& table, std::span<const sql::NamedStatement> statements) {
+    findings_.clear();
+    check_dead_letter_columns();
+    if (findings_.empty()) check_statements(statements);
+    if (findings_.empty()) check_privileges();
+    if (findings_.empty()) findings_ = check_content(database_, table, catalog_);
+    return findings_;
+}
+
+Findings StartupChecks::schema_warnings(const Table& table) const {
+    Findings warnings;
     if (table.fifo_order() == FifoOrder::strict && !request_.options.dead_letter.empty())
-        findings_.push_back(
+        warnings.push_back(
             {ErrorCode::invalid_config,
              "a job that moves to the dead letter leaves its FIFO group, so later jobs continue",
              "to block the group, use the dead state without a dead-letter destination; "
              "otherwise choose the order strict-skip-dead",
              Severity::warning});
-    for (auto& warning : role_warnings(table, catalog_)) findings_.push_back(std::move(warning));
+    for (auto& warning : role_warnings(table, catalog_)) warnings.push_back(std::move(warning));
     for (const auto& advice : dialect_.schema_warnings(table, catalog_))
-        findings_.push_back({ErrorCode::schema, advice, {}, Severity::warning});
-    return findings_;
+        warnings.push_back({ErrorCode::schema, advice, {}, Severity::warning});
+    return warnings;
 }
 
 // A dialect returns no statement for a check that does not apply to it.
@@ -151,22 +165,22 @@ void StartupChecks::check_privileges() {
 void StartupChecks::add_missing_privileges(const std::vector<std::string>& missing) {
     if (missing.empty()) return;
     findings_.push_back(
-        {ErrorCode::schema, "the database user lacks privileges that the subscription needs",
+        {ErrorCode::schema, std::string(lacks_privileges),
          fmt::format("{}", fmt::join(missing, "; "))});
 }
 
 // Leases and due times are compared with the host's clock, so hosts must agree.
-void StartupChecks::check_clock(const Clock& clock) {
+Findings StartupChecks::check_clock(const Clock& clock) const {
     // The clock skew tolerated for tables without leases, where skew only shifts due times.
     constexpr std::chrono::milliseconds max_skew{10'000};
     const bool lease = request_.table.strategy() == ClaimStrategy::lease;
     // Read the clock for every strategy: a database-based clock synchronizes on first use.
     const auto before = clock.now();
-    if (!lease && !request_.table.has(Role::retry_after)) return;
+    if (!lease && !request_.table.has(Role::retry_after)) return {};
     const auto result = read(dialect_.server_clock());
     const auto server = result.rows() == 1 ? as_timestamp(result.at(0, 0)) : std::nullopt;
     const auto limit = lease ? request_.lease / 4 : max_skew;
-    if (!server || (*server >= before - limit && *server <= clock.now() + limit)) return;
+    if (!server || (*server >= before - limit && *server <= clock.now() + limit)) return {};
     const auto skew = std::chrono::duration_cast<std::chrono::milliseconds>(before - *server);
     const auto message = fmt::format(
         "this host's clock is {} ms {} the database's, {}", std::abs(skew.count()),
@@ -176,19 +190,21 @@ void StartupChecks::check_clock(const Clock& clock) {
     const auto hint = fmt::format(
         "synchronize the clocks (NTP){} or use the database clock (BrokerOptions::clock)",
         lease ? ", use longer leases," : "");
-    findings_.push_back({ErrorCode::invalid_config, message, hint});
+    return {{ErrorCode::invalid_config, message, hint}};
 }
 
-void StartupChecks::check_session_timeouts() {
+Findings StartupChecks::check_session_timeouts() const {
+    Findings warnings;
     const auto result = read(dialect_.session_timeouts(request_.table.strategy()));
     for (std::size_t row = 0; row < result.rows(); ++row) {
         const auto message = fmt::format(
             "{} is {}, so if a handler runs longer, its session ends and the job is redelivered",
             as_text(result.at(row, 0)).value_or(""), as_text(result.at(row, 1)).value_or(""));
-        findings_.push_back(
+        warnings.push_back(
             {ErrorCode::invalid_config, message,
              "set it to 0 for rowq's user, or use the lease strategy", Severity::warning});
     }
+    return warnings;
 }
 
 } // namespace rowq::detail::preflight

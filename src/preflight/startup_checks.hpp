@@ -12,6 +12,10 @@
 
 namespace rowq::detail::preflight {
 
+// The message of the finding whose hint lists the missing privileges.
+inline constexpr std::string_view lacks_privileges =
+    "the database user lacks privileges that the subscription needs";
+
 // The checks run in two steps, because statements can be generated only for a valid table. A check
 // is skipped if one that it depends on has failed. Database errors are returned as findings too.
 class StartupChecks {
@@ -28,6 +32,13 @@ public:
     [[nodiscard]] Findings check_operation(
         const Table& table, std::span<const sql::NamedStatement> statements, const Clock& clock);
 
+    // The parts of step 2, for callers that report them separately. They throw database errors.
+    [[nodiscard]] Findings check_access(
+        const Table& table, std::span<const sql::NamedStatement> statements);
+    [[nodiscard]] Findings check_clock(const Clock& clock) const;
+    [[nodiscard]] Findings check_session_timeouts() const;
+    [[nodiscard]] Findings schema_warnings(const Table& table) const;
+
 private:
     [[nodiscard]] db::Result read(const std::optional<sql::Statement>& statement) const;
     void read_catalog();
@@ -35,14 +46,12 @@ private:
     void check_dead_letter_columns();
     void check_privileges();
     void add_missing_privileges(const std::vector<std::string>& missing);
-    void check_clock(const Clock& clock);
-    void check_session_timeouts();
 
     db::Database& database_;
     const sql::Dialect& dialect_;
     const Request& request_;
     sql::Catalog catalog_;
-    Findings findings_; // collected by the running check_table() or check_operation()
+    Findings findings_; // collected by the running check_table() or check_access()
 };
 
 } // namespace rowq::detail::preflight

@@ -5,6 +5,9 @@
 
 namespace rowq::detail::sql {
 
+// In each text of index_advice(), this comes between the warning and the DDL.
+inline constexpr std::string_view advice_separator = "; add: ";
+
 // Returns a warning, with the DDL to fix it, for each index that is missing or inefficient.
 [[nodiscard]] std::vector<std::string> index_advice(
     const Dialect& dialect, const Table& table, const Catalog& catalog);

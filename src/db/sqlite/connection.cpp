@@ -354,7 +354,7 @@ Result SqliteConnection::execute(const Call& call) {
     if (call.query == nullptr)
         throw Error(ErrorCode::database, "internal error: no SQL statement to execute");
     sqlite3_stmt* const prepared = statement(*call.query);
-    if (read_only_ && sqlite3_stmt_readonly(prepared) == 0)
+    if (read_only_ && sqlite3_stmt_readonly(prepared) == 0 && sqlite3_stmt_isexplain(prepared) == 0)
         throw Error(ErrorCode::database, "cannot run a statement that writes in a read-only call");
     Result result;
     const std::int64_t before = sqlite3_total_changes64(db_.get());

@@ -1,0 +1,89 @@
+// The state of one run of Admin::doctor(): what the checks have in common, and the report.
+#pragma once
+
+#include "admin/doctor/model_subscription.hpp"
+#include "admin/live_state.hpp"
+
+#include <rowq/diagnosis.hpp>
+
+#include <exception>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace rowq::detail::admin {
+
+// Not thread safe.
+class Examination {
+public:
+    // Does not connect. Throws `closed` if the broker is gone.
+    Examination(const Source& source, const DoctorOptions& options);
+
+    // Runs a check. If it throws, it is listed as skipped, with `grant` as the fix for a missing
+    // privilege. Several calls may have the same name.
+    void run(
+        std::string_view name, const std::function<void()>& check, std::string_view grant = {});
+    // Sorts the findings and hands over the report.
+    [[nodiscard]] DoctorReport finish() &&;
+
+    void add(Finding finding);
+    // Adds a finding for each row that the probe selects, and returns whether there was one.
+    bool add(const sql::Probe& probe);
+    // Records that the running check is incomplete.
+    void skip(std::string reason, std::string fix = {});
+
+    [[nodiscard]] const DoctorOptions& options() const noexcept { return options_; }
+    [[nodiscard]] db::Database& database() const noexcept { return *database_; }
+    [[nodiscard]] const sql::DoctorSql& queries() const;
+    [[nodiscard]] db::Result read(const std::string& text) const;
+    // The table as described, which need not exist.
+    [[nodiscard]] sql::TableSql described() const;
+
+    // Makes the functions below throw, so that no check waits for the table or repeats its problem.
+    void give_up_on_table(std::string reason) { table_problem_ = std::move(reason); }
+    void require_table() const;
+
+    // Each of these reads the database once, and then repeats its result or its exception.
+    [[nodiscard]] const Target& target();
+    [[nodiscard]] ModelSubscription& subscription();
+    [[nodiscard]] const TableStats& stats();
+    [[nodiscard]] const LiveState& live();
+
+    // The queue with the most due jobs. Empty if there is none, or if stats() fails.
+    [[nodiscard]] std::optional<std::string> largest_queue();
+
+    // Whether the user may lock no row, so that it cannot be the workers' user.
+    [[nodiscard]] bool read_only_user() const noexcept { return read_only_user_; }
+    void note_read_only_user() noexcept { read_only_user_ = true; }
+
+private:
+    template <class T>
+    struct Cached {
+        std::unique_ptr<T> value;
+        std::exception_ptr error;
+    };
+    template <class T, class Load>
+    T& cached(Cached<T>& slot, const Load& load);
+
+    DoctorOptions options_;
+    std::shared_ptr<db::Database> database_;
+    Source source_;
+    std::string table_problem_;
+    bool read_only_user_ = false;
+    Cached<Target> target_;
+    Cached<ModelSubscription> subscription_;
+    Cached<TableStats> stats_;
+    Cached<LiveState> live_;
+    std::string check_; // the name of the running check
+    DoctorReport report_;
+};
+
+// Formats an age for evidence, as "90 s".
+[[nodiscard]] std::string age_text(std::chrono::microseconds age);
+
+// An error's message with the server's text, but without the table name.
+[[nodiscard]] std::string reason_of(const Error& error);
+
+} // namespace rowq::detail::admin

@@ -1,0 +1,68 @@
+// Checks the server and the way to it.
+#include "admin/doctor/checks.hpp"
+#include "admin/doctor/sqlite_file.hpp"
+#include "base/value_conversions.hpp"
+
+#include <rowq/clock.hpp>
+
+#include <fmt/format.h>
+
+namespace rowq::detail::admin {
+
+void check_read_only_server(Examination& exam) {
+    const auto statement = exam.described().dialect.read_only();
+    if (!statement || exam.read(statement->text()).rows() == 0) return;
+    exam.add(
+        {"read_only_server",
+         Severity::warning,
+         "the server or this user's sessions are read-only, so workers cannot use this connection",
+         {{"database", exam.database().name()}},
+         "connect to the primary; most of these checks see only the server that they run on"});
+}
+
+// The startup checks reject advisory locks behind a pooler, which is an invalid_setup.
+void check_pooler(Examination& exam) {
+    if (!exam.database().server().shares_sessions) return;
+    exam.add(
+        {"transaction_pooler",
+         Severity::info,
+         "the connection goes through a transaction pooler, so workers poll instead of being "
+         "notified, cannot keep prepared statements, and cannot use advisory locks",
+         {{"database", exam.database().name()}},
+         "connect workers directly, or use session pooling (PgBouncer: pool_mode = session)"});
+}
+
+// Only a warning, because workers may run on other hosts or use the database's clock.
+void check_clock(Examination& exam) {
+    for (const auto& skew : exam.subscription().checks().check_clock(Clock()))
+        exam.add({"clock_skew", Severity::warning, skew.message, {}, skew.hint});
+}
+
+void check_session_timeouts(Examination& exam) {
+    add_startup_findings(
+        exam, "session_timeout", exam.subscription().checks().check_session_timeouts());
+}
+
+void check_session_visibility(Examination& exam) {
+    const auto select = exam.queries().hidden_sessions();
+    if (!select) return;
+    for (const auto& grant : exam.read(*select).values)
+        exam.skip(
+            "lock_waits, locked_rows and old_transactions see only this user's sessions",
+            as_text(grant).value_or(""));
+}
+
+void check_sqlite_wal(Examination& exam) {
+    const auto path = sqlite_path(exam);
+    const auto bytes = path.empty() ? 0 : sqlite_wal_bytes(path);
+    if (bytes <= sql::threshold::sqlite_wal_bytes) return;
+    exam.add(
+        {"wal_growth",
+         Severity::warning,
+         "the write-ahead log is large, usually because a long read blocks checkpoints, which "
+         "slows all reads",
+         {{"file", path + "-wal"}, {"size", fmt::format("{} MB", bytes >> 20)}},
+         "end long read transactions, then run: PRAGMA wal_checkpoint(TRUNCATE)"});
+}
+
+} // namespace rowq::detail::admin

@@ -1,0 +1,174 @@
+// Checks the control tables, and what they say about queues and workers.
+#include "admin/doctor/checks.hpp"
+#include "control/registration_check.hpp"
+#include "query/bind.hpp"
+#include "sql/strict_fifo.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <stdexcept>
+
+namespace rowq::detail::admin {
+
+namespace {
+
+// The queues with dead jobs that are searched for blocked FIFO groups, with one query each.
+constexpr std::size_t max_fifo_queues = 50;
+
+// A table without a queue column has one queue without a name.
+Evidence about_queue(const std::string& queue, Evidence facts) {
+    if (!queue.empty()) facts.insert(facts.begin(), {"queue", queue});
+    return facts;
+}
+
+// Quotes a queue name or id for a shell, because operators paste the commands.
+std::string shell_word(const std::string& text) {
+    const auto plain = [](char c) {
+        return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_' || c == '.' || c == '-';
+    };
+    if (!text.empty() && std::ranges::all_of(text, plain)) return text;
+    std::string word = "'";
+    for (const char c : text) word += c == '\'' ? "'\\''" : std::string(1, c);
+    return word + "'";
+}
+
+std::string queue_option(const std::string& queue) {
+    return queue.empty() ? "" : " --queue " + shell_word(queue);
+}
+
+const LiveState& require_live_state(Examination& exam) {
+    const auto& live = exam.live();
+    if (!live.available)
+        throw std::runtime_error("the control tables are missing, outdated or not readable");
+    return live;
+}
+
+void check_subscription(
+    Examination& exam, const WorkerInfo& worker, const WorkerSubscription& subscription) {
+    if (!subscription.error.empty())
+        exam.add(
+            {"claims_failing", Severity::error, "a worker's claims fail, so it runs no jobs",
+             about_queue(
+                 subscription.queue, {{"worker", worker.name}, {"error", subscription.error}}),
+             "remove the cause of the error; the worker keeps trying"});
+    int reported = 0;
+    for (const auto& job : subscription.running) {
+        if (!job.stuck || ++reported > sql::threshold::findings) continue;
+        exam.add(
+            {"stuck_job", Severity::warning,
+             "a handler ignores its stop token, so it keeps its job and occupies a worker",
+             about_queue(
+                 job.queue, {{"job", rowq::to_string(job.id)},
+                             {"worker", worker.name},
+                             {"running for", age_text(exam.target().now - job.started_at)}}),
+             "restart that process, and make the handler check its stop token"});
+    }
+}
+
+// Returns the number of blocked groups that `table` has in the queue.
+std::size_t report_dead_heads(Examination& exam, const Table& table, const std::string& queue) {
+    const auto& target = exam.target();
+    const auto statement = sql::select_dead_heads({target.dialect, table, target.catalog});
+    if (!statement) return 0;
+    std::vector<query::ClaimedRow> heads;
+    const query::Inputs inputs{.queue = queue, .subscription_queue = queue, .now = target.now};
+    query::append_claimed(heads, *statement, query::fetch(target.database, *statement, inputs));
+    heads.resize(std::min<std::size_t>(heads.size(), sql::threshold::findings));
+    for (const auto& head : heads) {
+        const auto id = rowq::to_string(head.content.id);
+        auto evidence = about_queue(queue, {{"dead job", id}});
+        if (table.ordered_by_key()) evidence.emplace_back("key", head.content.queue);
+        exam.add(
+            {"blocked_fifo_group", Severity::warning,
+             "a dead job blocks its strict FIFO group, so the later jobs do not run", evidence,
+             fmt::format("rowq redrive {0}, or rowq delete {0}", shell_word(id))});
+    }
+    return heads.size();
+}
+
+// The description does not say whether subscriptions order jobs by key, but their heartbeats do.
+bool is_strict_by_key(const LiveState& live, const std::string& queue) {
+    return std::ranges::any_of(live.workers, [&](const WorkerInfo& worker) {
+        return std::ranges::any_of(worker.subscriptions, [&](const WorkerSubscription& one) {
+            return one.ordered_by_key && one.fifo_order == "strict" && one.serves(queue);
+        });
+    });
+}
+
+} // namespace
+
+void check_control_tables(Examination& exam) { static_cast<void>(exam); }
+
+void check_registration(Examination& exam) {
+    control::RegistrationCheck registration(exam.database());
+    auto findings = registration.check(exam.subscription().planned().table);
+    // check_control_tables() reports that the user may not read the registration.
+    const auto denied = std::erase_if(
+        findings, [](const preflight::Finding& one) { return one.code == ErrorCode::schema; });
+    if (denied > 0) exam.skip("the database user may not read the control tables");
+    add_startup_findings(exam, "registration_conflict", findings);
+}
+
+void check_workers(Examination& exam) {
+    const auto& live = require_live_state(exam);
+    for (const auto& worker : live.workers) {
+        for (const auto& subscription : worker.subscriptions)
+            check_subscription(exam, worker, subscription);
+    }
+    const auto& stats = exam.stats();
+    if (stats.more_queues) exam.skip("the table has more queues than can be examined quickly");
+    int reported = 0;
+    for (const auto& queue : stats.queues) {
+        if (queue.due.value == 0 || queue.paused || queue.workers != 0U) continue;
+        auto evidence = about_queue(queue.queue, {{"due jobs", rowq::to_string(queue.due)}});
+        if (queue.oldest_due) {
+            const auto age = stats.now - *queue.oldest_due;
+            if (age < exam.options().max_due_age) continue;
+            evidence.emplace_back("due for", age_text(age));
+        }
+        if (++reported > sql::threshold::findings) break;
+        exam.add(
+            {"no_worker", Severity::warning, "a queue has due jobs but no live worker", evidence,
+             fmt::format(
+                 "start one, as with: rowq work{} --exec COMMAND", queue_option(queue.queue))});
+    }
+}
+
+// A pause is deliberate, but easily forgotten. It becomes a warning once it holds jobs up.
+void check_pauses(Examination& exam) {
+    for (const auto& pause : require_live_state(exam).pauses) {
+        const auto name = pause.queue.value_or("");
+        const bool delays_jobs =
+            std::ranges::any_of(exam.stats().queues, [&](const rowq::QueueStats& queue) {
+                return queue.due.value > 0 && (!pause.queue || queue.queue == name);
+            });
+        exam.add(
+            {"queue_paused", delays_jobs ? Severity::warning : Severity::info,
+             fmt::format(
+                 "{} is paused{}", pause.queue ? "a queue" : "the table",
+                 delays_jobs ? " and has due jobs" : ""),
+             about_queue(name, {{"paused for", age_text(exam.target().now - pause.since)}}),
+             "rowq resume" + queue_option(name)});
+    }
+}
+
+void check_fifo_groups(Examination& exam) {
+    const Table& described = exam.subscription().planned().table;
+    if (!described.has_dead_state()) return;
+    std::size_t searched = 0, blocked = 0;
+    for (const auto& queue : exam.stats().queues) {
+        if (queue.dead.value == 0 || queue.due.value + queue.delayed.value == 0) continue;
+        Table table = described;
+        if (table.keyed() && is_strict_by_key(exam.live(), queue.queue))
+            table.order_by_key(FifoOrder::strict);
+        if (!table.dead_head_blocks()) continue;
+        if (++searched > max_fifo_queues)
+            return exam.skip("more queues have dead jobs than can be examined quickly");
+        blocked += report_dead_heads(exam, table, queue.queue);
+        if (blocked >= std::size_t{sql::threshold::findings}) return;
+    }
+}
+
+} // namespace rowq::detail::admin

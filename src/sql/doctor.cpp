@@ -1,0 +1,42 @@
+#include "sql/doctor.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace rowq::detail::sql {
+
+std::string Probe::text() const {
+    std::string select = "SELECT ";
+    for (const auto& fact : facts) select += fact.expression + ", ";
+    return select + fix + " FROM " + from + " LIMIT " + std::to_string(threshold::findings);
+}
+
+const DoctorSql& doctor_sql(db::Kind kind) {
+    if (kind == db::Kind::postgres) return postgres_doctor_sql();
+    if (kind == db::Kind::sqlite) return sqlite_doctor_sql();
+    return kind == db::Kind::mysql ? mysql_doctor_sql() : mariadb_doctor_sql();
+}
+
+const Statement& head_query(const QueuePlan& plan) {
+    if (const auto* rows = std::get_if<RowLockPlan>(&plan.claim)) return rows->claim.from_head;
+    if (const auto* files = std::get_if<FileLockPlan>(&plan.claim))
+        return files->candidates.from_head;
+    if (const auto* keys = std::get_if<AdvisoryPlan>(&plan.claim)) {
+        // MySQL searches in a setup statement, and then only reads the row that it found.
+        for (const auto& statement : keys->claim.setup) {
+            if (std::ranges::count(statement.parameters, Parameter::limit) > 0) return statement;
+        }
+        return keys->claim.from_head;
+    }
+    const auto& lease = std::get<LeasePlan>(plan.claim);
+    const auto* update = std::get_if<LeasePlan::UpdateReturning>(&lease.method);
+    return update != nullptr ? update->claim.from_head : lease.candidates.value().from_head;
+}
+
+bool has_plan(const Statement& statement) {
+    return std::ranges::any_of(
+        std::array{"SELECT ", "WITH ", "(", "INSERT ", "UPDATE ", "DELETE "},
+        [&](const char* start) { return statement.text().starts_with(start); });
+}
+
+} // namespace rowq::detail::sql

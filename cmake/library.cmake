@@ -19,6 +19,8 @@ add_library(rowq STATIC ${rowq_sources})
 add_library(rowq::rowq ALIAS rowq)
 rowq_target(rowq)
 rowq_define_drivers(rowq)
+set_source_files_properties(${PROJECT_SOURCE_DIR}/src/base/version.cpp PROPERTIES
+    COMPILE_DEFINITIONS ROWQ_VERSION="${PROJECT_VERSION}")
 set_target_properties(rowq PROPERTIES POSITION_INDEPENDENT_CODE ON)
 rowq_unity_by_folder(rowq ${PROJECT_SOURCE_DIR}/src)
 target_include_directories(rowq

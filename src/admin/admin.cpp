@@ -1,5 +1,8 @@
 // Implements rowq::Admin by forwarding to the other files of this folder.
+#include "admin/cancel.hpp"
 #include "admin/doctor/doctor.hpp"
+#include "admin/live_state.hpp"
+#include "admin/pause_and_activity.hpp"
 #include "admin/source.hpp"
 
 #include <rowq/admin.hpp>
@@ -38,15 +41,31 @@ std::int64_t Admin::purge(std::chrono::milliseconds, const JobFilter&, const Bul
 // State that is shared with the workers.
 
 std::vector<Activity> Admin::activity(
-    const std::optional<std::string>&, std::chrono::minutes) const {
-    return {};
+    const std::optional<std::string>& queue, std::chrono::minutes period) const {
+    return admin::activity(source_->open(), queue, period);
 }
-std::vector<WorkerInfo> Admin::workers() const { return {}; }
-bool Admin::pause(const std::optional<std::string>&) const { return false; }
-bool Admin::resume(const std::optional<std::string>&) const { return false; }
-std::vector<Pause> Admin::pauses() const { return {}; }
-CancelResult Admin::cancel(const Id&, std::chrono::milliseconds) const { return {}; }
-CancelResult Admin::remove(const Id&, std::chrono::milliseconds) const { return {}; }
+
+std::vector<WorkerInfo> Admin::workers() const {
+    return admin::require_shared_state(source_->open(), "listing workers").workers();
+}
+
+bool Admin::pause(const std::optional<std::string>& queue) const {
+    return admin::pause(source_->open(), queue);
+}
+
+bool Admin::resume(const std::optional<std::string>& queue) const {
+    return admin::resume(source_->open(), queue);
+}
+
+std::vector<Pause> Admin::pauses() const { return admin::read_live_state(source_->open()).pauses; }
+
+CancelResult Admin::cancel(const Id& id, std::chrono::milliseconds wait) const {
+    return admin::cancel_job(source_->open(), id, false, wait);
+}
+
+CancelResult Admin::remove(const Id& id, std::chrono::milliseconds wait) const {
+    return admin::cancel_job(source_->open(), id, true, wait);
+}
 
 // Diagnosis of one job.
 

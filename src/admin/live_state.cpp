@@ -10,6 +10,37 @@ const Pause* LiveState::pause_of(std::string_view queue) const noexcept {
     return found == pauses.end() ? nullptr : &*found;
 }
 
-LiveState read_live_state(const Target&) { return {}; }
+LiveState read_live_state(const Target& target) try {
+    control::SharedState shared(target.database, target.table.name(), operator_limits(target));
+    if (shared.locate() != control::TableAccess::readable) return {};
+    auto directives = shared.directives();
+    LiveState live{true, shared.workers(), std::move(directives.pauses), {}, {}};
+    for (const auto& request : directives.requests) {
+        if (auto id = canonical_id(target, request.job))
+            live.cancel_requests.push_back(std::move(*id));
+    }
+    for (const auto& worker : live.workers) {
+        for (const auto& subscription : worker.subscriptions) {
+            for (const auto& job : subscription.running) live.running[job.id] = {job, worker.name};
+        }
+    }
+    return live;
+} catch (const Error& error) {
+    const bool denied =
+        error.cause() == ErrorCause::permission_denied && error.code() != ErrorCode::connect;
+    if (denied || error.code() == ErrorCode::schema) return {};
+    throw;
+}
+
+control::SharedState require_shared_state(const Target& target, std::string_view feature) {
+    control::SharedState shared(target.database, target.table.name(), operator_limits(target));
+    shared.require(feature);
+    return shared;
+}
+
+db::Limits operator_limits(const Target& target) {
+    if (target.database.kind() == db::Kind::sqlite) return {.response = default_lock_timeout};
+    return {.lock = default_lock_timeout};
+}
 
 } // namespace rowq::detail::admin

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "admin/source.hpp"
+#include "control/shared_state.hpp"
 
 #include <map>
 #include <vector>
@@ -28,5 +29,12 @@ struct LiveState {
 };
 
 [[nodiscard]] LiveState read_live_state(const Target& target);
+
+// Throws `schema` with a hint if the control tables cannot be used; see SharedState::require().
+[[nodiscard]] control::SharedState require_shared_state(
+    const Target& target, std::string_view feature);
+
+// How long an operator's change may wait for another session's lock.
+[[nodiscard]] db::Limits operator_limits(const Target& target);
 
 } // namespace rowq::detail::admin

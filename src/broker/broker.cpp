@@ -37,7 +37,7 @@ void Broker::request_stop() noexcept {
     if (core_->process().is_current()) core_->request_stop();
 }
 std::uint64_t Broker::conflicts() const noexcept { return core_->database()->conflicts(); }
-Health Broker::health() const { return {}; }
+Health Broker::health() const { return owned_core(*core_).health(); }
 void Broker::wake(std::string_view table, std::string_view queue) {
     if (core_->process().is_current()) core_->wake(table, queue);
 }

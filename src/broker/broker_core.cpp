@@ -1,6 +1,7 @@
 // Starts and stops the subscriptions of a broker.
 #include "broker/broker_core.hpp"
 
+#include "broker/health_rules.hpp"
 #include "broker/signal_guard.hpp"
 #include "claim/callback_scope.hpp"
 #include "claim/open_queue.hpp"
@@ -57,6 +58,8 @@ BrokerConfig checked(BrokerConfig options) {
             "connect_timeout and statement_timeout must be at least 1 ms");
     if (options.grace < 0ms)
         throw Error(ErrorCode::invalid_config, "a grace period cannot be negative");
+    if (std::ranges::count(options.middleware, nullptr) > 0)
+        throw Error(ErrorCode::invalid_config, "middleware cannot be null");
     options.observer =
         options.observer ? std::make_shared<ScopedObserver>(options.observer) : log_observer();
     if (!options.clock) options.clock = std::make_shared<const Clock>();
@@ -87,7 +90,9 @@ BrokerCore::~BrokerCore() {
     stop_and_wait();
     std::call_once(stopper_started_, [] {}); // a late callback must not start the thread
     if (stopper_.joinable()) stopper_.join();
-    // The monitor calls into the consumers, so it must stop before they are destroyed.
+    // These call into the consumers, so they must stop before the consumers are destroyed.
+    timeouts_.reset();
+    control_.reset();
     if (monitor_) monitor_->stop();
     // Consumers wake each other, so join all of them before destroying any.
     for (const auto& consumer : consumers_) consumer->join();
@@ -105,7 +110,7 @@ void BrokerCore::add(consume::SubscriptionConfig config) {
     const auto reject = [&](std::string_view text, ErrorCode code = ErrorCode::invalid_config) {
         throw Error(code, text).at(table, config.name());
     };
-    if (state_ != State::fresh)
+    if (state_ != State::starting)
         reject("the broker has started or stopped: subscribe before start()", ErrorCode::closed);
     if (config.table.all_groups() && !config.table.fifo())
         reject("fifo_all requires a FIFO table: add fifo() to the table's description");
@@ -170,8 +175,8 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
     auto consumer = std::make_unique<consume::Consumer>(
         config, std::move(opened.queue),
         consume::BrokerContext{
-            *options_.observer, *monitor_, *settler_, *renewer_, threads_, idle_workers_,
-            [this] { stop_if_drained(); },
+            *options_.observer, options_.middleware, *monitor_, *settler_, *renewer_, threads_,
+            idle_workers_, [this] { stop_if_drained(); },
             [this](std::string_view table, std::string_view queue) { wake(table, queue); }});
     consumer->reporter().report({.kind = Event::Kind::opened});
     for (const auto& warning : opened.warnings) consumer->reporter().warn(warning.text());
@@ -182,18 +187,23 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
 
 void BrokerCore::start() {
     const std::lock_guard lock(mutex_);
-    if (state_ != State::fresh)
+    if (state_ != State::starting)
         throw Error(
-            ErrorCode::closed, state_ == State::started ? "the broker is already running"
+            ErrorCode::closed, state_ == State::running ? "the broker is already running"
                                                         : "the broker has stopped: make a new one");
     if (options_.pool_size == 0) database_->reserve(needed_connections());
     broker::Consumers opened;
     control::RegistrationCheck registrations(*database_);
     for (const auto& config : subscriptions_) opened.push_back(open(config, registrations));
+    control_.emplace(*database_, opened, options_.heartbeats);
     consumers_ = std::move(opened);
     router_.emplace(*database_, *options_.observer, consumers_);
     started_ = true;
     try {
+        const auto has_timeout = [](const auto& config) {
+            return config.options->timeout.has_value();
+        };
+        if (std::ranges::any_of(subscriptions_, has_timeout)) timeouts_.emplace(consumers_);
         router_->listen();
         for (std::size_t i = 0; i < consumers_.size(); ++i) {
             if (i >= max_concurrent_starts)
@@ -208,8 +218,9 @@ void BrokerCore::start() {
         for (const auto& consumer : consumers_) consumer->interrupt_handlers();
         throw;
     }
-    state_ = State::started;
+    state_ = State::running;
     router_->start_polling();
+    control_->start();
 }
 
 void BrokerCore::run() {
@@ -234,9 +245,12 @@ void BrokerCore::stop_and_wait() {
     const std::lock_guard stopping(stop_mutex_);
     {
         const std::lock_guard lock(mutex_);
-        if (std::exchange(state_, State::stopped) != State::started) return;
+        const bool running = state_ == State::running;
+        state_ = running ? State::stopping : State::stopped;
+        if (!running) return;
     }
     request_stop();
+    control_->announce_shutdown();
     for (const auto& consumer : consumers_) consumer->stop_scheduling();
     options_.observer->on({.kind = Event::Kind::stopping});
     const auto deadline = std::chrono::steady_clock::now() + std::min(options_.grace, max_grace);
@@ -256,7 +270,9 @@ void BrokerCore::stop_and_wait() {
     if (claims_pending) database_->set_shutdown_deadline(std::chrono::steady_clock::now());
     router_->stop();
     notifier_->finish();
+    control_->stop();
     database_->close();
+    state_ = State::stopped;
     options_.observer->on({.kind = Event::Kind::stopped, .count = released});
 }
 
@@ -281,6 +297,16 @@ bool BrokerCore::is_quiet() const {
     return std::ranges::equal(consumers_, first, [](const auto& consumer, auto since) {
         return consumer->quiet_epoch() == since;
     });
+}
+
+Health BrokerCore::health() const {
+    Health health{.state = state_};
+    if (const auto* pool = database_->pool())
+        health.pool = {pool->size(), pool->in_use(), pool->waiting()};
+    if (!started_) return broker::judged(std::move(health), "");
+    for (const auto& consumer : consumers_)
+        health.subscriptions.push_back(consumer->status().health);
+    return broker::judged(std::move(health), control_->error());
 }
 
 void BrokerCore::stop_if_drained() noexcept {

@@ -1,6 +1,8 @@
 // The implementation of rowq::Broker. Owns the database and starts and stops the subscriptions.
 #pragma once
 
+#include "broker/control_agent.hpp"
+#include "broker/timeout_monitor.hpp"
 #include "broker/wake_router.hpp"
 #include "claim/lease/lease_renewer.hpp"
 #include "claim/settle/group_commit_settler.hpp"
@@ -44,6 +46,7 @@ public:
     [[nodiscard]] bool has_started() const noexcept { return started_; }
     // Whether there was a moment during the call when no job was due or in flight.
     [[nodiscard]] bool is_quiet() const;
+    [[nodiscard]] Health health() const;
 
     [[nodiscard]] const db::OwningProcess& process() const noexcept { return process_; }
 
@@ -58,7 +61,7 @@ public:
     [[nodiscard]] const auto& middleware() const noexcept { return options_.middleware; }
 
 private:
-    enum class State { fresh, started, stopped };
+    using State = Health::State;
 
     [[nodiscard]] std::unique_ptr<consume::Consumer> open(
         const consume::SubscriptionConfig& config, control::RegistrationCheck& registrations);
@@ -81,12 +84,14 @@ private:
     std::thread stopper_;   // performs a stop() that a callback asked for
     std::mutex stop_mutex_; // makes a concurrent stop() wait until shutdown is complete
     std::mutex mutex_;      // guards the members below
-    State state_ = State::fresh;
-    std::atomic<bool> started_{false}; // consumers_ is complete
+    std::atomic<State> state_ = State::starting; // health() reads it without the mutex
+    std::atomic<bool> started_{false};           // consumers_ is complete
     std::deque<consume::SubscriptionConfig> subscriptions_;
     broker::Consumers consumers_;                                    // never changed once started
     std::set<std::pair<std::string_view, std::string_view>> queues_; // table and queue names
     std::optional<broker::WakeRouter> router_;                       // set before started_
+    std::optional<broker::ControlAgent> control_;                    // set before started_
+    std::optional<broker::TimeoutMonitor> timeouts_;
 };
 
 } // namespace rowq::detail

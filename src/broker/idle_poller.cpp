@@ -120,7 +120,7 @@ void IdlePoller::poll_table(const std::vector<Request>& requests) {
         const auto& reporter = requests.front().consumer->reporter();
         const Error error = reporter.to_error(std::current_exception(), "poll");
         if (error.cause() != ErrorCause::lock_not_available) reporter.report_error(error);
-        for (const auto& request : requests) request.consumer->poll_failed();
+        for (const auto& request : requests) request.consumer->poll_failed(error);
         return;
     }
     for (std::size_t i = 0; i < requests.size(); ++i)

@@ -67,8 +67,8 @@ struct ClaimResult {
 // The outcome to apply to a job's row.
 struct Settlement {
     Outcome::Kind kind = Outcome::Kind::ack;
-    Timestamp due_at{}; // for retry_after only
-    // Requeue the job (at `due_at`, for retry_after) without counting this attempt. Its handler may
+    Timestamp due_at{}; // for retry_after and snooze
+    // Requeue the job (at `due_at`, if it has one) without counting this attempt. Its handler may
     // have run, for example until a deadlock or failover.
     bool unstarted = false;
     std::shared_ptr<const query::Failure> failure = {}; // what to record in the row, if anything

@@ -147,7 +147,8 @@ claim::FinishedJob Completer::prepare(Job& job, std::unique_ptr<claim::ClaimedJo
     const claim::Settlement settlement{
         .kind = decision.outcome.value_or(retry()).kind(),
         .due_at = decision.due_at,
-        .unstarted = !decision.outcome || decision.reason == Decision::Reason::postponed,
+        .unstarted = !decision.outcome || decision.reason == Decision::Reason::postponed ||
+                     decision.outcome->kind() == Outcome::Kind::snooze,
         .failure = decision.failure};
     return {std::move(held), settlement, job.shared_from_this()};
 }

@@ -57,7 +57,9 @@ Consumer::Consumer(const SubscriptionConfig& config, claim::Queue queue, BrokerC
       claims_(claim::make_claims(
           queue_, context_.monitor, context_.settler, context_.renewer, claim_callbacks())),
       delivery_history_(queue_, config.options->max_attempts.has_value(), reporter_),
-      policy_(queue_, *config.options, delivery_history_, reporter_, shutdown_.get_token()),
+      policy_(
+          queue_, *config.options, delivery_history_, supervisor_, reporter_,
+          shutdown_.get_token()),
       completer_(queue_, *config.options, *claims_, policy_, delivery_history_, reporter_, *this),
       scheduler_(scheduler_config(config, queue_, *claims_), Time::clock::now()),
       workers_(
@@ -183,11 +185,13 @@ void Consumer::prepare_claim(const Scheduler::Claim& claim, Time now) {
 Consumer::ClaimReply Consumer::send_claim(
     const Scheduler::Claim& claim, claim::FinishedJob* settlement) try {
     const int threshold = claim.isolated ? 0 : claim.suspect_threshold.value_or(0);
+    const Time sent = Time::clock::now();
     auto claimed =
         settlement != nullptr
             ? claims_->settle_and_claim(std::move(*settlement), shutdown_.get_token())
             : batch_wait_.claim(*claims_, {claim.limit, shutdown_.get_token(), threshold});
     if (!claimed) return Scheduler::ClaimFailure::not_sent;
+    claim_error_.set("");
     Scheduler::ClaimResult result{
         .full = claimed->full,
         .whole_queue = claimed->whole_queue,
@@ -199,10 +203,14 @@ Consumer::ClaimReply Consumer::send_claim(
             std::make_shared<Job>(std::move(held), config_.table, completer_handle_));
     }
     if (!result.jobs.empty() && !shutdown_.stop_requested())
-        reporter_.report({.kind = Event::Kind::claimed, .count = result.jobs.size()});
+        reporter_.report(
+            {.kind = Event::Kind::claimed,
+             .count = result.jobs.size(),
+             .claim_time = std::chrono::duration_cast<Job::Duration>(Time::clock::now() - sent)});
     return result;
 } catch (...) {
     const Error error = reporter_.to_error(std::current_exception(), "claim");
+    claim_error_.set(error.what());
     if (error.cause() == ErrorCause::lock_not_available &&
         queue_.gate->locked()) { // as during a migration
         warn_about_table_lock();
@@ -337,6 +345,42 @@ void Consumer::enable_adaptive_polling() {
     scheduler_.pacer().enable_adaptive_polling();
 }
 
+void Consumer::set_paused(bool paused) {
+    Lock lock(mutex_);
+    if (scheduler_.paused() == paused) return;
+    scheduler_.set_paused(paused);
+    if (!paused) wake_locked("", false);
+    dispatch(Time::clock::now());
+    unlock_and_release(lock);
+    if (paused)
+        reporter_.report({.kind = Event::Kind::paused, .text = "paused until \"rowq resume\""});
+    else
+        reporter_.report({.kind = Event::Kind::resumed, .text = "resumed"});
+}
+
+Consumer::Status Consumer::status() const {
+    Status status{
+        {queue_.table.name(), queue_.subscription(), config_.options->workers},
+        {},
+        delivery_history_.skipped()};
+    auto& health = status.health;
+    const std::lock_guard lock(mutex_);
+    status.started = scheduler_.jobs().started();
+    health.busy = health.workers - scheduler_.startable_tasks();
+    health.in_flight = scheduler_.jobs().size();
+    health.stuck = static_cast<std::size_t>(
+        std::ranges::count_if(status.started, [](const auto& job) { return as_job(job).stuck(); }));
+    health.paused = scheduler_.paused();
+    // A consumer that cannot claim now would keep an old error indefinitely.
+    if (!health.paused && health.busy < health.workers) health.error = claim_error_.text();
+    return status;
+}
+
+JobList Consumer::started_jobs() const {
+    const std::lock_guard lock(mutex_);
+    return scheduler_.jobs().started();
+}
+
 bool Consumer::drained() const {
     const std::lock_guard lock(mutex_);
     return scheduler_.drained();
@@ -360,6 +404,7 @@ std::optional<Consumer::PollRequest> Consumer::poll_request() const {
 }
 
 void Consumer::poll_finished(bool jobs_are_due, WakeEpoch epoch) {
+    if (!jobs_are_due) claim_error_.set("");
     const std::lock_guard lock(mutex_);
     const Time now = Time::clock::now();
     const Time expiry = delivery_history_.next_expiry();
@@ -372,7 +417,8 @@ void Consumer::poll_finished(bool jobs_are_due, WakeEpoch epoch) {
     dispatch(now);
 }
 
-void Consumer::poll_failed() {
+void Consumer::poll_failed(const Error& error) {
+    claim_error_.set(error.what());
     warn_about_table_lock();
     const std::lock_guard lock(mutex_);
     const Time now = Time::clock::now();
@@ -397,10 +443,7 @@ void Consumer::stop_scheduling() {
 
 void Consumer::interrupt_handlers() {
     if (!shutdown_.request_stop()) return;
-    Lock lock(mutex_);
-    const auto jobs = scheduler_.jobs().started();
-    lock.unlock();
-    for (const auto& job : jobs) as_job(job).signal().request_stop();
+    for (const auto& job : started_jobs()) as_job(job).signal().request_stop();
 }
 
 void Consumer::release_unstarted() {
@@ -414,10 +457,7 @@ bool Consumer::wait_for_jobs(Time deadline) {
 }
 
 std::size_t Consumer::release_running(Time deadline) {
-    Lock lock(mutex_);
-    const auto jobs = scheduler_.jobs().started();
-    lock.unlock();
-    return completer_.revoke(jobs, deadline);
+    return completer_.revoke(started_jobs(), deadline);
 }
 
 // Waits for claims in progress, which a table lock may block. Server-side row and advisory locks

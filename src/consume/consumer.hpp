@@ -5,10 +5,13 @@
 #include "consume/batch_wait.hpp"
 #include "consume/blocked_groups.hpp"
 #include "consume/completer.hpp"
+#include "consume/last_error.hpp"
 #include "consume/queue_inspector.hpp"
 #include "consume/scheduler.hpp"
 #include "consume/subscription_config.hpp"
 #include "consume/worker_pool.hpp"
+
+#include <rowq/health.hpp>
 
 #include <atomic>
 #include <condition_variable>
@@ -23,6 +26,7 @@ namespace rowq::detail::consume {
 // What the consumers of one broker share.
 struct BrokerContext {
     Observer& observer;
+    const Executor::MiddlewareList& middleware;
     claim::DisconnectMonitor& monitor;
     claim::Settler& settler;
     claim::LeaseRenewer& renewer;
@@ -53,6 +57,17 @@ public:
     // Call when new jobs may be due, to trigger a claim. `group` is their FIFO group, if known.
     void wake(std::string_view group = "");
     void enable_adaptive_polling();
+    // Reports a change to the observer. Pausing releases the jobs that have not started.
+    void set_paused(bool paused);
+
+    struct Status {
+        SubscriptionHealth health;
+        JobList started;
+        std::vector<Id> skipped; // undecodable jobs that claims leave out
+    };
+    [[nodiscard]] Status status() const;
+    [[nodiscard]] JobSupervisor& supervisor() noexcept { return supervisor_; }
+    [[nodiscard]] ActivityCounters& counters() noexcept { return counters_; }
 
     [[nodiscard]] const SubscriptionConfig& config() const noexcept { return config_; }
     [[nodiscard]] const claim::Queue& queue() const noexcept { return queue_; }
@@ -69,7 +84,7 @@ public:
     };
     [[nodiscard]] std::optional<PollRequest> poll_request() const;
     void poll_finished(bool jobs_are_due, WakeEpoch epoch);
-    void poll_failed();
+    void poll_failed(const Error& error);
     // Releases unstarted jobs that lost their claim or waited too long for a worker. Call it
     // several times a second: the workers cannot do this while they are all busy.
     void release_stale();
@@ -100,6 +115,7 @@ private:
     void finish_claim(Lock& lock, const Scheduler::Claim& claim, ClaimReply reply);
     void inspect_queue(bool idle, WakeEpoch epoch);
     void warn_about_table_lock() const;
+    [[nodiscard]] JobList started_jobs() const;
 
     void wake_locked(std::string_view group, bool may_be_early);
     void dispatch(Time now) noexcept; // needs the lock
@@ -114,13 +130,16 @@ private:
     const SubscriptionConfig& config_;
     BrokerContext context_;
     claim::Queue queue_;
-    Reporter reporter_{context_.observer, queue_};
+    ActivityCounters counters_;
+    Reporter reporter_{context_.observer, queue_, counters_};
+    LastError claim_error_;
     std::stop_source shutdown_;
     std::unique_ptr<claim::Claims> claims_;
     BatchWait batch_wait_{queue_, config_.options->batch_wait};
     BlockedGroups blocked_groups_{queue_, reporter_};
     QueueInspector inspector_{queue_, reporter_};
-    Executor executor_{config_.handler, reporter_};
+    Executor executor_{config_.handler, context_.middleware, queue_, reporter_};
+    JobSupervisor supervisor_{*config_.options, reporter_, [this] { return started_jobs(); }};
     DeliveryHistory delivery_history_;
     OutcomePolicy policy_;
     Completer completer_;

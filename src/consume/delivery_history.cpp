@@ -26,7 +26,7 @@ bool is_caused_by_job(const Error& failure, const Decision& decision) {
 
 bool keeps_place(const Decision& decision, const Table& table) noexcept {
     if (!decision.outcome || decision.outcome == retry()) return true;
-    return decision.outcome->kind() == Outcome::Kind::retry_after && !table.has(Role::retry_after);
+    return has_delay(*decision.outcome) && !table.has(Role::retry_after);
 }
 
 bool is_stuck(const Job& job, const Error& failure) {
@@ -94,6 +94,7 @@ bool DeliveryHistory::record_locked(
         return true;
     }
     const Kind kind = decision.outcome->kind();
+    if (kind == Kind::snooze) return decision.outcome->delay() < RedeliveryBackoff::first_delay;
     if (kind == Kind::retry || kind == Kind::retry_after) {
         if (custom_sql || job.attempt_was_raised()) count_attempt(job, false, now);
         // Custom SQL may change the job's data, so the count must not depend on its fingerprint.
@@ -127,7 +128,7 @@ void DeliveryHistory::assign_attempt(Job& job) const {
 // Forgets a dead job too, so that it starts afresh after a redrive.
 void DeliveryHistory::update_attempt_count(const Job& job) {
     const auto& outcome = job.decision().outcome;
-    if (!outcome) return;
+    if (!outcome || outcome->kind() == Outcome::Kind::snooze) return;
     if (!is_retry(*outcome))
         attempts_.forget(job.id());
     else if (job.ran())
@@ -138,6 +139,18 @@ void DeliveryHistory::skip(const Job& job, std::chrono::milliseconds duration) {
     const std::lock_guard lock(mutex_);
     backoff_.skip(job.id(), Time::clock::now() + duration);
     active_ = true;
+}
+
+void DeliveryHistory::delay(const Job& job, std::chrono::milliseconds duration) {
+    const std::lock_guard lock(mutex_);
+    backoff_.delay(job.id(), job.partition_key(), Time::clock::now() + duration);
+    active_ = true;
+}
+
+std::vector<Id> DeliveryHistory::skipped() const {
+    if (!active_) return {};
+    const std::lock_guard lock(mutex_);
+    return backoff_.exclusions().skipped;
 }
 
 bool DeliveryHistory::is_failover(const Job& job, const Error& error) const {

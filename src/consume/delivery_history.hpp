@@ -30,7 +30,10 @@ public:
 
     // Records how a delivery ended. failure: null if its settlement was committed.
     void record(const Job& job, const Error* failure);
+    // Make claims leave out a job for a while; see RedeliveryBackoff for the difference.
     void skip(const Job& job, std::chrono::milliseconds duration);
+    void delay(const Job& job, std::chrono::milliseconds duration);
+    [[nodiscard]] std::vector<Id> skipped() const;
 
     // Whether an error means that the queue's primary was demoted while the job was in flight. A
     // handler may also throw a read-only error that comes from another database.

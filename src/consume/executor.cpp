@@ -2,10 +2,43 @@
 
 #include <cstdio>
 #include <cstdlib>
+#include <stdexcept>
 #include <utility>
 #include <vector>
 
 namespace rowq::detail::consume {
+
+namespace {
+
+void handle_through(
+    std::span<const std::shared_ptr<Middleware>> remaining, HandleCall& call,
+    const Middleware::Next& last) {
+    if (remaining.empty()) return last();
+    bool called = false;
+    remaining.front()->handle(call, [&] {
+        if (std::exchange(called, true))
+            throw Error(
+                ErrorCode::invalid_config,
+                "middleware called next twice: to run a job again, set its outcome to retry()");
+        handle_through(remaining.subspan(1), call, last);
+    });
+}
+
+void apply_middleware_outcome(
+    Execution& execution, std::optional<Outcome> outcome, const std::exception_ptr& absorbed) {
+    if (!execution.delivery || execution.error) return; // owned by the handler, or undecodable
+    // drop() has the effect of ack() on the job, but rolls back the failed handler's writes.
+    if (outcome == ack() && absorbed && execution.job->has_transaction()) outcome = drop();
+    if (outcome)
+        execution.decision = Decision{outcome};
+    else
+        execution.error =
+            absorbed ? absorbed
+                     : std::make_exception_ptr(std::logic_error(
+                           "middleware left the job without an outcome: call next(), or set one"));
+}
+
+} // namespace
 
 std::optional<std::chrono::nanoseconds> Executor::run(std::span<Execution> executions) const {
     SmallVector<Execution*, 1> runnable;
@@ -14,18 +47,19 @@ std::optional<std::chrono::nanoseconds> Executor::run(std::span<Execution> execu
         Job& job = *execution.job;
         runnable.push_back(&execution);
         execution.delivery = Access::make<Delivery>(job.shared_from_this());
+        job.begin_call(queue_.clock);
         reporter_.report({.kind = Event::Kind::started, .delivery = &execution.delivery}, &job);
-        job.begin_call();
     }
     if (runnable.empty()) return std::nullopt;
 
     const auto start = std::chrono::steady_clock::now();
     std::exception_ptr error;
+    std::optional<MiddlewareResult> wrapped;
     try {
-        if (handler_.call_batch)
-            call_batch(runnable);
+        if (middleware_.empty())
+            call_handler(runnable);
         else
-            call_single(*runnable.front());
+            wrapped = call_middleware(runnable);
     } catch (...) {
         error = std::current_exception();
     }
@@ -42,7 +76,44 @@ std::optional<std::chrono::nanoseconds> Executor::run(std::span<Execution> execu
         if (execution->job->end_call())
             execution->delivery = Access::make<Delivery>(execution->job->shared_from_this());
     }
+    for (std::size_t i = 0; wrapped && i < runnable.size(); ++i)
+        apply_middleware_outcome(*runnable[i], wrapped->jobs[i].outcome, wrapped->absorbed);
     return std::chrono::steady_clock::now() - start;
+}
+
+Executor::MiddlewareResult Executor::call_middleware(std::span<Execution* const> executions) const {
+    HandleCall call{queue_.table.name(), queue_.subscription()};
+    for (const auto* execution : executions) {
+        const auto& job = execution->job->content;
+        call.jobs.push_back({job.id, job.attempt, job.queue, job.headers});
+    }
+    const auto check_jobs = [&] {
+        if (call.jobs.size() == executions.size()) return;
+        throw Error(ErrorCode::invalid_config, "middleware must not add or remove jobs");
+    };
+    std::exception_ptr absorbed;
+    handle_through(middleware_, call, [&] {
+        try {
+            call_handler(executions);
+        } catch (...) {
+            absorbed = std::current_exception();
+            throw;
+        }
+        check_jobs();
+        for (std::size_t i = 0; i < executions.size(); ++i) {
+            if (const auto& decision = executions[i]->decision)
+                call.jobs[i].outcome = decision->outcome;
+        }
+    });
+    check_jobs();
+    return {std::move(call.jobs), absorbed};
+}
+
+void Executor::call_handler(std::span<Execution* const> executions) const {
+    if (handler_.call_batch)
+        call_batch(executions);
+    else
+        call_single(*executions.front());
 }
 
 void Executor::call_single(Execution& execution) const {

@@ -6,6 +6,7 @@
 
 #include <rowq/delivery.hpp>
 #include <rowq/detail/handler.hpp>
+#include <rowq/middleware.hpp>
 
 #include <chrono>
 #include <exception>
@@ -25,22 +26,36 @@ struct Execution {
     Delivery delivery = {};
 };
 
-// Runs the handler on one job or one batch and records each outcome or exception. Thread safe.
+// Runs the middleware and the handler on one job or one batch and records each outcome or exception. Thread safe.
 class Executor {
 public:
-    Executor(const Handler& handler, const Reporter& reporter)
-        : handler_(handler), reporter_(reporter) {}
+    using MiddlewareList = std::vector<std::shared_ptr<Middleware>>;
+
+    Executor(
+        const Handler& handler, const MiddlewareList& middleware, const claim::Queue& queue,
+        const Reporter& reporter)
+        : handler_(handler), middleware_(middleware), queue_(queue), reporter_(reporter) {}
 
     // Calls the handler once with the jobs that have no decision yet. Returns how long it took, or
     // nothing if there was no such job.
     std::optional<std::chrono::nanoseconds> run(std::span<Execution> executions) const;
 
 private:
+    // What the middleware decided, if it returned normally.
+    struct MiddlewareResult {
+        std::vector<HandledJob> jobs;
+        std::exception_ptr absorbed; // the handler's exception, if it threw one
+    };
+
+    [[nodiscard]] MiddlewareResult call_middleware(std::span<Execution* const> executions) const;
+    void call_handler(std::span<Execution* const> executions) const;
     void call_single(Execution& execution) const;
     void call_batch(std::span<Execution* const> executions) const;
 
     db::OwningProcess process_;
     const Handler& handler_;
+    const MiddlewareList& middleware_;
+    const claim::Queue& queue_;
     const Reporter& reporter_;
 };
 

@@ -3,6 +3,7 @@
 #include "consume/completer.hpp"
 #include "consume/pending_outcomes.hpp"
 
+#include <algorithm>
 #include <exception>
 #include <utility>
 
@@ -27,6 +28,7 @@ std::unique_ptr<claim::ClaimedJob> Job::take(const Decision& decision, SettledCa
     if (!held_) return nullptr;
     if (transaction_) transaction_->close();
     decision_ = decision;
+    ended_at_.store(Time::clock::now(), std::memory_order_relaxed);
     if (callback) callback_ = std::move(callback);
     return std::move(held_);
 }
@@ -75,9 +77,24 @@ std::shared_ptr<TxState> Job::open_transaction_with(std::span<Job* const> others
     return transaction_;
 }
 
-void Job::begin_call() noexcept {
+void Job::begin_call(const Clock& clock) noexcept {
+    started_at_ = Time::clock::now();
+    if (content.due_at) wait_time_ = std::max(clock.now() - *content.due_at, Duration::zero());
     ran_ = true;
     handler_thread_ = std::this_thread::get_id();
+}
+
+Job::Duration Job::run_time() const noexcept {
+    const Time end = ended_at_.load(std::memory_order_relaxed);
+    return std::chrono::duration_cast<Duration>(
+        (end == Time::max() ? Time::clock::now() : end) - started_at_);
+}
+
+bool Job::interrupt(Interruption reason) {
+    const auto bit = static_cast<unsigned>(reason);
+    if ((interruptions_.fetch_or(bit) & bit) != 0) return false;
+    signal_->request_stop();
+    return true;
 }
 
 bool Job::end_call() noexcept {

@@ -36,7 +36,7 @@ struct Decision {
 
     std::optional<Outcome> outcome = {}; // empty: release the job in place
     Reason reason = Reason::normal;
-    Timestamp due_at = {};                              // for retry_after
+    Timestamp due_at = {};                              // for retry_after and snooze
     std::shared_ptr<const query::Failure> failure = {}; // what to record in the row, if anything
 };
 
@@ -47,6 +47,9 @@ class Job final : public DeliveryState,
                   public claim::SettlementListener,
                   public std::enable_shared_from_this<Job> {
 public:
+    using Time = std::chrono::steady_clock::time_point;
+    using Duration = std::chrono::microseconds;
+
     Job(std::unique_ptr<claim::ClaimedJob> held, const Table& table,
         std::weak_ptr<Completer> completer);
 
@@ -86,9 +89,21 @@ public:
     // Called by the worker around the handler. end_call() returns whether the handler owned the
     // delivery and destroyed it while an exception was propagating; the job is then still
     // unsettled.
-    void begin_call() noexcept;
+    void begin_call(const Clock& clock) noexcept;
     [[nodiscard]] bool end_call() noexcept;
     [[nodiscard]] bool ran() const noexcept { return ran_; }
+    // These are valid if the job ran(). See Event::wait_time and Event::run_time.
+    [[nodiscard]] Time started_at() const noexcept { return started_at_; }
+    [[nodiscard]] std::optional<Duration> wait_time() const noexcept { return wait_time_; }
+    [[nodiscard]] Duration run_time() const noexcept;
+
+    enum class Interruption : std::uint8_t { cancelled = 1, timed_out = 2, stuck = 4 };
+    // Records why the handler should stop, and fires its stop token. Returns false if that reason
+    // was recorded before.
+    bool interrupt(Interruption reason);
+    [[nodiscard]] bool cancelled() const noexcept override { return has(Interruption::cancelled); }
+    [[nodiscard]] bool timed_out() const noexcept override { return has(Interruption::timed_out); }
+    [[nodiscard]] bool stuck() const noexcept { return has(Interruption::stuck); }
 
     // Publishes the result of the settlement to waiting threads and to the callback.
     void publish_result(std::optional<Error> error) noexcept;
@@ -105,6 +120,9 @@ public:
     void settled(const std::exception_ptr& failure) noexcept override;
 
 private:
+    [[nodiscard]] bool has(Interruption reason) const noexcept {
+        return (interruptions_ & static_cast<unsigned>(reason)) != 0;
+    }
     [[nodiscard]] Error closed_error() const;
     // Null if the broker is gone, or if this process is a forked child of the broker's process.
     [[nodiscard]] std::shared_ptr<Completer> live_completer() const noexcept;
@@ -116,7 +134,11 @@ private:
     std::size_t fingerprint_;
     std::chrono::steady_clock::time_point claimed_at_ = std::chrono::steady_clock::now();
     std::atomic<std::thread::id> handler_thread_{};
+    Time started_at_{};                 // written before ran_
+    std::optional<Duration> wait_time_; // written before ran_
     std::atomic<bool> ran_ = false;
+    std::atomic<Time> ended_at_{Time::max()};
+    std::atomic<unsigned> interruptions_ = 0;
     bool dropped_while_unwinding_ = false; // used by the handler's thread only
 
     mutable std::mutex mutex_; // guards writes to all that follows

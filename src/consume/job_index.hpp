@@ -45,6 +45,7 @@ public:
     [[nodiscard]] JobList take_releases() { return std::exchange(releases_, {}); }
 
     [[nodiscard]] bool empty() const noexcept { return by_id_.empty(); }
+    [[nodiscard]] std::size_t size() const noexcept { return by_id_.size(); }
     [[nodiscard]] std::set<Id> ids() const;
     [[nodiscard]] std::size_t count(DeliveryPhase state) const noexcept {
         return counts_[static_cast<std::size_t>(state)];

@@ -5,6 +5,8 @@
 #include "consume/retry_policy.hpp"
 #include "query/failure_record.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <stdexcept>
 #include <utility>
@@ -55,6 +57,7 @@ public:
     void release_unsettled() noexcept override {}
     [[nodiscard]] std::stop_token stop_token() const override { return job_.stop_token(); }
     [[nodiscard]] bool lost() const noexcept override { return job_.lost(); }
+    [[nodiscard]] bool timed_out() const noexcept override { return job_.timed_out(); }
 
 private:
     const Job& job_;
@@ -64,14 +67,17 @@ private:
 
 OutcomePolicy::OutcomePolicy(
     const claim::Queue& queue, const SubscriptionOptions& options,
-    DeliveryHistory& delivery_history, const Reporter& reporter, std::stop_token shutdown)
+    DeliveryHistory& delivery_history, const JobSupervisor& supervisor, const Reporter& reporter,
+    std::stop_token shutdown)
     : queue_(queue),
       options_(options),
       delivery_history_(delivery_history),
+      supervisor_(supervisor),
       reporter_(reporter),
       shutdown_(std::move(shutdown)) {}
 
 std::optional<Decision> OutcomePolicy::before_run(Job& job) {
+    if (job.cancelled() || supervisor_.holds_back(job)) return hold_back(job);
     const bool leased = queue_.table.strategy() == ClaimStrategy::lease;
     if (job.signal().stop_requested() || (leased && job.expired(queue_.clock.now())))
         return Decision{};
@@ -110,6 +116,12 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
     return std::nullopt;
 }
 
+// Releases a job that must not run, and keeps claims from taking it again at once.
+Decision OutcomePolicy::hold_back(const Job& job) {
+    delivery_history_.delay(job, control::sync_interval);
+    return {};
+}
+
 // Settles a job with the outcome of an earlier run instead of running it. For a retry, row locks
 // count that run's attempt now; other strategies already have, so this claim's attempt is refunded.
 Decision OutcomePolicy::without_running(const Job& job, Outcome outcome) {
@@ -118,22 +130,22 @@ Decision OutcomePolicy::without_running(const Job& job, Outcome outcome) {
     return {outcome, Reason::postponed, queue_.due_time(outcome.delay())};
 }
 
-// Whether shutdown has begun and the handler has obtained its stop token. If such a handler gives
-// up, the job is not at fault, so it is released without using up an attempt.
+// Whether shutdown has begun or the job was cancelled, and the handler has obtained its stop token.
+// If such a handler gives up, the job is not at fault, so it is released without using an attempt.
 bool OutcomePolicy::is_interrupted(const Job& job) const {
-    return shutdown_.stop_requested() && job.signal().observed();
+    return (shutdown_.stop_requested() || job.cancelled()) && !job.timed_out() &&
+           job.signal().observed();
 }
 
 void OutcomePolicy::after_run(std::span<Execution> executions) {
-    // During shutdown, if the handler obtained the stop token of any job in its batch, each job
-    // that it gives up on is released without using an attempt.
+    // If any job of a batch interrupted the handler, each job that it gives up on is released.
     const bool interrupted =
         std::ranges::any_of(executions, [&](const auto& one) { return is_interrupted(*one.job); });
     for (auto& execution : executions) {
         if (!execution.error) {
             if (execution.delivery && execution.decision)
                 execution.decision =
-                    after_outcome(*execution.job, *execution.decision->outcome, interrupted);
+                    after_return(*execution.job, *execution.decision->outcome, interrupted);
             continue;
         }
         try {
@@ -150,7 +162,14 @@ void OutcomePolicy::after_run(std::span<Execution> executions) {
 }
 
 Decision OutcomePolicy::after_settle(const Job& job, Outcome outcome) {
-    return after_outcome(job, outcome, is_interrupted(job));
+    return after_return(job, outcome, is_interrupted(job));
+}
+
+Decision OutcomePolicy::after_return(const Job& job, Outcome outcome, bool interrupted) {
+    if (job.cancelled() && outcome != ack()) return hold_back(job);
+    if (job.timed_out() && outcome == retry())
+        return after_handler_failure(job, std::runtime_error("the handler gave up"), false);
+    return after_outcome(job, outcome, interrupted);
 }
 
 Decision OutcomePolicy::after_fail(const Job& job, const std::exception& error) {
@@ -159,7 +178,8 @@ Decision OutcomePolicy::after_fail(const Job& job, const std::exception& error) 
 }
 
 Decision OutcomePolicy::after_drop(const Job& job) const {
-    return {std::nullopt, is_interrupted(job) ? Reason::normal : Reason::dropped};
+    return {
+        std::nullopt, job.cancelled() || is_interrupted(job) ? Reason::normal : Reason::dropped};
 }
 
 std::optional<Error> OutcomePolicy::check(const Job& job, Outcome outcome) const {
@@ -182,7 +202,7 @@ Decision OutcomePolicy::after_outcome(
     }
     const bool asked_for_retry = is_retry(outcome);
     outcome = capped(outcome, options_, job.attempt());
-    if (outcome.kind() == Outcome::Kind::retry_after && !queue_.table.has(Role::retry_after) &&
+    if (has_delay(outcome) && !queue_.table.has(Role::retry_after) &&
         !warned_no_retry_after_.exchange(true))
         reporter_.warn("the table has no retry_after column, so only this process delays retries; "
                        "other workers, or this one after a restart, may retry a job at once");
@@ -238,7 +258,13 @@ std::optional<Decision> OutcomePolicy::after_exception(
 }
 
 Decision OutcomePolicy::after_handler_failure(
-    const Job& job, const std::exception& error, bool interrupted) {
+    const Job& job, const std::exception& thrown, bool interrupted) {
+    if (job.cancelled()) return hold_back(job);
+    std::optional<std::runtime_error> timeout;
+    if (job.timed_out())
+        timeout.emplace(fmt::format(
+            "timed out after {} ms: {}", options_.timeout.value().count(), thrown.what()));
+    const std::exception& error = timeout ? *timeout : thrown;
     const auto outcome =
         interrupted ? retry() : without_commit(job, ask_failure_policy(job, error));
     auto decision = after_outcome(job, outcome, interrupted, &error);

@@ -3,6 +3,7 @@
 
 #include "consume/delivery_history.hpp"
 #include "consume/executor.hpp"
+#include "consume/job_supervisor.hpp"
 
 #include <rowq/subscription.hpp>
 
@@ -12,13 +13,13 @@
 
 namespace rowq::detail::consume {
 
-// Applies max_attempts, on_failure() and on_decode_error(), releases jobs that shutdown
-// interrupted, and reports failures. Sends nothing to the database. Thread safe.
+// Applies max_attempts, on_failure() and on_decode_error(), releases jobs that were cancelled or that shutdown interrupted, and reports failures. Sends nothing to the database. Thread safe.
 class OutcomePolicy {
 public:
     OutcomePolicy(
         const claim::Queue& queue, const SubscriptionOptions& options,
-        DeliveryHistory& delivery_history, const Reporter& reporter, std::stop_token shutdown);
+        DeliveryHistory& delivery_history, const JobSupervisor& supervisor,
+        const Reporter& reporter, std::stop_token shutdown);
 
     // Returns what to do with the job instead of running it, or nothing if it should run.
     [[nodiscard]] std::optional<Decision> before_run(Job& job);
@@ -35,6 +36,8 @@ public:
 
 private:
     [[nodiscard]] bool is_interrupted(const Job& job) const;
+    [[nodiscard]] Decision hold_back(const Job& job);
+    [[nodiscard]] Decision after_return(const Job& job, Outcome outcome, bool interrupted);
     [[nodiscard]] Decision without_running(const Job& job, Outcome outcome);
     [[nodiscard]] Decision after_outcome(
         const Job& job, Outcome outcome, bool interrupted, const std::exception* cause = nullptr);
@@ -50,6 +53,7 @@ private:
     const claim::Queue& queue_;
     const SubscriptionOptions& options_;
     DeliveryHistory& delivery_history_;
+    const JobSupervisor& supervisor_;
     const Reporter& reporter_;
     std::stop_token shutdown_;
     std::atomic<bool> warned_no_retry_after_ = false;

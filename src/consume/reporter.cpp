@@ -4,17 +4,22 @@
 
 namespace rowq::detail::consume {
 
-void Reporter::report(Event event, const ScheduledJob* job) const {
+void Reporter::report(Event event, const Job* job) const {
     event.table = queue_.table.name();
     event.subscription = queue_.subscription();
     if (job != nullptr) {
         event.row = &job->id();
         event.attempt = job->attempt();
     }
+    if (job != nullptr && job->ran()) {
+        event.wait_time = job->wait_time();
+        if (event.kind != Event::Kind::started) event.run_time = job->run_time();
+    }
+    counters_.count(event);
     observer_.on(event);
 }
 
-void Reporter::warn(std::string_view text, const ScheduledJob* job) const {
+void Reporter::warn(std::string_view text, const Job* job) const {
     report({.kind = Event::Kind::warning, .text = text}, job);
 }
 

@@ -2,7 +2,8 @@
 #pragma once
 
 #include "claim/queue.hpp"
-#include "consume/scheduled_job.hpp"
+#include "consume/activity_counters.hpp"
+#include "consume/job.hpp"
 
 #include <rowq/observer.hpp>
 
@@ -16,11 +17,11 @@ namespace rowq::detail::consume {
 // lock held, because the observer may call back into the broker.
 class Reporter {
 public:
-    Reporter(Observer& observer, const claim::Queue& queue) noexcept
-        : observer_(observer), queue_(queue) {}
+    Reporter(Observer& observer, const claim::Queue& queue, ActivityCounters& counters) noexcept
+        : observer_(observer), queue_(queue), counters_(counters) {}
 
-    void report(Event event, const ScheduledJob* job = nullptr) const;
-    void warn(std::string_view text, const ScheduledJob* job = nullptr) const;
+    void report(Event event, const Job* job = nullptr) const;
+    void warn(std::string_view text, const Job* job = nullptr) const;
     void report_error(const Error& error, int attempt = 0) const;
 
     // Converts any exception to an Error. operation: what failed, such as "claim".
@@ -31,6 +32,7 @@ public:
 private:
     Observer& observer_;
     const claim::Queue& queue_;
+    ActivityCounters& counters_;
 };
 
 } // namespace rowq::detail::consume

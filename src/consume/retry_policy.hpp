@@ -15,6 +15,10 @@ namespace rowq::detail::consume {
     return outcome.kind() == Outcome::Kind::retry || outcome.kind() == Outcome::Kind::retry_after;
 }
 
+[[nodiscard]] constexpr bool has_delay(Outcome outcome) noexcept {
+    return outcome.kind() == Outcome::Kind::retry_after || outcome.kind() == Outcome::Kind::snooze;
+}
+
 // The default outcome after a handler throws. `jitter`, in [0, 1), cuts the delay by up to half.
 [[nodiscard]] Outcome after_failure(
     const SubscriptionOptions& options, int attempt, double jitter) noexcept;

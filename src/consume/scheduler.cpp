@@ -67,7 +67,7 @@ Scheduler::Time Scheduler::next_start_time() const noexcept {
 // Claims sent together with a settlement (chained claims) do not count towards the limit on
 // concurrent claims, because the settlement may be stuck waiting for a lock.
 Scheduler::Time Scheduler::next_claim_time(Time now) const noexcept {
-    if (stopping_) return Time::max();
+    if (stopping_ || paused_) return Time::max();
     Time time = pacer_.next_claim(claims_);
     if (time == Time::max() || claim_budget() == 0) return Time::max();
     if (!rejected_.empty()) time = std::max(time, rejected_deadline_);
@@ -135,7 +135,8 @@ Scheduler::Claim Scheduler::begin_claim(std::size_t limit, bool chained, Time no
 }
 
 std::optional<Scheduler::Claim> Scheduler::chain_claim(Time now) {
-    if (stopping_ || prefetches() || batches() || poison_.isolating(now)) return std::nullopt;
+    if (stopping_ || paused_ || prefetches() || batches() || poison_.isolating(now))
+        return std::nullopt;
     // With partition keys, the only claim allowed must not wait behind a blocked ack.
     if (config_.has_partition_keys && config_.workers > 1) return std::nullopt;
     if (!pacer_.has_backlog() || pacer_.next_claim() > now || jobs_.ready_tasks() > 0)
@@ -151,7 +152,7 @@ void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now
         if (jobs_.count(DeliveryPhase::done) != claim.jobs_done) pacer_.wake();
     }
 
-    const std::size_t limit = stopping_ ? 0 : count_before_suspect(claim, jobs, now);
+    const std::size_t limit = stopping_ || paused_ ? 0 : count_before_suspect(claim, jobs, now);
     const std::size_t admitted =
         batches() ? admit_batch(jobs, limit, now) : admit_jobs(jobs, limit, now);
     for (std::size_t i = admitted; i < jobs.size(); ++i) {
@@ -288,6 +289,14 @@ void Scheduler::release_stale(Time now) {
     const std::size_t ready = jobs_.ready_tasks();
     jobs_.release_stale(prefetches() ? now - max_prefetch_wait : Time::min());
     if (jobs_.ready_tasks() < ready) prefetch_.reset();
+}
+
+void Scheduler::set_paused(bool paused) {
+    paused_ = paused;
+    if (paused)
+        jobs_.release_waiting();
+    else
+        wake();
 }
 
 void Scheduler::stop() {

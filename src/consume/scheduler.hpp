@@ -125,6 +125,9 @@ public:
     // Releases unstarted jobs that lost their claim, or were prefetched and waited 1 s for a
     // worker.
     void release_stale(Time now);
+    // While paused, nothing is claimed or started, and jobs that have not started are released.
+    void set_paused(bool paused);
+    [[nodiscard]] bool paused() const noexcept { return paused_; }
     // From now on nothing is claimed or started, and jobs that have not started are released.
     void stop();
     [[nodiscard]] bool stopping() const noexcept { return stopping_; }
@@ -135,6 +138,7 @@ public:
     [[nodiscard]] PollPacer& pacer() noexcept { return pacer_; }
     [[nodiscard]] const PollPacer& pacer() const noexcept { return pacer_; }
     [[nodiscard]] std::size_t busy_workers() const noexcept { return busy_workers_; }
+    [[nodiscard]] std::size_t startable_tasks() const noexcept;
     // The number of workers running jobs. With a backlog and no prefetching, workers that are
     // claiming (or connecting to do so) count too, so that more workers start without waiting.
     [[nodiscard]] std::size_t occupied_workers() const noexcept {
@@ -157,7 +161,6 @@ private:
     [[nodiscard]] bool prefetches() const noexcept { return config_.max_prefetch > 0; }
     [[nodiscard]] bool batches() const noexcept { return config_.batch_size > 1; }
     [[nodiscard]] std::size_t free_slots() const noexcept;
-    [[nodiscard]] std::size_t startable_tasks() const noexcept;
     [[nodiscard]] std::size_t prefetch_target() const noexcept;
     [[nodiscard]] std::size_t claim_budget() const noexcept;
     [[nodiscard]] Time next_isolated_claim_time() const noexcept;
@@ -188,6 +191,7 @@ private:
     bool wake_when_job_done_ = false;
     bool rescan_pending_ = false;
     bool drained_ = false;
+    bool paused_ = false;
     bool stopping_ = false;
 };
 

@@ -198,6 +198,11 @@ std::size_t Pool::size() const {
     return size_;
 }
 
+std::size_t Pool::in_use() const {
+    const std::lock_guard lock(mutex_);
+    return taken_;
+}
+
 void Pool::free_slot(std::unique_ptr<Connection> connection, bool spare) noexcept {
     std::unique_ptr<Connection> surplus; // closed outside the lock
     const std::lock_guard lock(mutex_);

@@ -89,6 +89,7 @@ public:
     void reserve(std::size_t size);
     void close() noexcept;
     [[nodiscard]] std::size_t size() const;
+    [[nodiscard]] std::size_t in_use() const;
 
 private:
     friend class PooledConnection;

@@ -48,6 +48,11 @@ Findings check_options(const Request& request, db::Kind kind) {
             "the head of each group",
             "use where and order_by instead");
     if (options.poll_interval < 1ms) reject("the poll interval must be at least 1 ms");
+    constexpr std::chrono::hours year{24 * 365};
+    if (options.timeout && (*options.timeout < 1ms || *options.timeout > year))
+        reject("the timeout must be between 1 ms and 1 year");
+    if (options.stuck_after < 0ms || options.stuck_after > year)
+        reject("the timeout's stuck_after must be between 0 ms and 1 year");
     if (options.first_backoff < 0ms || options.max_backoff < options.first_backoff)
         reject("the initial backoff must be between 0 ms and the maximum backoff");
     if (options.lease && table.strategy() != ClaimStrategy::lease)

@@ -141,6 +141,10 @@ void read_output(
     case sql::Output::seen: row.seen = as_integer(value).value_or(0); break;
     case sql::Output::priority: row.priority = std::move(value); break;
     case sql::Output::order: row.order = std::move(value); break;
+    case sql::Output::due_at: row.content.due_at = statement.due_at_encoding.decode(value); break;
+    case sql::Output::created_at:
+        if (!row.content.due_at) row.content.due_at = statement.created_at_encoding.decode(value);
+        break;
     case sql::Output::json_column: break;
     case sql::Output::version: row.version = std::move(value); break;
     }

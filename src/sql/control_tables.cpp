@@ -39,6 +39,30 @@ std::vector<Migration> ControlSql::migrations() const {
         {create(
             registrations_table, {"table_name " + name + " NOT NULL PRIMARY KEY",
                                   "claim text NOT NULL", "lock_key text", "fifo_order text"})});
+
+    const auto table = "table_name " + name + " NOT NULL";
+    const auto queue = "queue " + pick("text", "varchar(255)", "text") + " NOT NULL";
+    const auto id = "id " + pick("text", "varchar(64)", "text") + " NOT NULL";
+    add(pauses_table, {create(
+                          pauses_table, {table, queue, "paused_ms bigint NOT NULL",
+                                         "PRIMARY KEY (table_name, queue)"})});
+    add(requests_table,
+        {create(
+            requests_table, {table, id, "job_id text NOT NULL", "action text NOT NULL",
+                             "payload_hash bigint NOT NULL", "requested_ms bigint NOT NULL",
+                             "PRIMARY KEY (table_name, id)"})});
+    add(workers_table,
+        {create(
+            workers_table, {table, id, "name text NOT NULL", "version text NOT NULL",
+                            "status " + pick("text", "longtext", "text") + " NOT NULL",
+                            "heartbeat_ms bigint NOT NULL", "PRIMARY KEY (table_name, id)"})});
+    add(counters_table,
+        {create(
+            counters_table,
+            {table, "minute_ms bigint NOT NULL", queue, "started bigint NOT NULL",
+             "succeeded bigint NOT NULL", "retried bigint NOT NULL", "dead bigint NOT NULL",
+             "waits bigint NOT NULL", "total_wait_ms bigint NOT NULL",
+             "max_wait_ms bigint NOT NULL", "PRIMARY KEY (table_name, minute_ms, queue)"})});
     return steps;
 }
 
@@ -89,6 +113,13 @@ std::string ControlSql::grant_reading() const {
     return "GRANT SELECT ON " + qualified(registrations_table);
 }
 
+std::string ControlSql::grant_shared_state() const {
+    std::vector<std::string> names;
+    for (const auto table : {pauses_table, requests_table, workers_table, counters_table})
+        names.push_back(qualified(table));
+    return "GRANT SELECT, INSERT, UPDATE, DELETE on " + joined(names, ", ") + " to this user";
+}
+
 bool ControlSql::is_mysql() const noexcept {
     return kind_ == db::Kind::mysql || kind_ == db::Kind::mariadb;
 }
@@ -131,8 +162,9 @@ std::string ControlSql::job_table_key() const {
 
 // Leaves the existing row unchanged if `update` is empty.
 std::string ControlSql::on_duplicate(const std::string& key, const std::string& update) const {
+    const auto column = key.substr(0, key.find(','));
     if (is_mysql())
-        return " ON DUPLICATE KEY UPDATE " + (update.empty() ? key + " = " + key : update);
+        return " ON DUPLICATE KEY UPDATE " + (update.empty() ? column + " = " + column : update);
     return " ON CONFLICT (" + key + ") DO " + (update.empty() ? "NOTHING" : "UPDATE SET " + update);
 }
 

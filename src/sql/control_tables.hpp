@@ -10,6 +10,13 @@ namespace rowq::detail::sql {
 
 inline constexpr std::string_view migrations_table = "rowq_migrations";
 inline constexpr std::string_view registrations_table = "rowq_tables";
+inline constexpr std::string_view pauses_table = "rowq_pauses";
+inline constexpr std::string_view requests_table = "rowq_requests";
+inline constexpr std::string_view workers_table = "rowq_workers";
+inline constexpr std::string_view counters_table = "rowq_counters";
+
+// The maximum length of a queue's name in the control tables.
+inline constexpr std::size_t max_shared_queue_bytes = 255;
 
 // One version of the control tables. The last statement records the version.
 struct Migration {
@@ -39,17 +46,21 @@ public:
     [[nodiscard]] std::string insert_registration(const Registration& settings, bool replace) const;
     [[nodiscard]] std::string delete_registration() const;
     [[nodiscard]] std::string delete_registration_if_dropped() const;
-    [[nodiscard]] std::string grant_reading() const; // without "TO user"
+    [[nodiscard]] std::string grant_reading() const;      // without "TO user"
+    [[nodiscard]] std::string grant_shared_state() const; // for workers and operators
+
+    // The parts from which SharedStateSql builds its statements.
+    [[nodiscard]] const Dialect& dialect() const noexcept { return dialect_; }
+    [[nodiscard]] std::string pick(
+        const char* postgres, const char* mysql, const char* sqlite) const;
+    [[nodiscard]] std::string qualified(std::string_view table) const;
+    [[nodiscard]] std::string job_table_key() const;
+    [[nodiscard]] std::string on_duplicate(const std::string& key, const std::string& update) const;
 
 private:
     [[nodiscard]] bool is_mysql() const noexcept;
-    [[nodiscard]] std::string pick(
-        const char* postgres, const char* mysql, const char* sqlite) const;
     [[nodiscard]] std::string text_or_null(std::string_view text) const;
-    [[nodiscard]] std::string qualified(std::string_view table) const;
     [[nodiscard]] std::string select_if_exists(std::string_view table) const;
-    [[nodiscard]] std::string job_table_key() const;
-    [[nodiscard]] std::string on_duplicate(const std::string& key, const std::string& update) const;
     [[nodiscard]] std::string create(
         std::string_view table, const std::vector<std::string>& columns) const;
 

@@ -17,6 +17,7 @@
 namespace rowq::detail::sql {
 
 class Sql;
+struct TableSql;
 
 // Options for the recommended table that `rowq init` creates.
 struct InitOptions {
@@ -200,6 +201,10 @@ public:
     [[nodiscard]] virtual std::string drop_schema(std::string_view name) const {
         return "DROP SCHEMA " + quote(name);
     }
+
+    // A condition that no other session holds the advisory lock of a row's key. It may take that
+    // lock until the transaction ends. Empty if the database has no advisory locks.
+    [[nodiscard]] virtual std::string advisory_key_is_free(const TableSql&) const { return {}; }
 
     // An expression for the errors column `column` with Parameter::error_entry appended.
     [[nodiscard]] virtual Sql appended_error(const std::string& column) const = 0;

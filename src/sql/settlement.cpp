@@ -112,7 +112,7 @@ SettlementPlan settlement_plan(const TableSql& t) {
     plan.release = update_steps(
         t, {clear_lease(t, t.lease_time(Parameter::released_lease)),
             refund("COALESCE(" + Parameter::attempt_refund + ", 1)")});
-    plan.release_later = refunds && t.has(Role::retry_after)
+    plan.release_later = t.has(Role::retry_after)
                              ? update_steps(t, {delay, refund("1"), clear_lease(t)})
                              : plan.release;
     if (t.dead_letter.empty()) {

@@ -79,6 +79,8 @@ enum class Output : std::uint8_t {
     order,           // the value of Table::order_role(), unless that is the id
     version,         // text: PostgreSQL's ctid, valid until the row is updated
     crashed_attempt, // the attempt before this claim if the row had an expired lease, else NULL
+    due_at,          // retry_after
+    created_at,      // stands in for a due_at that is missing or NULL; follows it
     json_column,     // consecutive: JsonColumns::headers, then JsonColumns::row
 };
 
@@ -100,6 +102,8 @@ public:
     // How each parameter is encoded if it is a time. Empty if all use the default encoding.
     std::vector<TimeEncoding> time_encodings;
     TimeEncoding token_encoding; // of Output::token
+    TimeEncoding due_at_encoding;
+    TimeEncoding created_at_encoding;
     // True if single ids are bound and returned as bytes. Lists of ids are always bound as text.
     bool binary_ids = false;
     std::shared_ptr<const JsonColumns> json_columns; // describes each Output::json_column

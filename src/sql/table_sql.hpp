@@ -89,7 +89,7 @@ struct TableSql {
     // The rendered lock key, as a text expression; NULL renders as empty text.
     [[nodiscard]] std::string lock_key() const;
 
-    // The columns that a claim returns: id, attempt, token if asked for, headers, group or
+    // The columns that a claim returns: id, attempt, token if asked for, due time, headers, group or
     // partition key, JSON columns, then the payload or data columns. If the attempt was already `counted`, the
     // result subtracts it again.
     [[nodiscard]] ResultColumns job_columns(bool counted = false, bool with_token = false) const;
@@ -102,6 +102,8 @@ struct TableSql {
     [[nodiscard]] Statement statement(const Sql& text, std::vector<Output> returned = {}) const {
         Statement built = text.build(dialect, std::move(returned));
         built.token_encoding = table.time(Role::locked_until);
+        built.due_at_encoding = table.time(Role::retry_after);
+        built.created_at_encoding = table.time(Role::created_at);
         built.binary_ids = table.has_binary_ids();
         built.json_columns = table.json_columns();
         return built;

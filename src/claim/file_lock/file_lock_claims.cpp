@@ -240,8 +240,7 @@ std::string folded(std::string_view group) {
 }
 
 std::uint64_t FileLockClaims::number_of(const ClaimedRow& candidate) const {
-    if (queue_.table.strategy() == ClaimStrategy::advisory)
-        return lock_number({"key:", candidate.key});
+    if (queue_.table.strategy() == ClaimStrategy::advisory) return key_lock_number(candidate.key);
     if (queue_.table.ordered_by_key())
         return lock_number(
             {"key:", table_, "\n", folded(queue_.name), "\n",
@@ -254,7 +253,7 @@ std::uint64_t FileLockClaims::number_of(const ClaimedRow& candidate) const {
 }
 
 std::uint64_t FileLockClaims::row_number_of(const ClaimedRow& candidate) const {
-    return lock_number({"row:", table_, "\n", rowq::to_string(candidate.content.id)});
+    return row_lock_number(table_, candidate.content.id);
 }
 
 // Tries to lock the candidate. The result has no lock if it is already taken.
@@ -396,6 +395,12 @@ std::unique_ptr<Claims> file_lock_claims(
     const Queue& queue, const sql::FileLockPlan& plan, Settler& settler,
     const ClaimCallbacks& callbacks) {
     return std::make_unique<FileLockClaims>(queue, plan, settler, callbacks);
+}
+
+std::uint64_t key_lock_number(std::string_view key) noexcept { return lock_number({"key:", key}); }
+
+std::uint64_t row_lock_number(std::string_view table, const Id& id) {
+    return lock_number({"row:", table, "\n", rowq::to_string(id)});
 }
 
 std::uint64_t lock_number(std::initializer_list<std::string_view> text) noexcept {

@@ -18,4 +18,9 @@ namespace rowq::detail::claim {
 // texts over all 63 bits. A collision only makes two jobs run one after the other.
 [[nodiscard]] std::uint64_t lock_number(std::initializer_list<std::string_view> text) noexcept;
 
+// The lock that a worker holds for a job, with the advisory and with the row-lock strategy.
+// `table` is the table's name in lower case, without the schema.
+[[nodiscard]] std::uint64_t key_lock_number(std::string_view key) noexcept;
+[[nodiscard]] std::uint64_t row_lock_number(std::string_view table, const Id& id);
+
 } // namespace rowq::detail::claim

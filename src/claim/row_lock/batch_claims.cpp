@@ -114,7 +114,7 @@ ClaimResult RowLockBatches::claim(const ClaimRequest& request) {
 
 // Releasing an unstarted job leaves the transaction open for the rest of its batch.
 void RowLockBatches::settle(FinishedJob finished, bool flush_now) {
-    if (!finished.settlement.unstarted) {
+    if (!finished.settlement.unstarted || finished.settlement.kind == Outcome::Kind::snooze) {
         std::vector<FinishedJob> batch;
         batch.push_back(std::move(finished));
         return settle_batch(std::move(batch), flush_now);

@@ -16,7 +16,7 @@ std::span<const sql::Statement> statements_for(const Queue& queue, const Settlem
     const auto& plan = queue.plan.settlement;
     if (const auto* custom = custom_settlement(queue, settlement)) return {custom, 1};
     if (settlement.unstarted)
-        return settlement.kind == Outcome::Kind::retry_after ? plan.release_later : plan.release;
+        return settlement.kind == Outcome::Kind::retry ? plan.release : plan.release_later;
     switch (settlement.kind) {
     case Outcome::Kind::ack:
     case Outcome::Kind::drop: return plan.ack;

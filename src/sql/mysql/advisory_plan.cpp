@@ -9,18 +9,18 @@
 
 namespace rowq::detail::sql {
 
-namespace {
-
 // MySQL's lock names have at most 64 characters, ignore case and do not support all of Unicode, so
 // any name that is not short, lower-case ASCII is hashed. Keep this expression small: the server
 // plans every copy of it again for each claim.
-std::string lock_name(const TableSql& t) {
+std::string mysql_lock_name(const TableSql& t) {
     // The database name and the key may have different character sets.
     const std::string name =
         "CONVERT(CONCAT(" + mysql_database(t.table) + ", '.', " + t.lock_key() + ") USING utf8mb4)";
     return "CASE WHEN CAST(" + name + " AS binary) = LEFT(LOWER(CONVERT(" + name +
            " USING ascii)), 64) THEN " + name + " ELSE SHA2(" + name + ", 256) END";
 }
+
+namespace {
 
 // Selects due rows whose advisory lock is free, with their lock names. The limit should be small,
 // because the server reads all of these rows before it tries the first lock.
@@ -32,9 +32,10 @@ Sql select_free_keys(const TableSql& t) {
         from = chosen.from;
         order = chosen.rank;
     }
-    return "SELECT " + t.id + " AS rowq_id, " + t.lock_key() + " AS rowq_key, " + lock_name(t) +
-           " AS rowq_lock FROM " + from + " HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY " +
-           order + " LIMIT " + Parameter::limit;
+    return "SELECT " + t.id + " AS rowq_id, " + t.lock_key() + " AS rowq_key, " +
+           mysql_lock_name(t) + " AS rowq_lock FROM " + from +
+           " HAVING IS_USED_LOCK(rowq_lock) IS NULL ORDER BY " + order + " LIMIT " +
+           Parameter::limit;
 }
 
 // Finds the first row whose advisory lock and row lock can both be taken, and that is then still

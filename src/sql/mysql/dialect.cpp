@@ -6,6 +6,7 @@
 #include "sql/column_types.hpp"
 #include "sql/create_table.hpp"
 #include "sql/failure_columns.hpp"
+#include "sql/mysql/advisory_plan.hpp"
 #include "sql/mysql/catalog.hpp"
 #include "sql/mysql/claim_plan.hpp"
 #include "sql/recommended_indexes.hpp"
@@ -63,6 +64,9 @@ public:
     QueuePlan plan(
         const Table& table, const Catalog& catalog, std::string_view dead_letter) const override {
         return mysql_plan({*this, table, catalog, dead_letter}, row_lock_cursor_);
+    }
+    std::string advisory_key_is_free(const TableSql& t) const override {
+        return "IS_USED_LOCK(" + mysql_lock_name(t) + ") IS NULL";
     }
     Sql appended_error(const std::string& column) const override {
         return mysql_appended_error(column);

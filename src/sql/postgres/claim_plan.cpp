@@ -109,8 +109,6 @@ LeasePlan lease_plan(const TableSql& t) {
     return plan;
 }
 
-std::string key_hash(const TableSql& t) { return "hashtextextended(" + t.lock_key() + ", 0)"; }
-
 // A condition that tries the advisory lock and then locks the row. The row's latest version
 // must still be due and have the same key, because the snapshot may predate the commit of the key's
 // previous holder. If the row is unavailable, the advisory lock is released immediately.
@@ -120,8 +118,9 @@ Sql try_key(const TableSql& t) {
     return "CASE WHEN " +
            custom_lock(t.dialect, lock, "rowq_lock", "pg_try_advisory_lock(rowq_lock)") +
            " THEN COALESCE((SELECT true FROM " + t.name + " WHERE " + t.id + " = rowq_id AND (" +
-           conjunction({key_hash(t) + " = rowq_lock", in_queue(t), is_claimable(t)}) + ") IS TRUE" +
-           (t.catalog.ids_may_repeat ? " LIMIT 1" : "") + " FOR UPDATE SKIP LOCKED), " +
+           conjunction({postgres_key_hash(t) + " = rowq_lock", in_queue(t), is_claimable(t)}) +
+           ") IS TRUE" + (t.catalog.ids_may_repeat ? " LIMIT 1" : "") +
+           " FOR UPDATE SKIP LOCKED), " +
            unlock_in_claim(t.dialect, unlock, "pg_advisory_unlock(rowq_lock)") + ") END";
 }
 
@@ -156,7 +155,7 @@ Statement claim_key(const TableSql& t, SelectDue select, bool counts) {
     returned.insert(returned.begin(), {Output::lock, Output::seen, Output::awaited});
     return t.statement(
         "WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (" +
-            select(t, t.id + " AS rowq_id, " + key_hash(t) + " AS rowq_lock", "") +
+            select(t, t.id + " AS rowq_id, " + postgres_key_hash(t) + " AS rowq_lock", "") +
             ") AS rowq_row), rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE " +
             try_key(t) + " LIMIT 1), rowq_taken AS (" + read +
             ") SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due)" +
@@ -191,6 +190,10 @@ ClaimPlan claim_plan(const TableSql& t) {
 }
 
 }} // namespace ::postgres
+
+std::string postgres_key_hash(const TableSql& t) {
+    return "hashtextextended(" + t.lock_key() + ", 0)";
+}
 
 QueuePlan postgres_plan(TableSql t) {
     // A lease token identifies the row. A ctid does not, because it is unique only in its partition.

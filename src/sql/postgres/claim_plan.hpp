@@ -10,6 +10,9 @@ namespace rowq::detail::sql {
 inline constexpr std::string_view postgres_saved_ctid =
     " AND ctid = CAST(NULLIF(current_setting('rowq.row'), '') AS tid)";
 
+// An expression for the number of the advisory lock on a row's key.
+[[nodiscard]] std::string postgres_key_hash(const TableSql& t);
+
 [[nodiscard]] QueuePlan postgres_plan(TableSql t);
 
 } // namespace rowq::detail::sql

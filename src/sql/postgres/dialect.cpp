@@ -71,6 +71,9 @@ public:
         const Table& table, const Catalog& catalog, std::string_view dead_letter) const override {
         return postgres_plan({*this, table, catalog, dead_letter});
     }
+    std::string advisory_key_is_free(const TableSql& t) const override {
+        return "pg_try_advisory_xact_lock(" + postgres_key_hash(t) + ")";
+    }
     Sql appended_error(const std::string& column) const override {
         return postgres_appended_error(column);
     }

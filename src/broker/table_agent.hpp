@@ -1,0 +1,57 @@
+// Connects a broker's subscriptions to one table with that table's control tables.
+#pragma once
+
+#include "consume/consumer.hpp"
+#include "control/shared_state.hpp"
+
+#include <set>
+#include <string>
+#include <vector>
+
+namespace rowq::detail::broker {
+
+// Passes pauses and cancel requests to the consumers, completes those requests, and publishes the
+// consumers' heartbeat and counters. Not thread safe.
+class TableAgent {
+public:
+    using Time = std::chrono::steady_clock::time_point;
+
+    // `consumers` is not empty, and they outlive the agent.
+    TableAgent(std::vector<consume::Consumer*> consumers, bool heartbeats);
+
+    // Reads and applies the directives. While there are no control tables, looks for them at a
+    // lower rate. Throws Error if the database fails; the previous directives then stay in effect.
+    void read_directives(Time now);
+    // Writes what is due. Warns about failures that will not pass, instead of throwing.
+    void write_state(Time now, bool stopping);
+    // Removes the heartbeat and writes the last counters.
+    void sign_off();
+
+private:
+    void locate(Time now);
+    void apply(control::Directives directives);
+    void complete_requests();
+    void send_heartbeat(Time now, bool stopping);
+    void collect_counters();
+    // Runs `work` and reports its error, once for each `action`.
+    void attempt(std::string_view action, const std::function<void()>& work);
+    void warn_once(std::string_view action, const std::string& text);
+
+    std::vector<consume::Consumer*> consumers_;
+    bool heartbeats_;
+    const claim::Queue& queue_ = consumers_.front()->queue();
+    control::SharedState shared_;
+    bool available_ = false;
+    Time next_search_{};
+    std::vector<control::CancelRequest> requests_;
+    std::size_t next_request_ = 0;
+
+    WorkerInfo identity_;
+    std::string last_status_; // of the last heartbeat, without its times
+    control::CountersByQueue unreported_;
+    Time next_heartbeat_{};
+    Time next_pruning_{};
+    std::set<std::string_view> warned_;
+};
+
+} // namespace rowq::detail::broker

@@ -1,0 +1,179 @@
+#include "control/shared_state.hpp"
+
+#include "base/sanitize_text.hpp"
+#include "base/value_conversions.hpp"
+#include "control/heartbeat.hpp"
+#include "control/registration.hpp"
+#include "db/conflict_retry.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+namespace rowq::detail::control {
+
+namespace {
+
+db::Call call_with(const db::Query& query, std::initializer_list<Value> parameters = {}) {
+    db::Call call{&query, {}};
+    for (const auto& parameter : parameters) call.parameters.push_back(parameter);
+    return call;
+}
+
+std::string text_at(const db::Result& result, std::size_t row, std::size_t column) {
+    return as_text(result.at(row, column)).value_or("");
+}
+
+std::int64_t integer_at(const db::Result& result, std::size_t row, std::size_t column) {
+    return as_integer(result.at(row, column)).value_or(0);
+}
+
+Timestamp time_at(const db::Result& result, std::size_t row, std::size_t column) {
+    return Timestamp(std::chrono::milliseconds(integer_at(result, row, column)));
+}
+
+// Fits a queue's name into the key of the counters.
+std::string counter_key(std::string_view queue) {
+    return printable(queue.substr(0, sql::max_shared_queue_bytes));
+}
+
+} // namespace
+
+Counters& Counters::operator+=(const Counters& other) noexcept {
+    started += other.started;
+    succeeded += other.succeeded;
+    retried += other.retried;
+    dead += other.dead;
+    waits += other.waits;
+    total_wait_ms += other.total_wait_ms;
+    max_wait_ms = std::max(max_wait_ms, other.max_wait_ms);
+    return *this;
+}
+
+SharedState::SharedState(db::Database& database, std::string_view job_table, db::Limits limits)
+    : database_(database), limits_(limits), schema_(database, job_table) {}
+
+TableAccess SharedState::locate() {
+    const auto access = schema_.locate(sql::counters_table); // migrations create it last
+    if (access == TableAccess::readable) sql_ = sql::SharedStateSql(schema_.statements());
+    return access;
+}
+
+void SharedState::require(std::string_view feature) {
+    const auto access = locate();
+    if (access == TableAccess::readable) return;
+    const auto text =
+        access == TableAccess::denied
+            ? fmt::format("{} needs privileges on rowq's control tables: {}", feature, grants())
+            : fmt::format(
+                  "{} needs rowq's control tables, which are missing, outdated or hidden from this "
+                  "user: run \"{}\", or call rowq::migrate()",
+                  feature, command_for("migrate", schema_.job_table()));
+    const auto cause =
+        access == TableAccess::denied ? ErrorCause::permission_denied : ErrorCause::other;
+    throw Error(ErrorCode::schema, text, {.table = schema_.job_table(), .cause = cause});
+}
+
+Directives SharedState::directives() {
+    const auto rows = read(call_with(sql_.select_directives));
+    Directives found;
+    for (std::size_t i = 0; i < rows.rows(); ++i) {
+        const auto kind = text_at(rows, i, 0);
+        auto name = text_at(rows, i, 1);
+        if (kind == "pause")
+            found.pauses.push_back(
+                {name.empty() ? std::nullopt : std::optional(name), time_at(rows, i, 3)});
+        else if (kind == "cancel" || kind == "delete") // a later version may add other actions
+            found.requests.push_back(
+                {text_at(rows, i, 2), std::move(name), kind == "delete", integer_at(rows, i, 3)});
+    }
+    std::ranges::sort(found.pauses, {}, &Pause::queue);
+    return found;
+}
+
+void SharedState::pause(const std::string& queue) { write(call_with(sql_.insert_pause, {queue})); }
+
+bool SharedState::resume(const std::string& queue) {
+    if (queue.empty()) return write(call_with(sql_.delete_pauses)) > 0;
+    return write(call_with(sql_.delete_pause, {queue})) > 0;
+}
+
+void SharedState::add_request(const CancelRequest& request) {
+    const std::string action = request.deletes ? "delete" : "cancel";
+    write(call_with(sql_.insert_request, {request.id, request.job, action, request.hash}));
+}
+
+void SharedState::remove_request(const std::string& id) {
+    write(call_with(sql_.delete_request, {id}));
+}
+
+void SharedState::report(const WorkerInfo& worker, const CountersByQueue& counters) {
+    write_with_counters(
+        call_with(
+            sql_.upsert_worker, {worker.id, worker.name, worker.version, encode_status(worker)}),
+        counters);
+}
+
+void SharedState::sign_off(const std::string& worker_id, const CountersByQueue& counters) {
+    write_with_counters(call_with(sql_.delete_worker, {worker_id}), counters);
+}
+
+void SharedState::prune() {
+    database_.write(
+        std::array{call_with(sql_.prune_workers), call_with(sql_.prune_counters)}, limits_);
+}
+
+std::vector<WorkerInfo> SharedState::workers() {
+    const auto rows = read(call_with(sql_.select_workers));
+    std::vector<WorkerInfo> found;
+    for (std::size_t i = 0; i < rows.rows(); ++i) {
+        auto& worker = found.emplace_back();
+        worker.id = text_at(rows, i, 0);
+        worker.name = text_at(rows, i, 1);
+        worker.version = text_at(rows, i, 2);
+        worker.heartbeat_at = time_at(rows, i, 4);
+        decode_status(text_at(rows, i, 3), worker);
+        if (std::chrono::milliseconds(integer_at(rows, i, 5)) <= heartbeat_interval) continue;
+        for (auto& subscription : worker.subscriptions) subscription.running.clear();
+    }
+    return found;
+}
+
+std::map<Timestamp, Counters> SharedState::counters(
+    const std::optional<std::string>& queue, Timestamp since) {
+    const std::int64_t start =
+        std::chrono::floor<std::chrono::milliseconds>(since).time_since_epoch().count();
+    const auto rows = read(
+        queue ? call_with(sql_.select_queue_counters, {counter_key(*queue), start})
+              : call_with(sql_.select_table_counters, {start}));
+    std::map<Timestamp, Counters> minutes;
+    for (std::size_t i = 0; i < rows.rows(); ++i) {
+        const auto at = [&](std::size_t column) { return integer_at(rows, i, column); };
+        minutes[time_at(rows, i, 0)] = {at(1), at(2), at(3), at(4), at(5), at(6), at(7)};
+    }
+    return minutes;
+}
+
+db::Result SharedState::read(db::Call call) {
+    return std::move(database_.read({&call, 1}, limits_).front());
+}
+
+std::int64_t SharedState::write(db::Call call) {
+    return db::retry_on_conflict(nullptr, [&] {
+        return database_.write({&call, 1}, limits_).front().affected;
+    });
+}
+
+// Every process updates the counters in the order of their queues, which avoids deadlocks.
+void SharedState::write_with_counters(db::Call call, const CountersByQueue& counters) {
+    std::vector<db::Call> calls;
+    calls.push_back(std::move(call));
+    for (const auto& [queue, c] : counters)
+        calls.push_back(call_with(
+            sql_.add_counters, {counter_key(queue), c.started, c.succeeded, c.retried, c.dead,
+                                c.waits, c.total_wait_ms, c.max_wait_ms}));
+    database_.write(calls, limits_);
+}
+
+} // namespace rowq::detail::control

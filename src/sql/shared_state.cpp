@@ -1,0 +1,95 @@
+#include "sql/shared_state.hpp"
+
+#include <fmt/format.h>
+
+namespace rowq::detail::sql {
+
+namespace {
+
+// Has the same value throughout a statement.
+std::string epoch_milliseconds(const ControlSql& control) {
+    return control.pick(
+        "CAST(extract(epoch FROM statement_timestamp()) * 1000 AS bigint)",
+        "(TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(3)) DIV 1000)",
+        "CAST((julianday('now') - 2440587.5) * 86400000 AS integer)");
+}
+
+// Expands the named fields that the statements share. {1} to {8} are parameters.
+class SharedStateText {
+public:
+    explicit SharedStateText(const ControlSql& control) : control_(control) {}
+
+    db::Query operator()(const std::string& text) const {
+        using std::chrono::milliseconds;
+        const auto p = [&](std::size_t number) { return control_.dialect().placeholder(number); };
+        return db::Query(fmt::format(
+            fmt::runtime(text), "", p(1), p(2), p(3), p(4), p(5), p(6), p(7), p(8),
+            fmt::arg("pauses", control_.qualified(pauses_table)),
+            fmt::arg("requests", control_.qualified(requests_table)),
+            fmt::arg("workers", control_.qualified(workers_table)),
+            fmt::arg("counters", control_.qualified(counters_table)),
+            fmt::arg("table", control_.job_table_key()),
+            fmt::arg("now", epoch_milliseconds(control_)),
+            fmt::arg("greatest", control_.pick("GREATEST", "GREATEST", "max")),
+            fmt::arg("lifetime", milliseconds(heartbeat_lifetime).count()),
+            fmt::arg("retention", milliseconds(counter_retention).count())));
+    }
+
+private:
+    const ControlSql& control_;
+};
+
+std::string counter_sums(std::string_view condition) {
+    return fmt::format(
+        "SELECT minute_ms, sum(started), sum(succeeded), sum(retried), sum(dead), sum(waits),"
+        " sum(total_wait_ms), max(max_wait_ms) FROM {{counters}} WHERE table_name = {{table}} AND {}"
+        " GROUP BY minute_ms",
+        condition);
+}
+
+} // namespace
+
+SharedStateSql::SharedStateSql(const ControlSql& control) {
+    const SharedStateText query(control);
+    select_directives = query(
+        "SELECT 'pause', queue, NULL, paused_ms FROM {pauses} WHERE table_name = {table} UNION ALL"
+        " SELECT * FROM (SELECT action, job_id, id, payload_hash FROM {requests}"
+        " WHERE table_name = {table} ORDER BY id LIMIT 10000) AS rowq_oldest");
+    insert_pause = query(
+        "INSERT INTO {pauses} (table_name, queue, paused_ms) VALUES ({table}, {1}, {now})" +
+        control.on_duplicate("table_name, queue", ""));
+    delete_pause = query("DELETE FROM {pauses} WHERE table_name = {table} AND queue = {1}");
+    delete_pauses = query("DELETE FROM {pauses} WHERE table_name = {table}");
+    insert_request =
+        query("INSERT INTO {requests} (table_name, id, job_id, action, payload_hash, requested_ms)"
+              " VALUES ({table}, {1}, {2}, {3}, {4}, {now})");
+    delete_request = query("DELETE FROM {requests} WHERE table_name = {table} AND id = {1}");
+
+    upsert_worker = query(
+        "INSERT INTO {workers} (table_name, id, name, version, status, heartbeat_ms)"
+        " VALUES ({table}, {1}, {2}, {3}, {4}, {now})" +
+        control.on_duplicate("table_name, id", "status = {4}, heartbeat_ms = {now}"));
+    delete_worker = query("DELETE FROM {workers} WHERE table_name = {table} AND id = {1}");
+    select_workers =
+        query("SELECT id, name, version, status, heartbeat_ms, {now} - heartbeat_ms FROM {workers}"
+              " WHERE table_name = {table} AND heartbeat_ms > {now} - {lifetime} ORDER BY id");
+    prune_workers = query(
+        "DELETE FROM {workers} WHERE table_name = {table} AND heartbeat_ms < {now} - 4 * {lifetime}");
+
+    add_counters = query(
+        "INSERT INTO {counters} (table_name, minute_ms, queue, started, succeeded, retried, dead,"
+        " waits, total_wait_ms, max_wait_ms) VALUES ({table}, {now} - {now} % 60000, {1}, {2}, {3},"
+        " {4}, {5}, {6}, {7}, {8})" +
+        control.on_duplicate(
+            "table_name, minute_ms, queue",
+            "started = rowq_counters.started + {2}, succeeded = rowq_counters.succeeded + {3},"
+            " retried = rowq_counters.retried + {4}, dead = rowq_counters.dead + {5},"
+            " waits = rowq_counters.waits + {6}, total_wait_ms = rowq_counters.total_wait_ms + {7},"
+            " max_wait_ms = {greatest}(rowq_counters.max_wait_ms, {8})"));
+    select_queue_counters = query(counter_sums("queue = {1} AND minute_ms >= {2}"));
+    select_table_counters = query(counter_sums("minute_ms >= {1}"));
+    prune_counters = query(
+        "DELETE FROM {counters} WHERE table_name = {table} AND minute_ms < {now} - {retention}");
+}
+
+} // namespace rowq::detail::sql

@@ -1,0 +1,42 @@
+// The statements on the control tables that workers and operators share: pauses, cancel requests,
+// heartbeats and counters. They apply to one job table. Times are milliseconds since 1970 by the
+// database's clock, so that the hosts' clocks do not matter.
+#pragma once
+
+#include "sql/control_tables.hpp"
+
+#include <chrono>
+
+namespace rowq::detail::sql {
+
+// A worker counts as live for this long after a heartbeat.
+inline constexpr std::chrono::seconds heartbeat_lifetime{15};
+inline constexpr std::chrono::hours counter_retention{24};
+
+// Each comment gives the parameters in parentheses, and the result columns after the arrow.
+struct SharedStateSql {
+    explicit SharedStateSql(const ControlSql& control);
+
+    // -> "pause", queue ("" for the whole table), NULL, time; or action, job id, request id, payload
+    // hash. Returns the oldest requests if there are very many.
+    db::Query select_directives;
+    db::Query insert_pause;   // (queue); keeps an existing pause
+    db::Query delete_pause;   // (queue)
+    db::Query delete_pauses;  // all of them
+    db::Query insert_request; // (request id, job id, action, payload hash)
+    db::Query delete_request; // (request id)
+
+    db::Query upsert_worker;  // (id, name, version, status)
+    db::Query delete_worker;  // (id)
+    db::Query select_workers; // -> id, name, version, status, time of the heartbeat, its age
+    db::Query prune_workers;
+
+    // (queue, started, succeeded, retried, dead, waits, total wait, maximum wait)
+    db::Query add_counters;
+    // (queue, start time) -> minute, then the counters as above
+    db::Query select_queue_counters;
+    db::Query select_table_counters; // (start time) -> the same, over all queues
+    db::Query prune_counters;
+};
+
+} // namespace rowq::detail::sql

@@ -1,0 +1,329 @@
+// Pausing, cancelling and heartbeats: what workers and operators share through the control tables.
+#include "support/matrix.hpp"
+
+#include <rowq/admin.hpp>
+#include <rowq/control.hpp>
+
+#include <array>
+#include <atomic>
+#include <condition_variable>
+#include <map>
+#include <mutex>
+#include <random>
+#include <set>
+#include <thread>
+
+namespace rowq::test { namespace {
+
+using namespace std::chrono_literals;
+
+// Blocks until the delivery's stop token fires.
+void wait_for_stop_token(const Delivery& delivery) {
+    std::mutex mutex;
+    std::unique_lock lock(mutex);
+    std::condition_variable_any().wait(lock, delivery.stop_token(), [] { return false; });
+}
+
+class Operating : public QueueTest {
+protected:
+    void SetUp() override {
+        QueueTest::SetUp();
+        if (IsSkipped() || HasFatalFailure()) return;
+        session().run(
+            "ALTER TABLE jobs ADD failed_at " + of("timestamptz", "text", "datetime(6)") +
+            "; ALTER TABLE jobs ADD last_error text");
+        console_.emplace(database().url());
+        migrate(*console_, {.table = "jobs"});
+    }
+
+    [[nodiscard]] rowq::Table<void> mortal_jobs(const Roles& roles = {}) const {
+        return jobs(roles).failed_at("failed_at").last_error("last_error");
+    }
+    [[nodiscard]] Admin admin() { return {*console_, mortal_jobs()}; }
+    [[nodiscard]] Broker& console() { return *console_; }
+    [[nodiscard]] long long cancelled_rows() {
+        return count("failed_at IS NOT NULL AND last_error = 'cancelled by an operator'");
+    }
+    [[nodiscard]] bool has_no_requests() {
+        return session().number("SELECT count(*) FROM rowq_requests") == 0;
+    }
+
+private:
+    std::optional<Broker> console_;
+};
+
+ROWQ_EVERY_CASE(Operating);
+
+TEST_P(Operating, a_pause_releases_prefetched_jobs_and_outlives_the_worker) {
+    insert_range(session(), 1, 300);
+    std::atomic<int> runs = 0;
+    std::atomic<bool> proceed = false;
+    const auto handler = [&](const std::string&) {
+        if (++runs == 100) static_cast<void>(eventually([&] { return proceed.load(); }));
+    };
+    {
+        auto worker = broker();
+        worker.subscribe(mortal_jobs(), "q", handler).poll_interval(often);
+        worker.start();
+        ASSERT_TRUE(eventually([&] { return runs == 100; }));
+        EXPECT_TRUE(admin().pause("q"));
+        EXPECT_FALSE(admin().pause("q"));
+        ASSERT_TRUE(eventually_reported(Event::Kind::paused));
+        proceed = true;
+        ASSERT_TRUE(eventually([&] { return worker.health().subscriptions[0].in_flight == 0; }));
+        EXPECT_TRUE(worker.health().ready);
+        EXPECT_EQ(count("attempt = 1 AND locked_until IS NULL"), 200);
+    }
+    add({.id = 1'000, .queue = "other"});
+    auto restarted = broker();
+    restarted.subscribe(mortal_jobs(), "q", handler).poll_interval(often);
+    restarted.subscribe(mortal_jobs(), "other", [](const std::string&) {});
+    restarted.start();
+    ASSERT_TRUE(eventually([&] { return count("queue = 'other'") == 0; }));
+    EXPECT_EQ(runs, 100);
+    EXPECT_TRUE(admin().resume("q"));
+    EXPECT_TRUE(eventually([&] { return count() == 0; }));
+    EXPECT_EQ(runs, 300);
+    EXPECT_EQ(recorder->troubles(), "");
+}
+
+TEST_P(Operating, cancel_interrupts_a_running_job_and_it_does_not_run_again) {
+    add({.id = 1});
+    add({.id = 2});
+    std::atomic<int> runs = 0, interrupted = 0;
+    auto worker = broker();
+    worker
+        .subscribe(
+            mortal_jobs(), "q",
+            [&](const std::string&, const Delivery& delivery) {
+                ++runs;
+                wait_for_stop_token(delivery);
+                if (delivery.cancelled()) ++interrupted;
+                throw std::runtime_error("gave up");
+            })
+        .workers(2)
+        .poll_interval(often);
+    worker.start();
+    ASSERT_TRUE(eventually([&] { return runs == 2; }));
+    EXPECT_EQ(admin().remove(2, 0ms), CancelResult::requested);
+    EXPECT_EQ(admin().cancel("1", soon), CancelResult::cancelled);
+    EXPECT_TRUE(eventually([&] { return count() == 1 && has_no_requests(); }));
+    EXPECT_EQ(cancelled_rows(), 1);
+    EXPECT_EQ(interrupted, 2);
+    EXPECT_EQ(runs, 2);
+    EXPECT_EQ(recorder->count(Event::Kind::cancelled), 2U);
+    EXPECT_EQ(recorder->troubles(), "");
+}
+
+TEST_P(Operating, cancel_and_remove_need_no_worker_for_a_waiting_job) {
+    insert_range(session(), 1, 3);
+    EXPECT_EQ(admin().cancel(1), CancelResult::cancelled);
+    EXPECT_EQ(admin().cancel(1), CancelResult::finished);
+    EXPECT_EQ(cancelled_rows(), 1);
+    EXPECT_EQ(admin().remove(1), CancelResult::deleted);
+    EXPECT_EQ(admin().remove(1), CancelResult::not_found);
+    EXPECT_EQ(admin().remove("2b"), CancelResult::not_found);
+    EXPECT_EQ(Admin(console(), jobs()).cancel(2), CancelResult::deleted) << "no dead state";
+    EXPECT_EQ(Admin(console(), jobs({.processed_at = true})).cancel(3), CancelResult::cancelled);
+    EXPECT_EQ(session().column("SELECT id FROM jobs WHERE processed_at IS NOT NULL").at(0), "3");
+    EXPECT_EQ(count(), 1);
+}
+
+TEST_P(Operating, a_request_spares_a_later_job_with_the_same_id) {
+    add({.id = 1, .payload = "old"});
+    std::atomic<int> step = 0;
+    auto worker = broker();
+    worker
+        .subscribe(
+            mortal_jobs(), "q",
+            [&](const std::string&) {
+                ++step;
+                static_cast<void>(eventually([&] { return step >= 2; }));
+            })
+        .sync_settle();
+    worker.start();
+    ASSERT_TRUE(eventually([&] { return step == 1; }));
+    ASSERT_EQ(admin().remove(1, 0ms), CancelResult::requested);
+    ++step;
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack)) << "an ack stands";
+    add({.id = 1, .payload = "new", .due = far_future});
+    ASSERT_TRUE(eventually([&] { return has_no_requests(); }));
+    EXPECT_EQ(count("payload = 'new'"), 1);
+}
+
+TEST_P(Operating, heartbeats_show_workers_running_jobs_and_activity) {
+    add({.id = 1, .payload = "fails"});
+    add({.id = 2, .payload = "works"});
+    add({.id = 3, .payload = "waits"});
+    auto worker = broker();
+    worker
+        .subscribe(
+            mortal_jobs(), "q",
+            [&](const std::string& payload, const Delivery& delivery) {
+                if (payload == "waits") wait_for_stop_token(delivery);
+                if (payload != "fails") return ack();
+                return delivery.attempt() == 1 ? retry() : dead_letter();
+            })
+        .workers(2);
+    worker.start();
+    const auto runs_only_job_3 = [&] {
+        const auto workers = admin().workers();
+        if (workers.size() != 1) return false;
+        const auto& one = workers[0].subscriptions.at(0);
+        return one.serves("q") && one.workers == 2 && one.busy == 1 && one.running.size() == 1 &&
+               one.running[0].id == Id(3) && one.running[0].started_at >= workers[0].started_at;
+    };
+    EXPECT_TRUE(eventually(soon, runs_only_job_3, 50ms));
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::dead_letter));
+    worker.stop();
+    EXPECT_TRUE(eventually([&] { return admin().workers().empty(); }));
+
+    const auto minutes = admin().activity("q", 3min);
+    ASSERT_EQ(minutes.size(), 3U);
+    std::array<std::int64_t, 4> sums{};
+    for (const auto& one : minutes) {
+        sums = {
+            sums[0] + one.started, sums[1] + one.succeeded, sums[2] + one.retried,
+            sums[3] + one.dead};
+        if (one.started == 0) continue;
+        EXPECT_GT(one.mean_wait, 24h) << "the jobs have been due for years";
+    }
+    EXPECT_EQ(sums, (std::array<std::int64_t, 4>{4, 2, 1, 1}));
+    EXPECT_EQ(admin().activity("other", 1min).at(0).started, 0);
+    EXPECT_FALSE(recorder->has_said(Event::Kind::warning, "cannot"));
+}
+
+TEST_P(Operating, pause_works_while_the_job_table_is_locked) {
+    if (sqlite()) GTEST_SKIP() << "SQLite locks the whole database";
+    const auto migration = database().connect();
+    lock_table(*migration);
+    EXPECT_TRUE(admin().pause());
+    EXPECT_EQ(admin().pauses().size(), 1U);
+    EXPECT_TRUE(admin().workers().empty());
+    EXPECT_EQ(error_of([&] { admin().resume("q"); }).value().code(), ErrorCode::invalid_config);
+    EXPECT_TRUE(admin().resume());
+    unlock_table(*migration);
+}
+
+// Handlers are slow, so that many of the operations hit a job in flight.
+TEST_P(Operating, random_cancels_deletes_and_retries_stop_no_worker_and_lose_no_other_job) {
+    constexpr int total = 600, operations = 1'000;
+    insert_range(session(), 1, total);
+    std::mutex mutex;
+    std::map<std::int64_t, int> active;
+    std::set<std::int64_t> acked, targeted;
+    std::atomic<std::int64_t> latest = 1;
+    std::atomic<bool> calm = false, overlapped = false;
+    const auto handler = [&](const std::string&, const Delivery& delivery) {
+        const auto id = std::get<std::int64_t>(delivery.id());
+        std::unique_lock lock(mutex);
+        if (++active[id] > 1) overlapped = true;
+        latest = id;
+        std::condition_variable_any().wait_for(
+            lock, delivery.stop_token(), calm ? 0ms : 60ms, [] { return false; });
+        --active[id];
+        if (!calm && (id % 2 == 0 || delivery.attempt() == 1)) return retry_after(300ms);
+        acked.insert(id);
+        return ack();
+    };
+    auto first = broker(), second = broker();
+    for (auto* worker : {&first, &second}) {
+        worker->subscribe(mortal_jobs(), "q", handler).workers(4).poll_interval(often);
+        worker->start();
+    }
+    std::minstd_rand random(7);
+    int in_flight = 0;
+    for (int i = 0; i < operations; ++i) {
+        const auto id = std::max<std::int64_t>(1, latest - static_cast<int>(random() % 8));
+        if (id % 3 == 0 || i % 3 == 0) { // leaves a third of the jobs to finish
+            admin().retry_now({.ids = {id}});
+            continue;
+        }
+        targeted.insert(id);
+        const auto result = i % 3 == 1 ? admin().cancel(id, 0ms) : admin().remove(id, 0ms);
+        if (result == CancelResult::requested) ++in_flight;
+    }
+    calm = true;
+    ASSERT_TRUE(eventually([&] { return count("failed_at IS NULL") == 0 && has_no_requests(); }));
+    EXPECT_TRUE(first.health().live && second.health().live);
+    first.stop();
+    second.stop();
+    EXPECT_GT(in_flight, 0);
+    EXPECT_FALSE(overlapped);
+    for (std::int64_t id = 1; id <= total; ++id)
+        EXPECT_TRUE(targeted.contains(id) || acked.contains(id)) << "job " << id << " was lost";
+    EXPECT_EQ(recorder->troubles(), "");
+}
+
+class OperatingFifo : public Operating {};
+
+ROWQ_CASES(OperatingFifo, cases_where([](const Case& c) {
+               return c.strategy != ClaimStrategy::advisory;
+           }));
+
+TEST_P(OperatingFifo, a_paused_group_does_not_hold_up_the_others) {
+    add({.id = 1, .queue = "a"});
+    add({.id = 2, .queue = "a"});
+    add({.id = 3, .queue = "b"});
+    admin().pause("a");
+    auto worker = broker();
+    worker.subscribe(mortal_jobs({.fifo = true}), fifo_all, [](const std::string&) {})
+        .poll_interval(often);
+    worker.start();
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    ASSERT_TRUE(eventually_reported(Event::Kind::released));
+    EXPECT_EQ(count("queue = 'a'"), 2);
+    admin().resume();
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3));
+    std::string order;
+    for (const auto& event : recorder->all(Event::Kind::started))
+        order += event.row + "/" + std::to_string(event.attempt) + " ";
+    EXPECT_EQ(order, "3/1 1/1 2/1 ");
+}
+
+TEST_P(OperatingFifo, the_next_job_waits_until_a_cancelled_head_has_returned) {
+    add({.id = 1});
+    add({.id = 2});
+    std::atomic<bool> proceed = false;
+    auto worker = broker();
+    worker
+        .subscribe(
+            mortal_jobs({.fifo = true}), "q",
+            [&](const std::string&, const Delivery& delivery) {
+                if (delivery.id() == Id(2)) return proceed ? ack() : dead_letter();
+                static_cast<void>(eventually([&] { return proceed.load(); }));
+                return retry();
+            })
+        .workers(2)
+        .poll_interval(often);
+    worker.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    EXPECT_EQ(admin().cancel(1, 0ms), CancelResult::requested);
+    ASSERT_TRUE(eventually_reported(Event::Kind::cancelled));
+    EXPECT_EQ(admin().cancel(1, 200ms), CancelResult::requested);
+    proceed = true;
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    EXPECT_EQ(cancelled_rows(), 1);
+    EXPECT_EQ(recorder->count(Event::Kind::started), 2U);
+}
+
+class WithoutControlTables : public QueueTest {};
+
+ROWQ_CASES(WithoutControlTables, cases_of(ClaimStrategy::lease));
+
+TEST_P(WithoutControlTables, features_ask_for_a_migration_which_running_workers_notice) {
+    auto worker = broker();
+    worker.subscribe(jobs(), "q", [](const std::string&) {});
+    worker.start();
+    const Admin admin(worker, jobs());
+    const auto error = error_of([&] { admin.pause(); });
+    ASSERT_TRUE(error);
+    EXPECT_NE(std::string(error->what()).find("rowq migrate --table jobs"), std::string::npos);
+    EXPECT_TRUE(admin.pauses().empty());
+    migrate(worker, {.table = "jobs"});
+    admin.pause();
+    EXPECT_TRUE(eventually_reported(Event::Kind::paused));
+    EXPECT_EQ(recorder->troubles(), "");
+}
+
+}} // namespace rowq::test

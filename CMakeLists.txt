@@ -5,6 +5,7 @@ project(rowq VERSION 0.1.0 LANGUAGES CXX
 option(ROWQ_POSTGRES "Build the PostgreSQL driver" ON)
 option(ROWQ_MYSQL "Build the MySQL and MariaDB driver" ON)
 option(ROWQ_SQLITE "Build the SQLite driver" ON)
+option(ROWQ_METRICS "Build rowq::metrics, which needs prometheus-cpp" ON)
 option(ROWQ_CLI "Build the CLI" ${PROJECT_IS_TOP_LEVEL})
 option(ROWQ_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(ROWQ_EXAMPLES "Build the examples" ${PROJECT_IS_TOP_LEVEL})
@@ -15,6 +16,7 @@ include(GNUInstallDirs)
 include(cmake/compiler.cmake)       # language level, warnings, sanitizers, ccache
 include(cmake/dependencies.cmake)   # client libraries and header-only packages
 include(cmake/library.cmake)        # rowq::rowq
+include(cmake/metrics.cmake)        # rowq::metrics
 include(cmake/install.cmake)
 
 if(ROWQ_CLI)

@@ -4,7 +4,7 @@ MAKEFLAGS += --no-print-directory
 .NOTPARALLEL:
 .PHONY: build setup demo test test-all test-rest test-slow torture fuzz matrix bench bench-long \
 	bench-counts bench-build check check-static check-files check-asan check-tsan \
-	check-asan-slow check-tsan-slow test-frameworks docs format clean help
+	check-asan-slow check-tsan-slow test-frameworks test-monitoring test-opentelemetry docs format clean help
 
 # Runs the tier $(2) of the preset $(1) against private servers. ONLY=regex narrows it.
 export ONLY
@@ -36,7 +36,7 @@ test-all:  ## everything: .ci/run, then test-rest
 
 test-rest:  ## the stages that .ci/run omits
 	@tools/stages test-slow test-frameworks torture check-asan-slow check-tsan-slow check-files \
-		bench-build
+		bench-build test-monitoring test-opentelemetry
 
 test-slow:  ## the tests that `make test` omits, except torture
 	@tools/setup test
@@ -47,6 +47,16 @@ test-frameworks:  ## share a table with Laravel, Symfony Messenger and Delayed J
 	@tools/setup frameworks
 	@tools/build dev rowq_cli
 	@tools/servers run -- tests/frameworks/run "$$ONLY"
+
+test-monitoring:  ## check the metrics, alert rules and dashboard with a real Prometheus
+	@tools/setup monitoring
+	@tools/build dev rowq_cli
+	@tests/monitoring/run
+
+test-opentelemetry:  ## test the OpenTelemetry adapter against the real SDK; needs micromamba
+	@tools/setup test
+	@tools/build dev rowq_test_support
+	@tests/opentelemetry/run
 
 torture:  ## kill and pause workers in every cell; SECONDS=600 sets the length of each test
 	@tools/setup test

@@ -100,6 +100,8 @@ int run(int argc, char** argv) {
         return 0;
     } catch (const CLI::Success& help) {
         return app.exit(help);
+    } catch (const CLI::RuntimeError& reported) { // the command has printed the reason
+        return reported.get_exit_code();
     } catch (const CLI::ParseError& error) {
         const auto unknown = app.remaining();
         if (app.get_subcommands().empty() && !unknown.empty() && !unknown.front().starts_with('-'))

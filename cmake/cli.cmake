@@ -7,7 +7,9 @@ endif()
 
 rowq_need(CLI11 libcli11-dev)
 rowq_need(tomlplusplus libtomlplusplus-dev)
-rowq_need(spdlog libspdlog-dev)
+if(NOT ROWQ_METRICS)
+    message(FATAL_ERROR "The CLI needs ROWQ_METRICS and the Debian package prometheus-cpp-dev.")
+endif()
 rowq_need(Boost libboost-dev CONFIG)
 
 # The only user of Boost. It includes no rowq header, so it is rarely recompiled.
@@ -22,7 +24,7 @@ rowq_target(rowq_cli_core)
 rowq_unity_by_folder(rowq_cli_core ${PROJECT_SOURCE_DIR}/cli)
 rowq_define_drivers(rowq_cli_core)
 target_include_directories(rowq_cli_core PUBLIC ${PROJECT_SOURCE_DIR}/cli)
-target_link_libraries(rowq_cli_core PUBLIC rowq_internal tomlplusplus::tomlplusplus spdlog::spdlog)
+target_link_libraries(rowq_cli_core PUBLIC rowq_internal tomlplusplus::tomlplusplus rowq::metrics)
 target_link_libraries(rowq_cli_core PUBLIC rowq_http)
 
 add_executable(rowq_cli ${PROJECT_SOURCE_DIR}/cli/main.cpp)

@@ -26,6 +26,7 @@ endforeach()
 
 file(GLOB_RECURSE headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/include/rowq/*.hpp)
 list(FILTER headers EXCLUDE REGEX "/native/")   # each needs its client library; the tests use them all
+list(FILTER headers EXCLUDE REGEX "/opentelemetry\\.hpp$")   # see `make test-opentelemetry`
 set(units "")
 foreach(header ${headers})
     cmake_path(RELATIVE_PATH header BASE_DIRECTORY ${PROJECT_SOURCE_DIR}/include OUTPUT_VARIABLE name)

@@ -1,6 +1,7 @@
 # The library. Each driver has its own folder, which is left out if the driver is disabled.
 
 file(GLOB rowq_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/*/*.cpp ${PROJECT_SOURCE_DIR}/src/*/*/*.cpp)
+list(FILTER rowq_sources EXCLUDE REGEX "/src/metrics/[^/]*$")   # see metrics.cmake
 if(NOT ROWQ_POSTGRES)
     list(FILTER rowq_sources EXCLUDE REGEX "/src/db/postgres/")
 endif()

@@ -96,11 +96,27 @@ foreach(bridge ${rowq_bridges})
     target_link_libraries(rowq_contract PRIVATE rowq_bridge_${bridge})
     target_compile_definitions(rowq_contract PRIVATE ROWQ_WITH_${name}=1)
 endforeach()
+if(ROWQ_METRICS)
+    target_link_libraries(rowq_contract PRIVATE rowq::metrics)
+    target_compile_definitions(rowq_contract PRIVATE ROWQ_WITH_METRICS=1)
+endif()
 rowq_test_folder(faults rowq_faults 1)
 if(TARGET rowq_cli)
     rowq_test_folder(cli rowq_cli_tests 1)
     target_link_libraries(rowq_cli_tests PRIVATE rowq_http)
 endif()
+
+# Built only by tests/opentelemetry/run, which installs the SDK first. The SDK's folder also has its
+# own versions of other libraries, so its headers are searched last.
+set(sdk ${PROJECT_BINARY_DIR}/opentelemetry)
+add_executable(rowq_opentelemetry EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/tests/opentelemetry/spans_test.cpp)
+rowq_target(rowq_opentelemetry)
+target_compile_options(rowq_opentelemetry PRIVATE -O0 -idirafter ${sdk}/include)
+target_link_directories(rowq_opentelemetry PRIVATE ${sdk}/lib)
+target_link_libraries(rowq_opentelemetry PRIVATE rowq_test_support GTest::gtest_main
+    opentelemetry_trace opentelemetry_exporter_in_memory opentelemetry_resources opentelemetry_common)
+set_target_properties(rowq_opentelemetry PROPERTIES
+    UNITY_BUILD OFF RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 
 # Benchmarks share the tests' fixtures. The target `benchmarks` builds them; the default does not.
 if(ROWQ_SANITIZE)   # timings under a sanitizer are meaningless

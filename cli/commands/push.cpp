@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <cstdio>
@@ -31,6 +32,8 @@ struct PushCommand {
     std::vector<std::string> headers;
     std::vector<std::string> columns;
     std::optional<std::string> partition_key;
+    std::optional<std::string> traceparent;
+    std::string tracestate;
     std::string payload = "-";
     bool has_payload_argument = false;
     bool null_payload = false;
@@ -91,8 +94,17 @@ std::pair<std::string, std::string> split_assignment(const char* option, const s
     return {text.substr(0, equals), text.substr(equals + 1)};
 }
 
+// Anything on the command line takes precedence over the environment.
+TraceContext push_trace(const PushCommand& command) {
+    if (command.traceparent) return {*command.traceparent, command.tracestate};
+    const bool has_header = std::ranges::any_of(
+        command.headers, [](const auto& header) { return header.starts_with("traceparent="); });
+    return has_header ? TraceContext() : TraceContext::from_environment();
+}
+
 PushOptions push_options(const PushCommand& command) {
     PushOptions options;
+    options.trace = push_trace(command);
     options.priority = command.priority;
     if (!command.delay.empty()) options.delay = parse_duration("--delay", command.delay);
     for (const auto& column : command.columns) {
@@ -238,6 +250,12 @@ void add_push(CLI::App& app, const GlobalOptions& globals) {
     push->add_option(
         "--partition-key", command->partition_key,
         "Jobs with equal keys run one at a time, in order");
+    auto* traceparent = push->add_option(
+        "--traceparent", command->traceparent,
+        "The W3C trace context for the job; '' for none. Default: $TRACEPARENT and $TRACESTATE");
+    push->add_option(
+            "--tracestate", command->tracestate, "Vendor data that goes with --traceparent")
+        ->needs(traceparent);
     auto* lines = push->add_flag(
         "--lines", command->lines, "Enqueue one job per line of standard input, atomically");
     push->add_flag("--null-payload", command->null_payload, "Enqueue a job whose payload is NULL")

@@ -1,5 +1,6 @@
 // rowq work: runs a shell command for each job.
 #include "commands/commands.hpp"
+#include "commands/work_listener.hpp"
 #include "commands/work_observer.hpp"
 #include "config.hpp"
 #include "exec/shell_handler.hpp"
@@ -7,12 +8,13 @@
 #include <rowq/broker.hpp>
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <atomic>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
+#include <stdexcept>
 #include <utility>
 #include <vector>
 
@@ -29,6 +31,10 @@ struct WorkCommand {
     std::optional<std::string> key;
     bool drain = false;
     bool fifo = false;
+    LogFormat log_format = LogFormat::text;
+    std::optional<http::Endpoint> listen;
+    std::optional<std::chrono::milliseconds> backlog_refresh =
+        BacklogOptions().refresh; // empty: off
 };
 
 // A queue and the options for consuming it.
@@ -148,20 +154,51 @@ void add_subscription(
     if (!options.dead_letter.empty()) subscription.dead_letter(options.dead_letter);
 }
 
-void run(const GlobalOptions& globals, const WorkCommand& command) {
-    using Verbosity = WorkObserver::Verbosity;
-    const Watchdog watchdog;
-    const auto subscriptions =
-        command.has_exec ? std::vector{from_command_line(globals, command)} : from_file(globals);
-    const auto verbosity = globals.quiet     ? Verbosity::errors_only
-                           : globals.verbose ? Verbosity::everything
-                                             : Verbosity::normal;
-    const auto observer = std::make_shared<WorkObserver>(verbosity, globals.json);
+http::Endpoint listen_endpoint(const std::string& text) try {
+    return http::Endpoint::resolve(text);
+} catch (const std::invalid_argument& error) {
+    throw UsageError(fmt::format("--listen: {}", error.what()));
+}
+
+// Watches each table once. FIFO groups get no series of their own, because they come and go.
+void watch_backlogs(
+    WorkListener& listener, std::span<const WorkSubscription> subscriptions,
+    std::chrono::milliseconds refresh) {
+    std::map<std::string_view, std::pair<const AnyTable*, BacklogOptions>> tables;
+    for (const auto& work : subscriptions) {
+        auto& [table, options] = tables[work.route.table.name()];
+        table = &work.route.table;
+        options.refresh = refresh;
+        if (work.options.fifo_all) options.max_queues = 0;
+        if (options.dead_letter.empty()) options.dead_letter = work.options.dead_letter;
+    }
+    for (const auto& [name, watched] : tables) listener.watch(*watched.first, watched.second);
+}
+
+void serve_queues(
+    const GlobalOptions& globals, const WorkCommand& command,
+    const std::shared_ptr<WorkObserver>& observer) {
+    const Watchdog watchdog; // forks, so it must precede all threads and sockets
     // ShellHandler terminates commands when the grace period ends. Give it time to reach SIGKILL.
     const auto grace = command.grace + 3'500ms;
-    Broker broker(
-        without_file_creation(globals.db),
-        broker_options(globals).clock(database_clock).observer(observer).grace(grace));
+    auto options = broker_options(globals).clock(database_clock).observer(observer).grace(grace);
+    const auto metrics = command.listen ? std::make_shared<Metrics>(observer) : nullptr;
+    if (metrics) options.observer(metrics);
+    Broker broker(without_file_creation(globals.db), options);
+    // Listen before the first use of the database, so that probes answer while that hangs.
+    std::optional<WorkListener> listener;
+    if (command.listen) {
+        listener.emplace(*command.listen, globals, broker, metrics);
+        const detail::LogLine line{.message = "listening on " + listener->url()};
+        if (command.listen->port == 0)
+            detail::write_log(command.log_format, line); // even with --quiet
+        else
+            observer->log(line);
+    }
+    const auto subscriptions =
+        command.has_exec ? std::vector{from_command_line(globals, command)} : from_file(globals);
+    if (listener && command.backlog_refresh)
+        watch_backlogs(*listener, subscriptions, *command.backlog_refresh);
     for (const auto& work : subscriptions)
         add_subscription(broker, with_input_format(work), command, globals, watchdog, observer);
     observer->when_output_fails([&broker] { broker.request_stop(); });
@@ -169,18 +206,35 @@ void run(const GlobalOptions& globals, const WorkCommand& command) {
     {
         const WatchdogMonitor watch(watchdog, [&] {
             watchdog_died = true;
-            print_error(
-                "rowq: the watchdog process that cleans up commands was killed: stopping\n");
+            observer->log(
+                {detail::LogLevel::error,
+                 "the watchdog process that cleans up commands was killed: stopping"});
             broker.request_stop();
         });
         broker.run();
     }
     observer->check_output();
-    if (!globals.quiet)
-        print_error(fmt::format(
-            "{}rowq: {}\n", isatty(STDERR_FILENO) != 0 ? "\r" : "", observer->summary()));
+    observer->log({.message = observer->summary()});
     if (watchdog_died)
         throw std::runtime_error("stopped because the watchdog process died; restart rowq work");
+}
+
+void run(const GlobalOptions& globals, const WorkCommand& command) {
+    using Verbosity = WorkObserver::Verbosity;
+    const auto verbosity = globals.quiet     ? Verbosity::errors_only
+                           : globals.verbose ? Verbosity::everything
+                                             : Verbosity::normal;
+    const auto observer =
+        std::make_shared<WorkObserver>(verbosity, command.log_format, globals.json);
+    try {
+        serve_queues(globals, command, observer);
+    } catch (const UsageError&) {
+        throw;
+    } catch (const std::exception& error) {
+        if (command.log_format == LogFormat::text) throw;
+        observer->log({detail::LogLevel::error, error.what()});
+        throw CLI::RuntimeError(1);
+    }
 }
 
 } // namespace
@@ -189,7 +243,7 @@ void add_work(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<WorkCommand>();
     auto* work = app.add_subcommand("work", "Run a command for each job, until stopped");
     work->footer(
-        "The command gets the payload on standard input, and ROWQ_ID, ROWQ_ATTEMPT, ROWQ_QUEUE and\nROWQ_HEADERS in its environment.\n"
+        "The command gets the payload on standard input, and ROWQ_ID, ROWQ_ATTEMPT, ROWQ_QUEUE and\nROWQ_HEADERS in its environment, and TRACEPARENT if the job has a trace context.\n"
         "Exit status 0 acks the job, 65 drops it and 75 retries it immediately. Any other status, or a\nsignal, retries it with backoff.\n"
         "With --batch, standard input has one JSON object per line, with id, attempt, queue,\n"
         "headers and payload. The exit status applies to the whole batch.\n"
@@ -257,6 +311,25 @@ void add_work(CLI::App& app, const GlobalOptions& globals) {
     work->add_flag(
         "--drain", command->drain,
         "Exit when the queue is empty, counting delayed jobs and jobs running elsewhere");
+    auto* listen = work->add_option_function<std::string>(
+        "--listen", [command](const std::string& text) { command->listen = listen_endpoint(text); },
+        "Serve /metrics, /healthz and /readyz on HOST:PORT. Port 0 logs the chosen port");
+    work->add_option_function<std::string>(
+            "--backlog-refresh",
+            [command](const std::string& text) {
+                command->backlog_refresh.reset();
+                if (text != "off")
+                    command->backlog_refresh = parse_duration("--backlog-refresh", text);
+            },
+            "Minimum time between counts of the table's jobs for /metrics, or off. Default: 10s")
+        ->needs(listen);
+    work->add_option_function<std::string>(
+            "--log-format",
+            [command](const std::string& name) {
+                command->log_format = name == "json" ? LogFormat::json : LogFormat::text;
+            },
+            "The format of the log on standard error. Default: text")
+        ->check(CLI::IsMember({"text", "json"}));
     work->callback([&globals, command, exec] {
         command->has_exec = exec->count() > 0;
         run(globals, *command);

@@ -1,13 +1,9 @@
 // Counts broker events and prints them as text or JSON.
 #include "commands/work_observer.hpp"
 
-#include "base/sanitize_text.hpp"
 #include "output.hpp"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
-#include <spdlog/sinks/stdout_sinks.h>
-#include <spdlog/spdlog.h>
 #include <unistd.h>
 
 namespace rowq::cli {
@@ -18,19 +14,19 @@ bool concerns_a_delivery(Event::Kind kind) {
     return kind == Event::Kind::started || kind == Event::Kind::settled ||
            kind == Event::Kind::lost || kind == Event::Kind::failed ||
            kind == Event::Kind::undecodable || kind == Event::Kind::released ||
-           kind == Event::Kind::cancelled;
+           kind == Event::Kind::cancelled || kind == Event::Kind::timed_out ||
+           kind == Event::Kind::stuck;
 }
 
 } // namespace
 
-WorkObserver::WorkObserver(Verbosity verbosity, bool json)
+WorkObserver::WorkObserver(Verbosity verbosity, LogFormat format, bool json)
     : verbosity_(verbosity),
+      format_(format),
       json_(json),
-      progress_(verbosity == Verbosity::normal && isatty(STDERR_FILENO) != 0) {
-    if (verbosity != Verbosity::everything) return;
-    spdlog::drop("rowq");
-    spdlog::stderr_logger_mt("rowq")->set_level(spdlog::level::debug);
-}
+      progress_(
+          verbosity == Verbosity::normal && format == LogFormat::text &&
+          isatty(STDERR_FILENO) != 0) {}
 
 void WorkObserver::on(const Event& event) noexcept try {
     if (event.kind == Event::Kind::stopping) stopping_ = true;
@@ -53,32 +49,31 @@ void WorkObserver::count(const Event& event) noexcept {
     }
 }
 
+bool WorkObserver::logs(detail::LogLevel level) const noexcept {
+    using detail::LogLevel;
+    if (verbosity_ == Verbosity::errors_only) return level == LogLevel::error;
+    return verbosity_ == Verbosity::everything || level != LogLevel::debug;
+}
+
+void WorkObserver::log(const detail::LogLine& line) const noexcept {
+    if (!logs(line.level)) return;
+    if (progress_) print_error("\r\033[K"); // clears the running summary
+    detail::write_log(format_, line);
+}
+
 void WorkObserver::print(const Event& event) const {
-    if (verbosity_ == Verbosity::everything) {
-        auto text = fmt::format("{} {}", event.subscription, to_string(event.kind));
-        if (event.row != nullptr)
-            text += fmt::format(" row {} attempt {}", to_string(*event.row), event.attempt);
-        if (event.count > 0) text += fmt::format(" {}", event.count);
-        if (event.outcome) text += fmt::format(" {}", to_string(event.outcome->kind()));
-        if (!event.text.empty()) text += fmt::format(": {}", event.text);
-        spdlog::get("rowq")->info(detail::on_one_line(std::move(text)));
-    } else if (verbosity_ == Verbosity::normal || event.kind == Event::Kind::error) {
-        if (event.kind != Event::Kind::opened) log_->on(event);
-    }
+    const bool is_opened = event.kind == Event::Kind::opened;
+    if (logs(is_opened ? detail::LogLevel::debug : detail::log_level_of(event)))
+        log(detail::log_line_of(event));
     if (progress_ && event.kind == Event::Kind::settled) fmt::print(stderr, "\r{}   ", summary());
 }
 
 void WorkObserver::print_json(const Event& event) {
     const std::lock_guard lock(mutex_);
     if (output_error_) return;
-    nlohmann::json object{{"event", to_string(event.kind)}};
-    if (event.row != nullptr) std::visit([&](const auto& id) { object["id"] = id; }, *event.row);
-    if (event.attempt > 0) object["attempt"] = event.attempt;
-    if (event.count > 0) object["count"] = event.count;
-    if (event.outcome) object["outcome"] = to_string(event.outcome->kind());
-    if (!event.text.empty()) object["text"] = event.text;
+    const auto object = detail::join_json_object(detail::event_members(event));
     try {
-        rowq::cli::print_json(object);
+        print_line(object);
         flush_output();
     } catch (...) {
         output_error_ = std::current_exception();

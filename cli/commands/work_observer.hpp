@@ -1,13 +1,14 @@
 // Reports events while `rowq work` runs and counts outcomes for the final summary.
 #pragma once
 
+#include "broker/log_line.hpp"
+
 #include <rowq/observer.hpp>
 
 #include <atomic>
 #include <cstddef>
 #include <exception>
 #include <functional>
-#include <memory>
 #include <mutex>
 #include <string>
 #include <utility>
@@ -19,8 +20,11 @@ public:
     enum class Verbosity { errors_only, normal, everything };
 
     // With `json`, job events are also printed as JSON lines on standard output.
-    WorkObserver(Verbosity verbosity, bool json);
+    WorkObserver(Verbosity verbosity, LogFormat format, bool json);
     void on(const Event& event) noexcept override;
+
+    // Writes a line to the log, unless the verbosity excludes its level.
+    void log(const detail::LogLine& line) const noexcept;
 
     // Sets a callback that runs once if writing to standard output fails. Call before any event.
     void when_output_fails(std::function<void()> action) { output_failed_ = std::move(action); }
@@ -36,13 +40,14 @@ public:
 
 private:
     void count(const Event& event) noexcept;
+    [[nodiscard]] bool logs(detail::LogLevel level) const noexcept;
     void print(const Event& event) const;
     void print_json(const Event& event);
 
     Verbosity verbosity_;
+    LogFormat format_;
     bool json_;
-    bool progress_; // verbosity is normal and standard error is a terminal
-    std::shared_ptr<Observer> log_ = log_observer();
+    bool progress_; // a running summary is shown on the terminal
     std::function<void()> output_failed_;
     mutable std::mutex mutex_;
     std::exception_ptr output_error_; // guarded by mutex_

@@ -15,8 +15,9 @@ namespace rowq::cli {
 struct Command {
     std::string shell_text;
     std::string input;
-    // Environment variables that the command gets in addition to those of this process.
-    std::vector<std::pair<std::string, std::string>> environment;
+    // Environment variables that the command gets in addition to those of this process. One
+    // without a value is removed.
+    std::vector<std::pair<std::string, std::optional<std::string>>> environment;
     std::optional<std::chrono::milliseconds> timeout;
     bool stdout_to_stderr = false; // redirects standard output to standard error
     bool captures_stderr = false;  // fills CommandResult::stderr_tail

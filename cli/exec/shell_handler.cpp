@@ -46,6 +46,18 @@ bool ended_by_shutdown(const CommandResult& end, const Delivery& delivery) {
     return stop.stop_requested();
 }
 
+// Passes on the trace context that all jobs have in common, and never the worker's own.
+void set_trace_variables(Command& command, std::span<const Delivery> deliveries) {
+    auto trace = deliveries.front().trace();
+    const auto differs = [&](const Delivery& delivery) { return delivery.trace() != trace; };
+    if (std::ranges::any_of(deliveries.subspan(1), differs)) trace = {};
+    const auto unless_empty = [](const std::string& value) {
+        return value.empty() ? std::nullopt : std::optional(value);
+    };
+    command.environment.emplace_back("TRACEPARENT", unless_empty(trace.traceparent));
+    command.environment.emplace_back("TRACESTATE", unless_empty(trace.tracestate));
+}
+
 } // namespace
 
 Outcome ShellHandler::run(const Payload& payload, const Delivery& delivery) const {
@@ -54,6 +66,7 @@ Outcome ShellHandler::run(const Payload& payload, const Delivery& delivery) cons
     command.environment.emplace_back("ROWQ_ID", to_string(delivery.id()));
     command.environment.emplace_back("ROWQ_ATTEMPT", std::to_string(delivery.attempt()));
     command.environment.emplace_back("ROWQ_HEADERS", delivery.headers());
+    set_trace_variables(command, std::span(&delivery, 1));
     return run(command, std::span(&delivery, 1));
 }
 
@@ -80,6 +93,7 @@ Outcome ShellHandler::run_batch(
     }
     Command command = this->command(std::move(lines), deliveries.front());
     command.environment.emplace_back("ROWQ_ROWS", std::to_string(payloads.size()));
+    set_trace_variables(command, deliveries);
     return run(command, deliveries);
 }
 

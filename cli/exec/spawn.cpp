@@ -94,7 +94,7 @@ child_main(void* given) {
     return 127;
 }
 
-// Returns this process's environment with the command's variables added or overriding.
+// Returns this process's environment with the command's variables added, replaced or removed.
 std::vector<std::string> merged_environment(const Command& command) {
     std::vector<std::string> merged;
     for (char** entry = environ; *entry != nullptr; ++entry) {
@@ -104,7 +104,9 @@ std::vector<std::string> merged_environment(const Command& command) {
             replaced = replaced || text.substr(0, text.find('=')) == name;
         if (!replaced) merged.emplace_back(text);
     }
-    for (const auto& [name, value] : command.environment) merged.push_back(name + "=" + value);
+    for (const auto& [name, value] : command.environment) {
+        if (value) merged.push_back(name + "=" + *value);
+    }
     for (const auto& variable : merged) {
         if (variable.size() >= max_variable)
             throw std::runtime_error(

@@ -49,7 +49,10 @@ ColumnValues::ColumnValues(
           .due_at = options.delay || options.due_at,
           .partition_key = options.partition_key.has_value(),
           .id = !table.find(Role::id)->generated} {
-    if (options.headers) split_headers(options.headers->text(), queue);
+    if (const auto traced = headers_with_trace(options))
+        split_headers(*traced, queue);
+    else if (options.headers)
+        split_headers(options.headers->text(), queue);
     for (const auto& [name, value] : options.columns) {
         check_settable(name);
         set(name, value);
@@ -61,6 +64,30 @@ ColumnValues::ColumnValues(
     if (options.partition_key)
         set(table.column(Role::partition_key), parameter(*options.partition_key));
     if (options.priority) set(table.column(Role::priority), *options.priority);
+}
+
+// A trace context often comes from the environment, so one that cannot be stored is no error.
+std::optional<std::string> ColumnValues::headers_with_trace(const PushOptions& options) const {
+    if (options.trace.traceparent.empty()) return std::nullopt;
+    const auto has_room_for = [&](const std::string& name) {
+        if (!table_.is_header_column(name)) return table_.has(Role::headers);
+        return !options.columns.contains(name) && !is_supplied_by_row(*table_.find_named(name));
+    };
+    const auto trace = options.trace.sanitized();
+    if (trace.traceparent.empty() || !has_room_for("traceparent")) return std::nullopt;
+    auto members = options.headers ? split_json_object(options.headers->text()) : JsonMembers();
+    if (!members) return std::nullopt; // split_headers() reports it
+    std::erase_if(*members, [](const JsonMember& member) {
+        return member.name == "traceparent" || member.name == "tracestate";
+    });
+    members->push_back({"traceparent", quote_json(trace.traceparent)});
+    if (!trace.tracestate.empty() && has_room_for("tracestate"))
+        members->push_back({"tracestate", quote_json(trace.tracestate)});
+    return join_json_object(*members);
+}
+
+bool ColumnValues::is_supplied_by_row(const TableColumn& column) const {
+    return row_mode_ && in_row(column.role) && !column.generated;
 }
 
 void ColumnValues::split_headers(const std::string& text, std::string_view queue) {
@@ -102,7 +129,7 @@ void ColumnValues::check_settable(const std::string& name) const {
 void ColumnValues::set(const std::string& name, Value value) {
     const auto* column = table_.find_named(name);
     const bool is_id = column != nullptr && column->role == Role::id;
-    if (column != nullptr && !is_id && row_mode_ && in_row(column->role) && !column->generated)
+    if (column != nullptr && !is_id && is_supplied_by_row(*column))
         reject_value(name, "the job's row already supplies it");
     if (const auto* time = std::get_if<Timestamp>(&value); time != nullptr && column != nullptr)
         value = column->time.encode(*time);

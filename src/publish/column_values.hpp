@@ -29,6 +29,9 @@ public:
     [[nodiscard]] std::vector<Value> of_job(std::vector<Value> encoded) const;
 
 private:
+    // The push's headers with its trace context. Empty if there is no context to store.
+    [[nodiscard]] std::optional<std::string> headers_with_trace(const PushOptions& options) const;
+    [[nodiscard]] bool is_supplied_by_row(const TableColumn& column) const;
     void split_headers(const std::string& text, std::string_view queue);
     void check_settable(const std::string& name) const;
     void set(const std::string& name, Value value);

@@ -7,6 +7,7 @@
 #include "notify/notifier.hpp"
 #include "publish/column_values.hpp"
 #include "publish/multi_row_inserts.hpp"
+#include "publish/publish_middleware.hpp"
 #include "query/bind.hpp"
 #include "sql/dialect.hpp"
 #include "sql/insert.hpp"
@@ -63,12 +64,23 @@ struct PublisherCore::State {
     std::vector<Id> write(const Request& request, const RunTransaction& run);
     [[nodiscard]] std::function<void()> wake_callback() const;
 
+    // Returns insert(options), called inside the middleware if there is any.
+    template <class Insert>
+    std::vector<Id> publish(std::size_t count, const PushOptions& options, const Insert& insert) {
+        if (middleware.empty() || count == 0) return insert(options);
+        process.check("publisher");
+        static_cast<void>(open()); // middleware is not called once its broker is gone
+        return middleware.run(
+            {table.name(), queue, count, table.has(Role::headers), options}, insert);
+    }
+
     std::weak_ptr<db::Database> broker_database; // owned by the broker
     std::shared_ptr<const Clock> clock;
     std::weak_ptr<notify::Notifier> notifier;
     Table table;
     std::string queue;
     bool row_mode;
+    PublishMiddleware middleware;
     // Set once a push has shown that the server reports ids. Until then, ids are checked before the
     // commit.
     std::atomic<bool> returns_ids{false};
@@ -286,7 +298,7 @@ PublisherCore::PublisherCore(
     Broker& broker, const Description& description, std::string_view queue, bool row_mode)
     : state_(new State{
           database_of(broker), clock_of(broker), notifier_of(broker), Table(description),
-          std::string(queue), row_mode}) {
+          std::string(queue), row_mode, PublishMiddleware(middleware_of(broker))}) {
     const Table& table = state_->table;
     if (table.has(Role::queue) && queue.empty())
         state_->reject("the table has a queue column: specify the queue to publish to");
@@ -311,38 +323,46 @@ PublisherCore::~PublisherCore() {
 
 std::vector<Id> PublisherCore::push(
     std::size_t count, const EncodeJob& encode, const PushOptions& options, const IdSink& sink) {
-    auto ids = state_->write({count, encode, options, sink}, [](auto& database, const auto& work) {
-        db::retry_on_conflict(database, [&] { return database.transact(work); });
+    return state_->publish(count, options, [&](const PushOptions& chosen) {
+        auto ids =
+            state_->write({count, encode, chosen, sink}, [](auto& database, const auto& work) {
+                db::retry_on_conflict(database, [&] { return database.transact(work); });
+            });
+        if (count > 0) wake();
+        return ids;
     });
-    if (count > 0) wake();
-    return ids;
 }
 
 std::vector<Id> PublisherCore::push(
     TxState& tx, std::size_t count, const EncodeJob& encode, const PushOptions& options) {
     auto& transaction = static_cast<db::HandlerTransaction&>(tx); // the only TxState implementation
-    auto ids = state_->write({count, encode, options}, [&](auto& database, const auto& work) {
-        transaction.run(db::library_of(database.kind()), work);
+    return state_->publish(count, options, [&](const PushOptions& chosen) {
+        auto ids = state_->write({count, encode, chosen}, [&](auto& database, const auto& work) {
+            transaction.run(db::library_of(database.kind()), work);
+        });
+        if (!ids.empty()) transaction.after_commit(state_->wake_callback());
+        return ids;
     });
-    if (!ids.empty()) transaction.after_commit(state_->wake_callback());
-    return ids;
 }
 
 std::vector<Id> PublisherCore::push(
     NativeSession session, std::size_t count, const EncodeJob& encode, const PushOptions& options) {
-    const auto notifier = state_->notifier.lock();
-    Request request{count, encode, options};
-    if (notifier)
-        request.notification = notifier->transactional_call(state_->table.name(), state_->queue);
-    bool committed = false;
-    auto ids = state_->write(request, [&](auto& database, const auto& work) {
-        db::check_library(session.library, db::library_of(database.kind()));
-        if (session.handle == nullptr)
-            throw Error(ErrorCode::invalid_config, "the connection passed to push() is null");
-        committed = db::write_atomically(*database.wrap_connection(session.handle), work);
+    return state_->publish(count, options, [&](const PushOptions& chosen) {
+        const auto notifier = state_->notifier.lock();
+        Request request{count, encode, chosen};
+        if (notifier)
+            request.notification =
+                notifier->transactional_call(state_->table.name(), state_->queue);
+        bool committed = false;
+        auto ids = state_->write(request, [&](auto& database, const auto& work) {
+            db::check_library(session.library, db::library_of(database.kind()));
+            if (session.handle == nullptr)
+                throw Error(ErrorCode::invalid_config, "the connection passed to push() is null");
+            committed = db::write_atomically(*database.wrap_connection(session.handle), work);
+        });
+        if (committed && !ids.empty()) wake_process(state_->table.name(), state_->queue);
+        return ids;
     });
-    if (committed && !ids.empty()) wake_process(state_->table.name(), state_->queue);
-    return ids;
 }
 
 void PublisherCore::wake() const {

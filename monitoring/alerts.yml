@@ -1,0 +1,94 @@
+# Prometheus alert rules for rowq. Adjust the thresholds to your queues; see docs/metrics.md.
+#
+# Every process reports the same rowq_queue_* values for a table, so the rules take their maximum.
+groups:
+  - name: rowq
+    rules:
+      - alert: RowqMetricsAbsent
+        expr: absent(rowq_live)
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: No rowq process is being scraped. Check that the workers run.
+
+      - alert: RowqNotLive
+        expr: rowq_live == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has stopped or all its workers are stuck. Restart it."
+
+      - alert: RowqNotReady
+        expr: rowq_ready == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot claim jobs. Its /readyz says why."
+
+      - alert: RowqNoWorkers
+        expr: |
+          max by (job, table, queue) (rowq_queue_jobs{state="due"}) > 0
+            and max by (job, table, queue) (rowq_queue_workers) == 0
+            unless max by (job, table, queue) (rowq_queue_paused) == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: Queue {{ $labels.queue }} has due jobs and no worker. Start one.
+
+      - alert: RowqJobsWaiting
+        expr: |
+          max by (job, table, queue) (rowq_queue_oldest_due_seconds) > 600
+            unless max by (job, table, queue) (rowq_queue_paused) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A job of queue {{ $labels.queue }} has been due for {{ $value | humanizeDuration }}. Run rowq explain on it.
+
+      - alert: RowqQueuePaused
+        expr: max by (job, table, queue) (rowq_queue_paused) == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: Queue {{ $labels.queue }} has been paused for over an hour. rowq resume ends the pause.
+
+      - alert: RowqFailureRateHigh
+        expr: |
+          sum by (job, table, queue) (rate(rowq_jobs_settled_total{outcome=~"retry|retry_after|dead_letter"}[10m]))
+            / sum by (job, table, queue) (rate(rowq_jobs_settled_total[10m])) > 0.1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the attempts in queue {{ $labels.queue }} fail. rowq ls shows the errors."
+
+      - alert: RowqJobsDying
+        expr: sum by (job, table, queue) (increase(rowq_jobs_settled_total{outcome="dead_letter"}[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Jobs of queue {{ $labels.queue }} have failed for good. Fix the cause, then run rowq redrive.
+
+      - alert: RowqJobsStuck
+        expr: rowq_jobs_stuck > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A handler of queue {{ $labels.queue }} on {{ $labels.instance }} ignores its timeout. Restart the process.
+
+      - alert: RowqLeasesLost
+        expr: sum by (job, table, queue) (increase(rowq_leases_lost_total[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Jobs of queue {{ $labels.queue }} lost their lease or lock and may have run twice. Run rowq doctor.
+
+      - alert: RowqPoolExhausted
+        expr: rowq_pool_waiting > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} waits for database connections. Raise its pool size."
+
+      - alert: RowqBacklogUnknown
+        expr: rowq_backlog_up == 0 or rowq_backlog_age_seconds > 600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot count the jobs of {{ $labels.table }}. rowq stats shows the error."

@@ -1,0 +1,159 @@
+#include "broker/log_line.hpp"
+
+#include "base/sanitize_text.hpp"
+#include "base/value_conversions.hpp"
+
+#include <rowq/clock.hpp>
+
+#include <fmt/format.h>
+
+#include <array>
+#include <chrono>
+#include <cstdio>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+namespace rowq::detail {
+
+namespace {
+
+std::string_view outcome_name(const std::optional<Outcome>& outcome) {
+    if (!outcome) return "nothing";
+    if (outcome->kind() == Outcome::Kind::retry_after) return "delayed retry";
+    return outcome == dead_letter() ? "dead letter" : to_string(outcome->kind());
+}
+
+std::string describe_routine_event(const Event& event) {
+    std::string text(to_string(event.kind));
+    if (event.row != nullptr)
+        text += fmt::format(" row {} attempt {}", rowq::to_string(*event.row), event.attempt);
+    if (event.count > 0) text += fmt::format(" {}", event.count);
+    if (event.outcome) text += fmt::format(" {}", to_string(event.outcome->kind()));
+    if (!event.text.empty()) text += fmt::format(": {}", event.text);
+    return text;
+}
+
+std::string describe_event(const Event& event) {
+    const std::string row = event.row != nullptr ? "row " + rowq::to_string(*event.row) : "a row";
+    switch (event.kind) {
+    case Event::Kind::opened: return fmt::format("reading table {}", event.table);
+    case Event::Kind::warning: return fmt::format("warning: {}", event.text);
+    case Event::Kind::lost:
+        return fmt::format(
+            "{} lost its lease or lock before it was settled; it may run twice", row);
+    case Event::Kind::failed:
+        return fmt::format(
+            "{} failed on attempt {}: {} (outcome: {})", row, event.attempt, event.text,
+            outcome_name(event.outcome));
+    case Event::Kind::undecodable:
+        if (event.row == nullptr) return std::string(event.text);
+        if (!event.outcome)
+            return fmt::format("{} cannot be decoded: {} (skipped)", row, event.text);
+        return fmt::format(
+            "{} cannot be decoded: {} (outcome: {})", row, event.text, outcome_name(event.outcome));
+    case Event::Kind::error:
+        return fmt::format(
+            "error: {}",
+            event.error != nullptr ? std::string_view(event.error->what()) : event.text);
+    case Event::Kind::stopped:
+        return event.count == 0
+                   ? describe_routine_event(event)
+                   : fmt::format("stopped; {} unfinished jobs were released", event.count);
+    case Event::Kind::paused:
+    case Event::Kind::resumed:
+    case Event::Kind::cancelled:
+    case Event::Kind::timed_out:
+    case Event::Kind::stuck: return std::string(event.text);
+    default: return describe_routine_event(event);
+    }
+}
+
+// RFC 3339 with milliseconds, as in "2026-11-30T15:04:05.123Z".
+std::string log_time(Timestamp time) {
+    const auto text = format_timestamp(time);
+    return fmt::format("{}T{}Z", text.substr(0, 10), text.substr(11, 12));
+}
+
+std::string text_log_line(Timestamp time, const LogLine& line) {
+    std::string source;
+    if (line.event != nullptr)
+        source = fmt::format(
+            "{}: ", line.event->subscription.empty() ? "broker" : line.event->subscription);
+    return printable(
+        on_one_line(fmt::format("{} rowq: {}{}", log_time(time), source, line.message)));
+}
+
+std::string json_log_line(Timestamp time, const LogLine& line) {
+    static constexpr std::array<std::string_view, 4> levels{"debug", "info", "warning", "error"};
+    JsonMembers members{
+        {"time", quote_json(log_time(time))},
+        {"level", quote_json(levels[static_cast<std::size_t>(line.level)])},
+        {"message", quote_json(line.message)}};
+    if (const Event* const event = line.event) {
+        if (!event->table.empty()) members.push_back({"table", quote_json(event->table)});
+        if (!event->subscription.empty())
+            members.push_back({"subscription", quote_json(event->subscription)});
+        for (auto& member : event_members(*event)) members.push_back(std::move(member));
+    }
+    return printable(join_json_object(members)); // JSON allows DEL and C1 controls in strings
+}
+
+} // namespace
+
+LogLevel log_level_of(const Event& event) noexcept {
+    switch (event.kind) {
+    case Event::Kind::error:
+    case Event::Kind::stuck: return LogLevel::error;
+    case Event::Kind::warning:
+    case Event::Kind::lost:
+    case Event::Kind::failed:
+    case Event::Kind::undecodable:
+    case Event::Kind::timed_out: return LogLevel::warning;
+    case Event::Kind::opened:
+    case Event::Kind::paused:
+    case Event::Kind::resumed:
+    case Event::Kind::cancelled: return LogLevel::info;
+    case Event::Kind::stopped: return event.count > 0 ? LogLevel::warning : LogLevel::debug;
+    default: return LogLevel::debug;
+    }
+}
+
+LogLine log_line_of(const Event& event) {
+    return {log_level_of(event), describe_event(event), &event};
+}
+
+JsonMembers event_members(const Event& event) {
+    JsonMembers members{{"event", quote_json(to_string(event.kind))}};
+    if (event.row != nullptr) {
+        const auto id = rowq::to_string(*event.row);
+        members.push_back(
+            {"id", std::holds_alternative<std::string>(*event.row) ? quote_json(id) : id});
+    }
+    if (event.attempt > 0) members.push_back({"attempt", std::to_string(event.attempt)});
+    if (event.count > 0) members.push_back({"count", std::to_string(event.count)});
+    if (event.outcome) members.push_back({"outcome", quote_json(to_string(event.outcome->kind()))});
+    if (!event.text.empty()) members.push_back({"text", quote_json(event.text)});
+    const auto add_time = [&](const char* name, std::optional<std::chrono::microseconds> time) {
+        if (time)
+            members.push_back(
+                {name, fmt::format("{:.6f}", std::chrono::duration<double>(*time).count())});
+    };
+    add_time("wait_seconds", event.wait_time);
+    add_time("run_seconds", event.run_time);
+    add_time("claim_seconds", event.claim_time);
+    return members;
+}
+
+std::string format_log_line(LogFormat format, Timestamp time, const LogLine& line) {
+    return format == LogFormat::json ? json_log_line(time, line) : text_log_line(time, line);
+}
+
+void write_log(LogFormat format, const LogLine& line) noexcept try {
+    const auto text = format_log_line(format, Clock().now(), line) + '\n';
+    static_cast<void>(std::fwrite(text.data(), 1, text.size(), stderr)); // one write per line
+} catch (...) {
+    return; // a logging failure must not stop job processing
+}
+
+} // namespace rowq::detail

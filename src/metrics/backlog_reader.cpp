@@ -1,0 +1,51 @@
+#include "metrics/backlog_reader.hpp"
+
+#include <exception>
+
+namespace rowq::detail::metrics {
+
+namespace {
+
+constexpr std::chrono::milliseconds max_reading_wait{200};
+
+std::optional<TableStats> try_stats(const Admin& admin) try {
+    return admin.stats();
+} catch (const std::exception&) {
+    return std::nullopt;
+}
+
+} // namespace
+
+void BacklogReader::refresh() {
+    using std::chrono::steady_clock;
+    const std::lock_guard lock(mutex_);
+    adopt_finished_reading();
+    const auto now = steady_clock::now();
+    if (in_progress_.valid()) return;
+    if (latest_ && std::chrono::floor<std::chrono::milliseconds>(now - latest_->ended) < refresh_)
+        return;
+    started_ = now;
+    in_progress_ = std::async(std::launch::async, [this] {
+        return std::make_shared<const Reading>(Reading{try_stats(admin_), steady_clock::now()});
+    });
+}
+
+std::shared_ptr<const BacklogReader::Reading> BacklogReader::latest() {
+    std::unique_lock lock(mutex_);
+    if (const auto reading = in_progress_; reading.valid()) {
+        const auto deadline = started_ + max_reading_wait;
+        lock.unlock();
+        reading.wait_until(deadline);
+        lock.lock();
+    }
+    adopt_finished_reading();
+    return latest_;
+}
+
+void BacklogReader::adopt_finished_reading() {
+    if (in_progress_.valid() &&
+        in_progress_.wait_for(std::chrono::seconds(0)) == std::future_status::ready)
+        latest_ = std::exchange(in_progress_, {}).get();
+}
+
+} // namespace rowq::detail::metrics

@@ -1,0 +1,139 @@
+#include "metrics/event_metrics.hpp"
+
+#include <prometheus/histogram.h>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstddef>
+#include <mutex>
+#include <optional>
+
+namespace rowq::detail::metrics {
+
+namespace {
+
+struct CountedEvent {
+    Event::Kind kind;
+    MetricName metric;
+};
+
+constexpr MetricName errors_metric{
+    "rowq_errors_total", "Claims, renewals, settlements and other database calls that failed."};
+
+constexpr std::array counted_events{
+    CountedEvent{Event::Kind::started, {"rowq_jobs_started_total", "Jobs whose handler started."}},
+    CountedEvent{
+        Event::Kind::failed,
+        {"rowq_jobs_failed_total", "Jobs whose handler threw or that exceeded max_attempts."}},
+    CountedEvent{
+        Event::Kind::timed_out,
+        {"rowq_jobs_timed_out_total", "Jobs that exceeded the subscription's timeout."}},
+    CountedEvent{
+        Event::Kind::cancelled,
+        {"rowq_jobs_cancelled_total", "Jobs in flight that an operator cancelled or deleted."}},
+    CountedEvent{
+        Event::Kind::released,
+        {"rowq_jobs_released_total", "Jobs that went back to their queue without an outcome."}},
+    CountedEvent{
+        Event::Kind::undecodable,
+        {"rowq_jobs_undecodable_total", "Jobs that could not be decoded."}},
+    CountedEvent{
+        Event::Kind::lost,
+        {"rowq_leases_lost_total", "Jobs that lost their lease or lock and may run twice."}},
+    CountedEvent{Event::Kind::error, errors_metric}};
+
+constexpr std::size_t outcome_kinds = static_cast<std::size_t>(Outcome::Kind::snooze) + 1;
+
+prometheus::Histogram::BucketBoundaries job_buckets() {
+    return {0.001, 0.005, 0.025, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 900, 3'600};
+}
+
+void observe(prometheus::Histogram& histogram, std::optional<std::chrono::microseconds> time) {
+    if (time) histogram.Observe(std::max(0.0, std::chrono::duration<double>(*time).count()));
+}
+
+} // namespace
+
+// All series exist from a subscription's first event on, so that rate() sees their first increase.
+class EventMetrics::Series {
+public:
+    Series(std::string_view table, std::string_view subscription)
+        : labels_{{"table", label_value(table)}, {"queue", label_value(subscription)}} {}
+
+    void record(const Event& event) {
+        if (event.kind == Event::Kind::claimed) observe(claim_, event.claim_time);
+        if (event.kind == Event::Kind::started) observe(wait_, event.wait_time);
+        if (event.kind == Event::Kind::settled && event.outcome) {
+            settled_.at(static_cast<std::size_t>(event.outcome->kind())).Increment();
+            observe(run_, event.run_time);
+        }
+        for (std::size_t i = 0; i < counted_events.size(); ++i) {
+            if (counted_events[i].kind == event.kind)
+                counts_[i].Increment(static_cast<double>(std::max<std::size_t>(event.count, 1)));
+        }
+    }
+
+    void collect(Families& families) const {
+        for (std::size_t i = 0; i < outcome_kinds; ++i)
+            families.counter(
+                {"rowq_jobs_settled_total", "Outcomes that were committed."},
+                with_label(labels_, "outcome", to_string(static_cast<Outcome::Kind>(i))),
+                settled_[i].Value());
+        for (std::size_t i = 0; i < counted_events.size(); ++i)
+            families.counter(counted_events[i].metric, labels_, counts_[i].Value());
+        families.histogram(
+            {"rowq_job_wait_seconds", "Time from when a job was due until its handler started."},
+            labels_, wait_.Collect().histogram);
+        families.histogram(
+            {"rowq_job_run_seconds", "Time from the start of a handler until its outcome."},
+            labels_, run_.Collect().histogram);
+        families.histogram(
+            {"rowq_claim_seconds", "Duration of the claims that found jobs."}, labels_,
+            claim_.Collect().histogram);
+    }
+
+private:
+    Labels labels_;
+    std::array<prometheus::Counter, outcome_kinds> settled_;
+    std::array<prometheus::Counter, counted_events.size()> counts_;
+    prometheus::Histogram wait_{job_buckets()};
+    prometheus::Histogram run_{job_buckets()};
+    prometheus::Histogram claim_{prometheus::Histogram::BucketBoundaries{
+        0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10}};
+};
+
+EventMetrics::EventMetrics() = default;
+EventMetrics::~EventMetrics() = default;
+
+void EventMetrics::record(const Event& event) {
+    if (!event.table.empty())
+        series_of(event.table, event.subscription).record(event);
+    else if (event.kind == Event::Kind::error)
+        broker_errors_.Increment();
+}
+
+EventMetrics::Series& EventMetrics::series_of(
+    std::string_view table, std::string_view subscription) {
+    {
+        const std::shared_lock lock(mutex_);
+        if (const auto of_table = series_.find(table); of_table != series_.end()) {
+            const auto found = of_table->second.find(subscription);
+            if (found != of_table->second.end()) return *found->second;
+        }
+    }
+    auto created = std::make_unique<Series>(table, subscription);
+    const std::lock_guard lock(mutex_);
+    auto& of_table = series_[std::string(table)];
+    return *of_table.try_emplace(std::string(subscription), std::move(created)).first->second;
+}
+
+void EventMetrics::collect(Families& families) const {
+    const std::shared_lock lock(mutex_);
+    for (const auto& [table, subscriptions] : series_) {
+        for (const auto& [name, series] : subscriptions) series->collect(families);
+    }
+    families.counter(errors_metric, {}, broker_errors_.Value());
+}
+
+} // namespace rowq::detail::metrics

@@ -1,0 +1,41 @@
+// The counters and histograms that events feed.
+#pragma once
+
+#include "metrics/families.hpp"
+
+#include <rowq/observer.hpp>
+
+#include <prometheus/counter.h>
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <shared_mutex>
+#include <string>
+#include <string_view>
+
+namespace rowq::detail::metrics {
+
+// Keeps one set of series per subscription, so no job or FIFO group adds a series. Thread safe.
+class EventMetrics {
+public:
+    EventMetrics();
+    ~EventMetrics();
+
+    void record(const Event& event);
+    void collect(Families& families) const;
+
+private:
+    class Series;
+    template <class T>
+    using ByName = std::map<std::string, T, std::less<>>;
+
+    [[nodiscard]] Series& series_of(std::string_view table, std::string_view subscription);
+
+    mutable std::shared_mutex mutex_;
+    // By table and subscription. The maps are guarded by mutex_, and nothing is ever removed.
+    ByName<ByName<std::unique_ptr<Series>>> series_;
+    prometheus::Counter broker_errors_; // errors that belong to no subscription
+};
+
+} // namespace rowq::detail::metrics

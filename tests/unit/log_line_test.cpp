@@ -1,0 +1,52 @@
+// The text and JSON forms of log lines.
+#include "broker/log_line.hpp"
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <string>
+
+namespace rowq::test { namespace {
+
+std::string logged_as(LogFormat format, const Event& event) {
+    const Timestamp time{std::chrono::microseconds(1'700'000'000'123'456)};
+    return detail::format_log_line(format, time, detail::log_line_of(event));
+}
+
+TEST(LogLines, have_a_time_and_the_fields_of_the_event) {
+    const Id id = 7;
+    const Event event{
+        .kind = Event::Kind::failed,
+        .subscription = "mail",
+        .table = "jobs",
+        .row = &id,
+        .attempt = 2,
+        .outcome = retry(),
+        .text = "no route",
+        .wait_time = std::chrono::milliseconds(1'500),
+        .run_time = std::chrono::microseconds(20)};
+    EXPECT_EQ(
+        logged_as(LogFormat::text, event),
+        "2023-11-14T22:13:20.123Z rowq: mail: row 7 failed on attempt 2: no route (outcome: retry)");
+    EXPECT_EQ(
+        logged_as(LogFormat::json, event),
+        R"~({"time":"2023-11-14T22:13:20.123Z","level":"warning",)~"
+        R"~("message":"row 7 failed on attempt 2: no route (outcome: retry)","table":"jobs",)~"
+        R"~("subscription":"mail","event":"failed","id":7,"attempt":2,"outcome":"retry",)~"
+        R"~("text":"no route","wait_seconds":1.500000,"run_seconds":0.000020})~");
+}
+
+TEST(LogLines, contain_no_control_characters_or_invalid_bytes) {
+    const Id id = "a\"\n";
+    const Event event{
+        .kind = Event::Kind::warning,
+        .subscription = "q\r",
+        .row = &id,
+        .text = "\x1b[2J\xc2\x9b\xff\n"};
+    EXPECT_TRUE(logged_as(LogFormat::text, event).ends_with("q : warning:  [2J?? "));
+    const auto json = logged_as(LogFormat::json, event);
+    EXPECT_TRUE(detail::is_valid_json(json)) << json;
+    EXPECT_EQ(json.find_first_of("\x1b\x9b\xff\r\n"), std::string::npos) << json;
+}
+
+}} // namespace rowq::test

@@ -46,18 +46,22 @@ std::vector<Activity> Admin::activity(
 }
 
 std::vector<WorkerInfo> Admin::workers() const {
-    return admin::require_shared_state(source_->open(), "listing workers").workers();
+    return admin::require_shared_state(
+               *source_->database(), source_->described(), "listing workers")
+        .workers();
 }
 
 bool Admin::pause(const std::optional<std::string>& queue) const {
-    return admin::pause(source_->open(), queue);
+    return admin::pause(*source_->database(), source_->described(), queue);
 }
 
 bool Admin::resume(const std::optional<std::string>& queue) const {
-    return admin::resume(source_->open(), queue);
+    return admin::resume(*source_->database(), source_->described(), queue);
 }
 
-std::vector<Pause> Admin::pauses() const { return admin::read_live_state(source_->open()).pauses; }
+std::vector<Pause> Admin::pauses() const {
+    return admin::read_pauses(*source_->database(), source_->described());
+}
 
 CancelResult Admin::cancel(const Id& id, std::chrono::milliseconds wait) const {
     return admin::cancel_job(source_->open(), id, false, wait);

@@ -27,7 +27,8 @@ CancelResult request_and_wait(
     std::int64_t hash, std::chrono::milliseconds wait) {
     using std::chrono::steady_clock;
     constexpr std::chrono::milliseconds retry_interval{50};
-    auto shared = require_shared_state(target, "stopping a job that is running or locked");
+    auto shared = require_shared_state(
+        target.database, target.table, "stopping a job that is running or locked");
     const control::CancelRequest request{
         format_uuid(as_chars(generate_uuid())), rowq::to_string(id), deletes, hash};
     shared.add_request(request);
@@ -53,7 +54,7 @@ CancelResult cancel_in_dead_letter_table(const Target& target, const Id& id, boo
             target.database, sql::select_failure_columns(t), {.now = target.now, .id = id});
         return row.rows() > 0 ? CancelResult::finished : CancelResult::not_found;
     }
-    return control::JobCanceller(target.database, t, operator_limits(target))
+    return control::JobCanceller(target.database, t, operator_limits(target.database))
         .attempt(id, true, 0, target.now)
         .result;
 }
@@ -64,7 +65,8 @@ CancelResult cancel_job(
     const Target& target, const Id& given, bool deletes, std::chrono::milliseconds wait) {
     const auto id = canonical_id(target, given);
     if (!id) return CancelResult::not_found;
-    control::JobCanceller canceller(target.database, target.table_sql(), operator_limits(target));
+    control::JobCanceller canceller(
+        target.database, target.table_sql(), operator_limits(target.database));
     const auto first = canceller.attempt(*id, deletes, 0, target.now);
     if (first.result == CancelResult::not_found && !target.options.dead_letter.empty() &&
         !target.table.moves_dead_letters_to_queue())

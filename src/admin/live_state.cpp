@@ -11,7 +11,8 @@ const Pause* LiveState::pause_of(std::string_view queue) const noexcept {
 }
 
 LiveState read_live_state(const Target& target) try {
-    control::SharedState shared(target.database, target.table.name(), operator_limits(target));
+    control::SharedState shared(
+        target.database, target.table.name(), operator_limits(target.database));
     if (shared.locate() != control::TableAccess::readable) return {};
     auto directives = shared.directives();
     LiveState live{true, shared.workers(), std::move(directives.pauses), {}, {}};
@@ -26,20 +27,26 @@ LiveState read_live_state(const Target& target) try {
     }
     return live;
 } catch (const Error& error) {
-    const bool denied =
-        error.cause() == ErrorCause::permission_denied && error.code() != ErrorCode::connect;
-    if (denied || error.code() == ErrorCode::schema) return {};
+    if (control::is_unavailable(error)) return {};
     throw;
 }
 
-control::SharedState require_shared_state(const Target& target, std::string_view feature) {
-    control::SharedState shared(target.database, target.table.name(), operator_limits(target));
+std::vector<Pause> read_pauses(db::Database& database, const Table& table) try {
+    return require_shared_state(database, table, "").directives().pauses;
+} catch (const Error& error) {
+    if (control::is_unavailable(error)) return {};
+    throw;
+}
+
+control::SharedState require_shared_state(
+    db::Database& database, const Table& table, std::string_view feature) {
+    control::SharedState shared(database, table.name(), operator_limits(database));
     shared.require(feature);
     return shared;
 }
 
-db::Limits operator_limits(const Target& target) {
-    if (target.database.kind() == db::Kind::sqlite) return {.response = default_lock_timeout};
+db::Limits operator_limits(const db::Database& database) {
+    if (database.kind() == db::Kind::sqlite) return {.response = default_lock_timeout};
     return {.lock = default_lock_timeout};
 }
 

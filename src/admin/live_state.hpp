@@ -30,11 +30,14 @@ struct LiveState {
 
 [[nodiscard]] LiveState read_live_state(const Target& target);
 
+// Like LiveState::pauses, but does not need the job table.
+[[nodiscard]] std::vector<Pause> read_pauses(db::Database& database, const Table& table);
+
 // Throws `schema` with a hint if the control tables cannot be used; see SharedState::require().
 [[nodiscard]] control::SharedState require_shared_state(
-    const Target& target, std::string_view feature);
+    db::Database& database, const Table& table, std::string_view feature);
 
 // How long an operator's change may wait for another session's lock.
-[[nodiscard]] db::Limits operator_limits(const Target& target);
+[[nodiscard]] db::Limits operator_limits(const db::Database& database);
 
 } // namespace rowq::detail::admin

@@ -11,19 +11,19 @@ namespace rowq::detail::admin {
 
 namespace {
 
-[[noreturn]] void reject_argument(const Target& target, std::string_view text) {
-    throw Error(ErrorCode::invalid_config, text).at(target.table.name(), "");
+[[noreturn]] void reject_argument(const Table& table, std::string_view text) {
+    throw Error(ErrorCode::invalid_config, text).at(table.name(), "");
 }
 
-void check_pausable(const Target& target, const std::optional<std::string>& queue) {
+void check_pausable(const Table& table, const std::optional<std::string>& queue) {
     if (!queue) return;
-    if (!target.table.has(Role::queue))
-        reject_argument(target, "the table has no queue column: leave the queue out");
+    if (!table.has(Role::queue))
+        reject_argument(table, "the table has no queue column: leave the queue out");
     if (queue->empty() || queue->size() > sql::max_shared_queue_bytes || !is_text_id(*queue))
         reject_argument(
-            target, fmt::format(
-                        "the queue's name must be UTF-8 text of 1 to {} bytes",
-                        sql::max_shared_queue_bytes));
+            table, fmt::format(
+                       "the queue's name must be UTF-8 text of 1 to {} bytes",
+                       sql::max_shared_queue_bytes));
 }
 
 bool has_pause(control::SharedState& shared, const std::optional<std::string>& queue) {
@@ -32,21 +32,21 @@ bool has_pause(control::SharedState& shared, const std::optional<std::string>& q
 
 } // namespace
 
-bool pause(const Target& target, const std::optional<std::string>& queue) {
-    check_pausable(target, queue);
-    auto shared = require_shared_state(target, "pausing a queue");
+bool pause(db::Database& database, const Table& table, const std::optional<std::string>& queue) {
+    check_pausable(table, queue);
+    auto shared = require_shared_state(database, table, "pausing a queue");
     if (has_pause(shared, queue)) return false;
     shared.pause(queue.value_or(""));
     return true;
 }
 
-bool resume(const Target& target, const std::optional<std::string>& queue) {
-    check_pausable(target, queue);
-    auto shared = require_shared_state(target, "resuming a queue");
+bool resume(db::Database& database, const Table& table, const std::optional<std::string>& queue) {
+    check_pausable(table, queue);
+    auto shared = require_shared_state(database, table, "resuming a queue");
     if (queue && has_pause(shared, std::nullopt))
         reject_argument(
-            target, "the whole table is paused: resume it without naming a queue, and then pause "
-                    "the queues that should stay paused");
+            table, "the whole table is paused: resume it without naming a queue, and then pause "
+                   "the queues that should stay paused");
     return shared.resume(queue.value_or(""));
 }
 
@@ -54,10 +54,11 @@ std::vector<Activity> activity(
     const Target& target, const std::optional<std::string>& queue, std::chrono::minutes period) {
     using std::chrono::milliseconds, std::chrono::minutes;
     if (period < minutes(1) || period > sql::counter_retention)
-        reject_argument(target, "the period of activity must be between 1 min and 24 h");
+        reject_argument(target.table, "the period of activity must be between 1 min and 24 h");
     const Timestamp last = std::chrono::floor<minutes>(target.now);
     const Timestamp first = last - period + minutes(1);
-    auto counted = require_shared_state(target, "reading activity").counters(queue, first);
+    auto counted = require_shared_state(target.database, target.table, "reading activity")
+                       .counters(queue, first);
     std::vector<Activity> all;
     for (Timestamp minute = first; minute <= last; minute += minutes(1)) {
         const auto& c = counted[minute];

@@ -5,9 +5,10 @@
 
 namespace rowq::detail::admin {
 
-// None of these read the job table's rows, so they work while a migration has it locked.
-bool pause(const Target& target, const std::optional<std::string>& queue);
-bool resume(const Target& target, const std::optional<std::string>& queue);
+// These do not touch the job table, so they work while a migration has it locked.
+bool pause(db::Database& database, const Table& table, const std::optional<std::string>& queue);
+bool resume(db::Database& database, const Table& table, const std::optional<std::string>& queue);
+
 [[nodiscard]] std::vector<Activity> activity(
     const Target& target, const std::optional<std::string>& queue, std::chrono::minutes period);
 

@@ -81,11 +81,9 @@ void TableAgent::read_directives(Time now) try {
     if (!available_ && now >= next_search_) locate(now);
     if (available_) apply(shared_.directives());
 } catch (const Error& error) {
-    const bool denied =
-        error.cause() == ErrorCause::permission_denied && error.code() != ErrorCode::connect;
-    if (!denied && error.code() != ErrorCode::schema) throw;
+    if (!control::is_unavailable(error)) throw;
     available_ = false;
-    if (denied)
+    if (error.cause() == ErrorCause::permission_denied)
         return warn_once(
             "read", fmt::format(
                         "the database user may not read rowq's control tables, so this process "

@@ -51,12 +51,17 @@ Counters& Counters::operator+=(const Counters& other) noexcept {
     return *this;
 }
 
+bool is_unavailable(const Error& error) noexcept {
+    return error.code() == ErrorCode::schema ||
+           (error.cause() == ErrorCause::permission_denied && error.code() != ErrorCode::connect);
+}
+
 SharedState::SharedState(db::Database& database, std::string_view job_table, db::Limits limits)
     : database_(database), limits_(limits), schema_(database, job_table) {}
 
 TableAccess SharedState::locate() {
     const auto access = schema_.locate(sql::counters_table); // migrations create it last
-    if (access == TableAccess::readable) sql_ = sql::SharedStateSql(schema_.statements());
+    if (access != TableAccess::missing) sql_ = sql::SharedStateSql(schema_.statements());
     return access;
 }
 

@@ -49,6 +49,9 @@ struct Counters {
 };
 using CountersByQueue = std::map<std::string, Counters>;
 
+// Whether an error of SharedState means that the control tables are missing or not permitted.
+[[nodiscard]] bool is_unavailable(const Error& error) noexcept;
+
 // Not thread safe. All methods throw Error if the database fails or refuses.
 class SharedState {
 public:

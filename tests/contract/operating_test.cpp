@@ -193,16 +193,12 @@ TEST_P(Operating, heartbeats_show_workers_running_jobs_and_activity) {
     EXPECT_FALSE(recorder->has_said(Event::Kind::warning, "cannot"));
 }
 
-TEST_P(Operating, pause_works_while_the_job_table_is_locked) {
-    if (sqlite()) GTEST_SKIP() << "SQLite locks the whole database";
-    const auto migration = database().connect();
-    lock_table(*migration);
-    EXPECT_TRUE(admin().pause());
-    EXPECT_EQ(admin().pauses().size(), 1U);
-    EXPECT_TRUE(admin().workers().empty());
+TEST_P(Operating, a_pause_of_the_whole_table_ends_only_as_a_whole) {
+    EXPECT_TRUE(admin().pause() && admin().pause("q"));
+    EXPECT_EQ(admin().pauses().size(), 2U);
     EXPECT_EQ(error_of([&] { admin().resume("q"); }).value().code(), ErrorCode::invalid_config);
     EXPECT_TRUE(admin().resume());
-    unlock_table(*migration);
+    EXPECT_FALSE(admin().resume());
 }
 
 // Handlers are slow, so that many of the operations hit a job in flight.

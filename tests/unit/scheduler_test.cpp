@@ -31,6 +31,10 @@ protected:
     }
     Scheduler::Claim claim(const std::vector<Claimed>& jobs) {
         const auto request = std::get<Scheduler::Claim>(scheduler->next(now));
+        deliver(request, jobs);
+        return request;
+    }
+    void deliver(const Scheduler::Claim& request, const std::vector<Claimed>& jobs) {
         Scheduler::ClaimResult result{.full = true};
         for (const auto& job : jobs) {
             Content& row = rows_.emplace_back();
@@ -39,7 +43,6 @@ protected:
             result.jobs.push_back(std::make_shared<HeldJob>(row, job.lease_expired));
         }
         scheduler->claim_succeeded(request, std::move(result), now);
-        return request;
     }
     JobList run() { return std::get<Scheduler::Run>(scheduler->next(now)).jobs; }
     void finish(const JobList& task) {
@@ -145,6 +148,19 @@ TEST_F(SchedulerTest, without_a_crash_marker_isolates_the_last_two_attempts_afte
     now += 2min;
     claim({{4}, {4}});
     EXPECT_EQ(perform_releases(), 0U);
+}
+
+TEST_F(SchedulerTest, a_pause_releases_waiting_jobs_and_those_of_a_claim_in_progress) {
+    start(25);
+    claim({{}, {}});
+    scheduler->set_paused(true);
+    EXPECT_EQ(perform_releases(), 2U);
+    EXPECT_EQ(std::get<Scheduler::Wait>(scheduler->next(now)).until, Scheduler::Time::max());
+    scheduler->set_paused(false);
+    const auto request = std::get<Scheduler::Claim>(scheduler->next(now));
+    scheduler->set_paused(true);
+    deliver(request, {{}});
+    EXPECT_EQ(perform_releases(), 1U);
 }
 
 }} // namespace rowq::detail::consume

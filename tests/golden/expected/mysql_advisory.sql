@@ -115,9 +115,9 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, payload
-SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `payload` FROM
-    (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+-- claim -> lock, id, attempt, json column, payload
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
+    `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
@@ -151,9 +151,9 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     <= ?2 AND COALESCE(`id` NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, payload
-SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1), `payload`
-    FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+-- claim -> lock, id, attempt, json column, payload
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
+    `retry_after`, `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 id
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -237,9 +237,9 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     = ?1 AND (`retry_after` IS NULL OR `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)
     FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, payload
-SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `payload` FROM (SELECT 1) AS
-    rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+-- claim -> lock, id, json column, payload
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `retry_after`, `payload` FROM
+    (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
@@ -259,6 +259,9 @@ SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`a
 DELETE FROM `jobs` WHERE `id` = ?1;
 
 -- retry_after: ?1 due_at, ?2 id
+UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
+
+-- release: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
 
 -- dead letter: ?1 destination, ?2 id
@@ -332,9 +335,9 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, headers, payload
-SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `headers`, `payload`
-    FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+-- claim -> lock, id, attempt, json column, headers, payload
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
+    `headers`, `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
@@ -370,9 +373,10 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
     @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, headers, payload
-SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1), `headers`,
-    `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+-- claim -> lock, id, attempt, json column, headers, payload
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
+    `retry_after`, `headers`, `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` =
+    @rowq_id;
 
 -- claim: ?1 id
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -504,9 +508,10 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, partition key, payload
-SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, CAST(`account` AS
-    char), `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+-- claim -> lock, id, attempt, json column, partition key, payload
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
+    CAST(`account` AS char), `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` =
+    @rowq_id;
 
 -- claim: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
@@ -544,10 +549,10 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     NOT IN (?4...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
     @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, partition key, payload
+-- claim -> lock, id, attempt, json column, partition key, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
-    CAST(`account` AS char), `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` =
-    @rowq_id;
+    `retry_after`, CAST(`account` AS char), `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs`
+    ON `id` = @rowq_id;
 
 -- claim: ?1 id
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -636,9 +641,9 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, headers, payload
-SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `headers`, `payload`
-    FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+-- claim -> lock, id, attempt, json column, headers, payload
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
+    `headers`, `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
 -- claim: ?1 now, ?2 excluded ids, ?3 limit -> seen
 SELECT CASE WHEN EXISTS (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(CAST(`account` AS char),
@@ -672,9 +677,10 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     COALESCE(`id` NOT IN (?2...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END
     LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, headers, payload
-SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1), `headers`,
-    `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
+-- claim -> lock, id, attempt, json column, headers, payload
+SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
+    `retry_after`, `headers`, `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` =
+    @rowq_id;
 
 -- claim: ?1 id
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +

@@ -130,8 +130,9 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(
     ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
     > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, payload
-SELECT `id`, `attempt` - 1, `payload` FROM `jobs` WHERE `id` IN (?1...) AND `locked_until` = ?2;
+-- claim: ?1 ids, ?2 expiry -> id, attempt, json column, payload
+SELECT `id`, `attempt` - 1, `retry_after`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
+    `locked_until` = ?2;
 
 -- ack: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -231,8 +232,8 @@ SELECT `id`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, payload
-SELECT `id`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND `locked_until` = ?2;
+-- claim: ?1 ids, ?2 expiry -> id, json column, payload
+SELECT `id`, `retry_after`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND `locked_until` = ?2;
 
 -- ack: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -256,8 +257,8 @@ UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND 
 -- release: ?1 released lease, ?2 id, ?3 token
 UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` = ?2 AND `locked_until` = ?3;
 
--- release: ?1 released lease, ?2 id, ?3 token
-UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` = ?2 AND `locked_until` = ?3;
+-- release: ?1 due_at, ?2 id, ?3 token
+UPDATE `jobs` SET `retry_after` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
 
 -- dead letter: ?1 destination, ?2 id, ?3 token
 UPDATE `jobs` SET `queue` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
@@ -343,9 +344,9 @@ UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at`
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, headers, payload
-SELECT `id`, `attempt` - 1, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
-    `locked_until` = ?2;
+-- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, payload
+SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...)
+    AND `locked_until` = ?2;
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
@@ -460,9 +461,9 @@ UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at`
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, headers, queue, payload
-SELECT `id`, `attempt` - 1, `headers`, `queue`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
-    `locked_until` = ?2;
+-- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, queue, payload
+SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `queue`, `payload` FROM `jobs` WHERE `id` IN
+    (?1...) AND `locked_until` = ?2;
 
 -- claim: ?1 queue, ?2 ids, ?3 now, ?4 lease cutoff, ?5 excluded ids -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT `id` FROM `jobs` FORCE INDEX
@@ -610,9 +611,9 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(
     ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
     > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, headers, payload
-SELECT `id`, `attempt` - 1, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
-    `locked_until` = ?2;
+-- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, payload
+SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...)
+    AND `locked_until` = ?2;
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE `jobs` SET `processed_at` = ?1, `locked_until` = NULL WHERE `id` = ?2 AND `locked_until` = ?3;
@@ -772,9 +773,9 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(
     ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
     > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, partition key, payload
-SELECT `id`, `attempt` - 1, CAST(`account` AS char), `payload` FROM `jobs` WHERE `id` IN (?1...) AND
-    `locked_until` = ?2;
+-- claim: ?1 ids, ?2 expiry -> id, attempt, json column, partition key, payload
+SELECT `id`, `attempt` - 1, `retry_after`, CAST(`account` AS char), `payload` FROM `jobs` WHERE `id`
+    IN (?1...) AND `locked_until` = ?2;
 
 -- ack: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;
@@ -883,9 +884,9 @@ UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `account` = ?2
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, partition key, payload
-SELECT `id`, `attempt` - 1, `account`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
-    `locked_until` = ?2;
+-- claim: ?1 ids, ?2 expiry -> id, attempt, json column, partition key, payload
+SELECT `id`, `attempt` - 1, `retry_after`, `account`, `payload` FROM `jobs` WHERE `id` IN (?1...)
+    AND `locked_until` = ?2;
 
 -- claim: ?1 subscription queue, ?2 queue, ?3 ids, ?4 now, ?5 lease cutoff, ?6 excluded ids -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT `id` FROM `jobs` FORCE INDEX
@@ -997,9 +998,9 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(
     ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
     > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, headers, payload
-SELECT `id`, `attempt` - 1, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
-    `locked_until` = ?2;
+-- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, payload
+SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...)
+    AND `locked_until` = ?2;
 
 -- ack: ?1 id, ?2 token
 DELETE FROM `jobs` WHERE `id` = ?1 AND `locked_until` = ?2;

@@ -54,11 +54,12 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 
 ---- row_lock_usual
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, payload, retry_after
-SELECT `id`, COALESCE(`attempt`, 1), `payload`, `retry_after` FROM (SELECT `retry_after` AS rowq_1,
-    `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
-    COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2 WHERE
-    `queue` = ?1 AND `retry_after` <= ?2 ORDER BY rowq_1, rowq_2 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, json column, payload, retry_after
+SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `payload`, `retry_after` FROM (SELECT
+    `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
+    `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON
+    `id` = rowq_2 WHERE `queue` = ?1 AND `retry_after` <= ?2 ORDER BY rowq_1, rowq_2 LIMIT ?4 FOR
+    UPDATE SKIP LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -70,6 +71,9 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
     2147483647 WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
+
+-- release: ?1 due_at, ?2 id
+UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
@@ -116,17 +120,20 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- row_lock_undated
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, payload, retry_after
-SELECT `id`, `payload`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 FROM
-    `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND (`retry_after` IS NULL OR `retry_after` <=
-    ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_2
-    WHERE `queue` = ?1 AND (`retry_after` IS NULL OR `retry_after` <= ?2) ORDER BY rowq_1, rowq_2
-    LIMIT ?4 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, json column, payload, retry_after
+SELECT `id`, `retry_after`, `payload`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS
+    rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND (`retry_after` IS NULL OR
+    `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs`
+    ON `id` = rowq_2 WHERE `queue` = ?1 AND (`retry_after` IS NULL OR `retry_after` <= ?2) ORDER BY
+    rowq_1, rowq_2 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
 
 -- retry_after: ?1 due_at, ?2 id
+UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
+
+-- release: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
 
 -- dead letter: ?1 destination, ?2 id
@@ -178,13 +185,13 @@ SELECT MAX(GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
     HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0)) INTO @rowq_group_taken FROM (SELECT
     COALESCE(?1, `queue`) AS rowq_group FROM `jobs` LIMIT 1) AS rowq_named;
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, headers, payload, priority, retry_after
-SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_after` FROM (SELECT
-    `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
-    WHERE `queue` = ?1 AND `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1)
-    AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
-    `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) AND @rowq_group_taken = 1 ORDER
-    BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, json column, headers, payload, priority, retry_after
+SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
+    FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
+    INDEX (`claim`) WHERE `queue` = ?1 AND `processed_at` IS NULL ORDER BY `priority`,
+    `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` =
+    ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true)
+    AND @rowq_group_taken = 1 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 now, ?2 id
 UPDATE `jobs` SET `processed_at` = ?1 WHERE `id` = ?2;
@@ -196,6 +203,9 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
     2147483647 WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
+
+-- release: ?1 due_at, ?2 id
+UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
@@ -249,13 +259,13 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- row_lock_fifo_all
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, headers, queue, payload, priority, retry_after
-SELECT `id`, COALESCE(`attempt`, 1), `headers`, `queue`, `payload`, `priority`, `retry_after` FROM
-    (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX
-    (`claim`) WHERE `queue` = ?1 AND `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id`
-    LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after`
-    <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true) ORDER BY rowq_1,
-    rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, json column, headers, queue, payload, priority, retry_after
+SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `queue`, `payload`, `priority`,
+    `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM
+    `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `processed_at` IS NULL ORDER BY `priority`,
+    `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` =
+    ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true)
+    ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 queue, ?2 destination, ?3 now, ?4 excluded ids, ?5 limit -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
@@ -281,6 +291,9 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
     2147483647 WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
+
+-- release: ?1 due_at, ?2 id
+UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
@@ -334,17 +347,17 @@ CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `prior
 
 ---- row_lock_isolated
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, headers, payload, priority, retry_after
-SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_after` FROM (SELECT
-    `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
-    WHERE `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due
-    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 ORDER BY
-    rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, json column, headers, payload, priority, retry_after
+SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
+    FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
+    INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...),
+    true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <=
+    ?2 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 id, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, headers, payload, priority, retry_after
-SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_after` FROM `jobs`
-    WHERE `id` = ?1 AND `queue` = ?2 AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN (?4...), true)
-    FOR UPDATE SKIP LOCKED;
+-- claim: ?1 id, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, payload, priority, retry_after
+SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
+    FROM `jobs` WHERE `id` = ?1 AND `queue` = ?2 AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN
+    (?4...), true) FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -356,6 +369,9 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
     2147483647 WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
+
+-- release: ?1 due_at, ?2 id
+UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
@@ -403,13 +419,13 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- row_lock_full
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, headers, payload, priority, retry_after
-SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_after` FROM (SELECT
-    `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
-    WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN
-    (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND
-    `retry_after` <= ?2 AND `processed_at` IS NULL ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR
-    UPDATE SKIP LOCKED;
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, json column, headers, payload, priority, retry_after
+SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
+    FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
+    INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND
+    COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
+    `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL ORDER BY rowq_1, rowq_2, rowq_3
+    LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 now, ?2 id
 UPDATE `jobs` SET `processed_at` = ?1 WHERE `id` = ?2;
@@ -421,6 +437,9 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
     2147483647 WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
+
+-- release: ?1 due_at, ?2 id
+UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
@@ -509,14 +528,14 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- row_lock_keyed
 
--- claim: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> id, attempt, partition key, payload, priority, retry_after
-SELECT `id`, COALESCE(`attempt`, 1), CAST(`account` AS char), `payload`, `priority`, `retry_after`
-    FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
-    INDEX (`claim`) WHERE `queue` = ?1 AND COALESCE(CAST(`account` AS char) NOT IN (?2...), true)
-    AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN
-    `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND COALESCE(CAST(`account` AS char) NOT IN (?2...),
-    true) AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN (?4...), true) ORDER BY rowq_1, rowq_2,
-    rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> id, attempt, json column, partition key, payload, priority, retry_after
+SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, CAST(`account` AS char), `payload`, `priority`,
+    `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM
+    `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND COALESCE(CAST(`account` AS char) NOT IN
+    (?2...), true) AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN (?4...), true)) AS rowq_due
+    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND COALESCE(CAST(`account` AS char)
+    NOT IN (?2...), true) AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN (?4...), true) ORDER BY
+    rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -528,6 +547,9 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
     2147483647 WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
+
+-- release: ?1 due_at, ?2 id
+UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
@@ -575,13 +597,14 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- row_lock_ordered
 
--- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, attempt, partition key, payload, priority, retry_after
-SELECT `id`, COALESCE(`attempt`, 1), `account`, `payload`, `priority`, `retry_after` FROM (SELECT
-    `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
-    WHERE `queue` = ?1 AND `account` = ?2 AND `processed_at` IS NULL ORDER BY `priority`,
-    `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` =
-    ?1 AND `account` = ?2 AND `retry_after` <= ?3 AND `processed_at` IS NULL AND COALESCE(`id` NOT
-    IN (?4...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+-- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, attempt, json column, partition key, payload, priority, retry_after
+SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `account`, `payload`, `priority`, `retry_after`
+    FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
+    INDEX (`claim`) WHERE `queue` = ?1 AND `account` = ?2 AND `processed_at` IS NULL ORDER BY
+    `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
+    `queue` = ?1 AND `account` = ?2 AND `retry_after` <= ?3 AND `processed_at` IS NULL AND
+    COALESCE(`id` NOT IN (?4...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP
+    LOCKED;
 
 -- claim: ?1 queue, ?2 subscription queue, ?3 now, ?4 excluded ids, ?5 limit -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
@@ -610,6 +633,9 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
     2147483647 WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
 
+-- release: ?1 due_at, ?2 id
+UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
+
 -- dead letter: ?1 destination, ?2 id
 UPDATE `jobs` SET `queue` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647
     WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
@@ -631,12 +657,12 @@ CREATE INDEX `jobs_by_key_all_pending` ON `jobs` (`queue`, `processed_at`, `acco
 
 ---- row_lock_one_queue
 
--- claim: ?1 now, ?2 excluded ids, ?3 limit -> id, attempt, headers, payload, priority, retry_after
-SELECT `id`, COALESCE(`attempt`, 1), `headers`, `payload`, `priority`, `retry_after` FROM (SELECT
-    `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`)
-    WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due STRAIGHT_JOIN
-    `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?1 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?3 FOR
-    UPDATE SKIP LOCKED;
+-- claim: ?1 now, ?2 excluded ids, ?3 limit -> id, attempt, json column, headers, payload, priority, retry_after
+SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
+    FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
+    INDEX (`claim`) WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due
+    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `retry_after` <= ?1 ORDER BY rowq_1, rowq_2, rowq_3
+    LIMIT ?3 FOR UPDATE SKIP LOCKED;
 
 -- ack: ?1 id
 DELETE FROM `jobs` WHERE `id` = ?1;
@@ -648,6 +674,9 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 -- retry_after: ?1 due_at, ?2 id
 UPDATE `jobs` SET `retry_after` = ?1, `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN
     2147483647 WHEN `attempt` + 0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = ?2;
+
+-- release: ?1 due_at, ?2 id
+UPDATE `jobs` SET `retry_after` = ?1 WHERE `id` = ?2;
 
 -- dead letter: ?1 id
 INSERT INTO `graveyard` (`id`, `queue`, `priority`, `retry_after`, `attempt`, `locked_until`,

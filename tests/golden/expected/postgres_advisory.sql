@@ -95,7 +95,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- advisory_usual
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, payload, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, json column, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
     FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER
@@ -106,15 +106,15 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS
     (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN
     "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING
-    "id" AS c0, "attempt" - 1 AS c1, "payload" AS c2, "retry_after" AS c3) SELECT rowq_lock, CASE
-    WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT
-    CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT
-    COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS rowq_passed WHERE rowq_lock = ANY(CAST($5
-    AS bigint[])) AND rowq_id <> ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3 FROM (SELECT
-    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
-    JOIN rowq_taken ON true;
+    "id" AS c0, "attempt" - 1 AS c1, "retry_after" AS c2, "payload" AS c3, "retry_after" AS c4)
+    SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
+    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
+    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS rowq_passed WHERE rowq_lock =
+    ANY(CAST($5 AS bigint[])) AND rowq_id <> ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3, c4 FROM
+    (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true
+    LEFT JOIN rowq_taken ON true;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, awaited, id, attempt, payload, retry_after
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, awaited, id, attempt, json column, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
     FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND
@@ -125,15 +125,15 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     AND COALESCE("id" <> ALL($5), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT
     pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
     WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
-    2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "payload"
-    AS c2, "retry_after" AS c3) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*)
-    FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT
-    rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $6)) AS
-    rowq_passed WHERE rowq_lock = ANY(CAST($7 AS bigint[])) AND rowq_id <> ALL(CAST($8 AS
-    bigint[]))), c0, c1, c2, c3 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS
-    rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
+    2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
+    "retry_after" AS c2, "payload" AS c3, "retry_after" AS c4) SELECT rowq_lock, CASE WHEN rowq_lock
+    IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS
+    text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
+    rowq_tried), $6)) AS rowq_passed WHERE rowq_lock = ANY(CAST($7 AS bigint[])) AND rowq_id <>
+    ALL(CAST($8 AS bigint[]))), c0, c1, c2, c3, c4 FROM (SELECT set_config('synchronous_commit',
+    'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, payload, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, json column, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
     FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER
@@ -142,14 +142,14 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     WHERE "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
     0) = rowq_lock AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true)) IS
     TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS
-    (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "payload" AS c2, "retry_after" AS c3 FROM
-    "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT
-    rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
-    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
-    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS rowq_passed WHERE rowq_lock =
-    ANY(CAST($5 AS bigint[])) AND rowq_id <> ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3 FROM (SELECT
-    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
-    JOIN rowq_taken ON true;
+    (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "retry_after" AS c2, "payload" AS c3,
+    "retry_after" AS c4 FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR
+    UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM
+    rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,
+    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS rowq_passed
+    WHERE rowq_lock = ANY(CAST($5 AS bigint[])) AND rowq_id <> ALL(CAST($6 AS bigint[]))), c0, c1,
+    c2, c3, c4 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
+    rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
 -- claim: $1 id
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
@@ -216,7 +216,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- advisory_undated
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, payload, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, json column, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT * FROM
     (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
     0) AS rowq_lock FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <>
@@ -229,16 +229,16 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
     "queue" = $1 AND ("retry_after" IS NULL OR "retry_after" <= $2) AND COALESCE("id" <> ALL($3),
     true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
-    rowq_taken AS (SELECT "id" AS c0, "payload" AS c1, "retry_after" AS c2 FROM "jobs" AS rowq_row
-    JOIN rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN
-    rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT
-    CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT
-    COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS rowq_passed WHERE rowq_lock = ANY(CAST($5
-    AS bigint[])) AND rowq_id <> ALL(CAST($6 AS bigint[]))), c0, c1, c2 FROM (SELECT
+    rowq_taken AS (SELECT "id" AS c0, "retry_after" AS c1, "payload" AS c2, "retry_after" AS c3 FROM
+    "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT
+    rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
+    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
+    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS rowq_passed WHERE rowq_lock =
+    ANY(CAST($5 AS bigint[])) AND rowq_id <> ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3 FROM (SELECT
     set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
     JOIN rowq_taken ON true;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, awaited, id, payload, retry_after
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, awaited, id, json column, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT * FROM
     (SELECT "id" AS rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
     0) AS rowq_lock FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND
@@ -256,12 +256,12 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
     "queue" = $3 AND ("retry_after" IS NULL OR "retry_after" <= $4) AND COALESCE("id" <> ALL($5),
     true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
-    rowq_taken AS (SELECT "id" AS c0, "payload" AS c1, "retry_after" AS c2 FROM "jobs" AS rowq_row
-    JOIN rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN
-    rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT
-    CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT
-    COALESCE((SELECT rowq_place FROM rowq_tried), $6)) AS rowq_passed WHERE rowq_lock = ANY(CAST($7
-    AS bigint[])) AND rowq_id <> ALL(CAST($8 AS bigint[]))), c0, c1, c2 FROM (SELECT
+    rowq_taken AS (SELECT "id" AS c0, "retry_after" AS c1, "payload" AS c2, "retry_after" AS c3 FROM
+    "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT
+    rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
+    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
+    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $6)) AS rowq_passed WHERE rowq_lock =
+    ANY(CAST($7 AS bigint[])) AND rowq_id <> ALL(CAST($8 AS bigint[]))), c0, c1, c2, c3 FROM (SELECT
     set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
     JOIN rowq_taken ON true;
 
@@ -269,6 +269,9 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
 DELETE FROM "jobs" WHERE "id" = $1;
 
 -- retry_after: $1 due_at, $2 id
+UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2;
+
+-- release: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2;
 
 -- dead letter: $1 destination, $2 id
@@ -320,7 +323,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- advisory_full
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, json column, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
     = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority"
@@ -342,15 +345,16 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
     rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id" =
-    rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "headers" AS c2, "payload" AS c3, "priority"
-    AS c4, "retry_after" AS c5) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*)
-    FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT
-    rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS
-    rowq_passed WHERE rowq_lock = ANY(CAST($5 AS bigint[])) AND rowq_id <> ALL(CAST($6 AS
-    bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit', 'off', true))
-    AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
+    rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "retry_after" AS c2, "headers" AS c3,
+    "payload" AS c4, "priority" AS c5, "retry_after" AS c6) SELECT rowq_lock, CASE WHEN rowq_lock IS
+    NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS
+    text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
+    rowq_tried), $4)) AS rowq_passed WHERE rowq_lock = ANY(CAST($5 AS bigint[])) AND rowq_id <>
+    ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6 FROM (SELECT
+    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
+    JOIN rowq_taken ON true;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit, $8 locks, $9 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit, $8 locks, $9 ids -> lock, seen, awaited, id, attempt, json column, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
     FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "queue" = $4 AND
@@ -362,16 +366,16 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     AND COALESCE("id" <> ALL($6), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT
     pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
     WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
-    2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "headers"
-    AS c2, "payload" AS c3, "priority" AS c4, "retry_after" AS c5) SELECT rowq_lock, CASE WHEN
-    rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT
-    CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT
-    COALESCE((SELECT rowq_place FROM rowq_tried), $7)) AS rowq_passed WHERE rowq_lock = ANY(CAST($8
-    AS bigint[])) AND rowq_id <> ALL(CAST($9 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT
-    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
-    JOIN rowq_taken ON true;
+    2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
+    "retry_after" AS c2, "headers" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6)
+    SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
+    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
+    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $7)) AS rowq_passed WHERE rowq_lock =
+    ANY(CAST($8 AS bigint[])) AND rowq_id <> ALL(CAST($9 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6
+    FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON
+    true LEFT JOIN rowq_taken ON true;
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit, $5 locks, $6 ids -> lock, seen, awaited, id, attempt, json column, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
     = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority"
@@ -391,14 +395,15 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
     "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3),
     true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
-    rowq_taken AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "headers" AS c2, "payload" AS
-    c3, "priority" AS c4, "retry_after" AS c5 FROM "jobs" AS rowq_row JOIN rowq_tried ON
-    rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL
-    THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text),
-    ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
-    rowq_tried), $4)) AS rowq_passed WHERE rowq_lock = ANY(CAST($5 AS bigint[])) AND rowq_id <>
-    ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit',
-    'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
+    rowq_taken AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "retry_after" AS c2, "headers"
+    AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6 FROM "jobs" AS rowq_row JOIN
+    rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN
+    rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT
+    CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT
+    COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS rowq_passed WHERE rowq_lock = ANY(CAST($5
+    AS bigint[])) AND rowq_id <> ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6 FROM (SELECT
+    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
+    JOIN rowq_taken ON true;
 
 -- claim: $1 id
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
@@ -506,7 +511,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- advisory_keyed
 
--- claim: $1 queue, $2 partition keys, $3 now, $4 excluded ids, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, partition key, payload, priority, retry_after
+-- claim: $1 queue, $2 partition keys, $3 now, $4 excluded ids, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, json column, partition key, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
     = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE
@@ -530,15 +535,15 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
     WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
     2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
-    CAST("account" AS text) AS c2, "payload" AS c3, "priority" AS c4, "retry_after" AS c5) SELECT
-    rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
-    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
-    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $5)) AS rowq_passed WHERE rowq_lock =
-    ANY(CAST($6 AS bigint[])) AND rowq_id <> ALL(CAST($7 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM
-    (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true
-    LEFT JOIN rowq_taken ON true;
+    "retry_after" AS c2, CAST("account" AS text) AS c3, "payload" AS c4, "priority" AS c5,
+    "retry_after" AS c6) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM
+    rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,
+    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $5)) AS rowq_passed
+    WHERE rowq_lock = ANY(CAST($6 AS bigint[])) AND rowq_id <> ALL(CAST($7 AS bigint[]))), c0, c1,
+    c2, c3, c4, c5, c6 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT
+    JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
--- claim: $1 queue, $2 partition keys, $3 now, $4 excluded ids, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, partition key, payload, priority, retry_after
+-- claim: $1 queue, $2 partition keys, $3 now, $4 excluded ids, $5 limit, $6 locks, $7 ids -> lock, seen, awaited, id, attempt, json column, partition key, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" WHERE "queue"
     = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE
@@ -560,14 +565,15 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
     COALESCE("id" <> ALL($4), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT
     pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (SELECT "id" AS c0,
-    COALESCE("attempt", 1) AS c1, CAST("account" AS text) AS c2, "payload" AS c3, "priority" AS c4,
-    "retry_after" AS c5 FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR
-    UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM
-    rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,
-    rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $5)) AS rowq_passed
-    WHERE rowq_lock = ANY(CAST($6 AS bigint[])) AND rowq_id <> ALL(CAST($7 AS bigint[]))), c0, c1,
-    c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN
-    rowq_tried ON true LEFT JOIN rowq_taken ON true;
+    COALESCE("attempt", 1) AS c1, "retry_after" AS c2, CAST("account" AS text) AS c3, "payload" AS
+    c4, "priority" AS c5, "retry_after" AS c6 FROM "jobs" AS rowq_row JOIN rowq_tried ON
+    rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL
+    THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text),
+    ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
+    rowq_tried), $5)) AS rowq_passed WHERE rowq_lock = ANY(CAST($6 AS bigint[])) AND rowq_id <>
+    ALL(CAST($7 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6 FROM (SELECT
+    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
+    JOIN rowq_taken ON true;
 
 -- claim: $1 id
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
@@ -635,7 +641,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- advisory_one_queue
 
--- claim: $1 now, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
+-- claim: $1 now, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, json column, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" ORDER BY
     "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
@@ -655,15 +661,16 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     <> ALL($2), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT
     1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id" =
-    rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "headers" AS c2, "payload" AS c3, "priority"
-    AS c4, "retry_after" AS c5) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*)
-    FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT
-    rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $3)) AS
-    rowq_passed WHERE rowq_lock = ANY(CAST($4 AS bigint[])) AND rowq_id <> ALL(CAST($5 AS
-    bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit', 'off', true))
-    AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
+    rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "retry_after" AS c2, "headers" AS c3,
+    "payload" AS c4, "priority" AS c5, "retry_after" AS c6) SELECT rowq_lock, CASE WHEN rowq_lock IS
+    NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS
+    text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
+    rowq_tried), $3)) AS rowq_passed WHERE rowq_lock = ANY(CAST($4 AS bigint[])) AND rowq_id <>
+    ALL(CAST($5 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6 FROM (SELECT
+    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
+    JOIN rowq_taken ON true;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 excluded ids, $6 limit, $7 locks, $8 ids -> lock, seen, awaited, id, attempt, json column, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
     rowq_id, hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) AS rowq_lock
     FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "retry_after" <= $4 AND
@@ -674,16 +681,16 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     "retry_after" <= $4 AND COALESCE("id" <> ALL($5), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT
     pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
     WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
-    2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "headers"
-    AS c2, "payload" AS c3, "priority" AS c4, "retry_after" AS c5) SELECT rowq_lock, CASE WHEN
-    rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT
-    CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT
-    COALESCE((SELECT rowq_place FROM rowq_tried), $6)) AS rowq_passed WHERE rowq_lock = ANY(CAST($7
-    AS bigint[])) AND rowq_id <> ALL(CAST($8 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT
-    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
-    JOIN rowq_taken ON true;
+    2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
+    "retry_after" AS c2, "headers" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6)
+    SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
+    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
+    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $6)) AS rowq_passed WHERE rowq_lock =
+    ANY(CAST($7 AS bigint[])) AND rowq_id <> ALL(CAST($8 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6
+    FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON
+    true LEFT JOIN rowq_taken ON true;
 
--- claim: $1 now, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, headers, payload, priority, retry_after
+-- claim: $1 now, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, attempt, json column, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (WITH RECURSIVE
     rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs" ORDER BY
     "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
@@ -701,14 +708,15 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
     COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND "retry_after" <= $1 AND COALESCE("id"
     <> ALL($2), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT
-    1), rowq_taken AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "headers" AS c2, "payload"
-    AS c3, "priority" AS c4, "retry_after" AS c5 FROM "jobs" AS rowq_row JOIN rowq_tried ON
-    rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL
-    THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text),
-    ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
-    rowq_tried), $3)) AS rowq_passed WHERE rowq_lock = ANY(CAST($4 AS bigint[])) AND rowq_id <>
-    ALL(CAST($5 AS bigint[]))), c0, c1, c2, c3, c4, c5 FROM (SELECT set_config('synchronous_commit',
-    'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
+    1), rowq_taken AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "retry_after" AS c2,
+    "headers" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6 FROM "jobs" AS rowq_row
+    JOIN rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN
+    rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT
+    CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT
+    COALESCE((SELECT rowq_place FROM rowq_tried), $3)) AS rowq_passed WHERE rowq_lock = ANY(CAST($4
+    AS bigint[])) AND rowq_id <> ALL(CAST($5 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6 FROM (SELECT
+    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
+    JOIN rowq_taken ON true;
 
 -- claim: $1 id
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +

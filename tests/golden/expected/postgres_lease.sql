@@ -137,7 +137,7 @@ SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AN
     "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <>
     ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, payload, retry_after, crashed attempt
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, json column, payload, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE "queue" = $1 AND "retry_after" <=
     $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
@@ -146,11 +146,11 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" 
     "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN
     "attempt" + 1 ELSE 2 END END, "locked_until" = $7 FROM (SELECT * FROM rowq_due,
     generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
-    AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "payload" AS c3,
-    "retry_after" AS c4, rowq_crashed AS c5, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3,
-    c4, c5 FROM rowq_taken ORDER BY o0, o1;
+    AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS
+    c3, "payload" AS c4, "retry_after" AS c5, rowq_crashed AS c6, "retry_after" AS o0, "id" AS o1)
+    SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, payload, retry_after, crashed attempt
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, json column, payload, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("retry_after", "id") > ($1, $2)
     AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5)
@@ -160,8 +160,9 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" 
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = $9 FROM
     (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
     WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
-    AS c2, "payload" AS c3, "retry_after" AS c4, rowq_crashed AS c5, "retry_after" AS o0, "id" AS
-    o1) SELECT c0, c1, c2, c3, c4, c5 FROM rowq_taken ORDER BY o0, o1;
+    AS c2, "retry_after" AS c3, "payload" AS c4, "retry_after" AS c5, rowq_crashed AS c6,
+    "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0,
+    o1;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -283,7 +284,7 @@ SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id"
     "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7
     FOR UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $7;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, payload, retry_after
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, json column, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1
     AND "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id"
     <> ALL($4), true) ORDER BY "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_first
@@ -292,10 +293,11 @@ WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs"
     ORDER BY "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_second LIMIT $5),
     rowq_taken AS (UPDATE "jobs" SET "locked_until" = $6 FROM (SELECT * FROM rowq_due,
     generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
-    AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "retry_after" AS c3,
-    "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3 FROM rowq_taken ORDER BY o0, o1;
+    AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "retry_after" AS c2, "payload" AS c3,
+    "retry_after" AS c4, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM rowq_taken
+    ORDER BY o0, o1;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, token, payload, retry_after
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, token, json column, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE
     ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS
     NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id"
@@ -309,8 +311,9 @@ WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs"
     ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $7),
     rowq_taken AS (UPDATE "jobs" SET "locked_until" = $8 FROM (SELECT * FROM rowq_due,
     generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
-    AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "retry_after" AS c3,
-    "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3 FROM rowq_taken ORDER BY o0, o1;
+    AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "retry_after" AS c2, "payload" AS c3,
+    "retry_after" AS c4, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM rowq_taken
+    ORDER BY o0, o1;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -338,8 +341,9 @@ UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND 
 -- release: $1 released lease, $2 id, $3 token
 UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = $2 AND "locked_until" IS NOT DISTINCT FROM $3;
 
--- release: $1 released lease, $2 id, $3 token
-UPDATE "jobs" SET "locked_until" = $1 WHERE "id" = $2 AND "locked_until" IS NOT DISTINCT FROM $3;
+-- release: $1 due_at, $2 id, $3 token
+UPDATE "jobs" SET "retry_after" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
+    NOT DISTINCT FROM $3;
 
 -- dead letter: $1 destination, $2 id, $3 token
 UPDATE "jobs" SET "queue" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS NOT
@@ -418,7 +422,7 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM 
     = $1 AND "processed_at" IS NULL AND "locked_until" <= $2 AND current_setting('rowq.group_taken')
     = 'true' FOR UPDATE SKIP LOCKED));
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, headers, payload, priority, retry_after
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, json column, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" = (SELECT "id" FROM
     "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id"
     LIMIT 1) AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until"
@@ -428,9 +432,10 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" = (
     "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0
     > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $5 FROM (SELECT * FROM rowq_due,
     generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
-    AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3,
-    "payload" AS c4, "priority" AS c5, "retry_after" AS c6, "priority" AS o0, "retry_after" AS o1,
-    "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
+    AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS
+    c3, "headers" AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7, "priority" AS o0,
+    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY
+    o0, o1, o2;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
@@ -542,7 +547,7 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM 
     = ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND "processed_at" IS
     NULL AND "locked_until" <= $1 FOR UPDATE SKIP LOCKED));
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 expiry -> id, attempt, token, headers, queue, payload, priority, retry_after
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 expiry -> id, attempt, token, json column, headers, queue, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
@@ -555,9 +560,9 @@ WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $4 FROM
     (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
     WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
-    AS c2, "headers" AS c3, "queue" AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7,
-    "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM
-    rowq_taken ORDER BY o0, o1, o2;
+    AS c2, "retry_after" AS c3, "headers" AS c4, "queue" AS c5, "payload" AS c6, "priority" AS c7,
+    "retry_after" AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
+    c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- claim: $1 destination, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
@@ -715,7 +720,7 @@ SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_aft
     IS NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) ORDER BY "priority",
     "retry_after", "id" LIMIT $8 FOR UPDATE SKIP LOCKED;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, headers, payload, priority, retry_after, crashed attempt
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, json column, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY
     "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
@@ -736,12 +741,12 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN
     "attempt" + 1 ELSE 2 END END, "locked_until" = $7 FROM (SELECT * FROM rowq_due,
     generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
-    AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3,
-    "payload" AS c4, "priority" AS c5, "retry_after" AS c6, rowq_crashed AS c7, "priority" AS o0,
-    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY
-    o0, o1, o2;
+    AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS
+    c3, "headers" AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7, rowq_crashed AS c8,
+    "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8
+    FROM rowq_taken ORDER BY o0, o1, o2;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 suspect threshold, $10 expiry -> id, attempt, token, headers, payload, priority, retry_after, crashed attempt
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 suspect threshold, $10 expiry -> id, attempt, token, json column, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") >
     ($1, $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND
@@ -751,10 +756,10 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" 
     "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN
     "attempt" + 1 ELSE 2 END END, "locked_until" = $10 FROM (SELECT * FROM rowq_due,
     generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
-    AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3,
-    "payload" AS c4, "priority" AS c5, "retry_after" AS c6, rowq_crashed AS c7, "priority" AS o0,
-    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY
-    o0, o1, o2;
+    AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS
+    c3, "headers" AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7, rowq_crashed AS c8,
+    "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8
+    FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
@@ -913,7 +918,7 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY
     "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $6;
 
--- claim: $1 queue, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit, $7 suspect threshold, $8 expiry -> id, attempt, token, partition key, payload, priority, retry_after, crashed attempt
+-- claim: $1 queue, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit, $7 suspect threshold, $8 expiry -> id, attempt, token, json column, partition key, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL
     SELECT (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY
@@ -934,10 +939,10 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN
     "attempt" + 1 ELSE 2 END END, "locked_until" = $8 FROM (SELECT * FROM rowq_due,
     generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
-    AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, CAST("account" AS
-    text) AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, rowq_crashed AS c7,
-    "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM
-    rowq_taken ORDER BY o0, o1, o2;
+    AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS
+    c3, CAST("account" AS text) AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7,
+    rowq_crashed AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
+    c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -1044,7 +1049,7 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM 
     = $1 AND "account" = ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND
     "processed_at" IS NULL AND "locked_until" <= $2 FOR UPDATE SKIP LOCKED));
 
--- claim: $1 subscription queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, partition key, payload, priority, retry_after
+-- claim: $1 subscription queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, json column, partition key, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
@@ -1057,9 +1062,9 @@ WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1
     ELSE 2 END, "locked_until" = $5 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
     rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
-    "attempt" - 1 AS c1, "locked_until" AS c2, "account" AS c3, "payload" AS c4, "priority" AS c5,
-    "retry_after" AS c6, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
-    c4, c5, c6 FROM rowq_taken ORDER BY o0, o1, o2;
+    "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "account" AS c4, "payload" AS
+    c5, "priority" AS c6, "retry_after" AS c7, "priority" AS o0, "retry_after" AS o1, "id" AS o2)
+    SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- claim: $1 subscription queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
@@ -1182,7 +1187,7 @@ SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_aft
     COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR UPDATE
     SKIP LOCKED;
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, headers, payload, priority, retry_after, crashed attempt
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, json column, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT
     "priority" FROM "jobs" WHERE "priority" > rowq_priority ORDER BY "priority" LIMIT 1),
@@ -1201,11 +1206,11 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END
     END, "locked_until" = $6 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
     rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
-    "attempt" - 1 AS c1, "locked_until" AS c2, "headers" AS c3, "payload" AS c4, "priority" AS c5,
-    "retry_after" AS c6, rowq_crashed AS c7, "priority" AS o0, "retry_after" AS o1, "id" AS o2)
-    SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY o0, o1, o2;
+    "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "payload" AS
+    c5, "priority" AS c6, "retry_after" AS c7, rowq_crashed AS c8, "priority" AS o0, "retry_after"
+    AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, headers, payload, priority, retry_after, crashed attempt
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, json column, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") >
     ($1, $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
@@ -1215,9 +1220,9 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" 
     THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = $9
     FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
     WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
-    AS c2, "headers" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6, rowq_crashed AS
-    c7, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7
-    FROM rowq_taken ORDER BY o0, o1, o2;
+    AS c2, "retry_after" AS c3, "headers" AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS
+    c7, rowq_crashed AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2,
+    c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;

@@ -65,15 +65,15 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- row_lock_usual
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, payload, retry_after
-SELECT "id", COALESCE("attempt", 1), "payload", "retry_after" FROM "jobs" WHERE "queue" = $1 AND
-    "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4
-    FOR UPDATE SKIP LOCKED;
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, json column, payload, retry_after
+SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", "retry_after" FROM "jobs" WHERE
+    "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "retry_after",
+    "id" LIMIT $4 FOR UPDATE SKIP LOCKED;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit -> id, attempt, payload, retry_after
-SELECT "id", COALESCE("attempt", 1), "payload", "retry_after" FROM "jobs" WHERE ("retry_after",
-    "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND COALESCE("id" <> ALL($5), true)
-    ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED;
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit -> id, attempt, json column, payload, retry_after
+SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", "retry_after" FROM "jobs" WHERE
+    ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND COALESCE("id" <>
+    ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -85,6 +85,9 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2;
+
+-- release: $1 due_at, $2 id
+UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2;
 
 -- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
@@ -133,30 +136,34 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- row_lock_undated
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, payload, retry_after
-SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE "queue" = $1 AND
-    "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4
-    FOR UPDATE SKIP LOCKED) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "payload",
-    "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" IS NULL AND COALESCE("id" <>
-    ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_second
-    LIMIT $4;
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, json column, payload, retry_after
+SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" WHERE "queue" = $1
+    AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT
+    $4 FOR UPDATE SKIP LOCKED) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "retry_after",
+    "payload", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" IS NULL AND
+    COALESCE("id" <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS
+    rowq_second LIMIT $4;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit -> id, payload, retry_after
-SELECT * FROM (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1,
-    $2) AND "queue" = $3 AND "retry_after" <= $4 AND COALESCE("id" <> ALL($5), true) ORDER BY
-    "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_range1 UNION ALL SELECT * FROM
-    (SELECT "id", "payload", "retry_after" FROM "jobs" WHERE "id" > CASE WHEN CAST($1 AS timestamp
-    with time zone) IS NULL THEN CAST($2 AS bigint) END AND "queue" = $3 AND "retry_after" IS NULL
-    AND COALESCE("id" <> ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE SKIP
-    LOCKED) AS rowq_range2 UNION ALL SELECT * FROM (SELECT "id", "payload", "retry_after" FROM
-    "jobs" WHERE CAST($1 AS timestamp with time zone) IS NOT NULL AND "queue" = $3 AND "retry_after"
-    IS NULL AND COALESCE("id" <> ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE
-    SKIP LOCKED) AS rowq_range3 LIMIT $6;
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit -> id, json column, payload, retry_after
+SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" WHERE
+    ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND COALESCE("id" <>
+    ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_range1
+    UNION ALL SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" WHERE
+    "id" > CASE WHEN CAST($1 AS timestamp with time zone) IS NULL THEN CAST($2 AS bigint) END AND
+    "queue" = $3 AND "retry_after" IS NULL AND COALESCE("id" <> ALL($5), true) ORDER BY
+    "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_range2 UNION ALL SELECT * FROM
+    (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" WHERE CAST($1 AS timestamp
+    with time zone) IS NOT NULL AND "queue" = $3 AND "retry_after" IS NULL AND COALESCE("id" <>
+    ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_range3
+    LIMIT $6;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
 
 -- retry_after: $1 due_at, $2 id
+UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2;
+
+-- release: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2;
 
 -- dead letter: $1 destination, $2 id
@@ -209,10 +216,10 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 SELECT set_config('rowq.group_taken', CAST(pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS
     text), CAST(CAST('"jobs"' AS regclass) AS bigint))) AS text), true);
 
--- claim: $1 queue, $2 now, $3 excluded ids -> id, attempt, headers, payload, priority, retry_after
-SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after" FROM "jobs"
-    WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY
-    "priority", "retry_after", "id" LIMIT 1) AND "queue" = $1 AND "retry_after" <= $2 AND
+-- claim: $1 queue, $2 now, $3 excluded ids -> id, attempt, json column, headers, payload, priority, retry_after
+SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after"
+    FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL
+    ORDER BY "priority", "retry_after", "id" LIMIT 1) AND "queue" = $1 AND "retry_after" <= $2 AND
     "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) AND
     current_setting('rowq.group_taken') = 'true' FOR UPDATE SKIP LOCKED;
 
@@ -226,6 +233,9 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2;
+
+-- release: $1 due_at, $2 id
+UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2;
 
 -- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
@@ -280,11 +290,11 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- row_lock_fifo_all
 
--- claim: $1 now, $2 excluded ids -> id, attempt, headers, queue, payload, priority, retry_after
+-- claim: $1 now, $2 excluded ids -> id, attempt, json column, headers, queue, payload, priority, retry_after
 SELECT rowq_head.* FROM unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
-    rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "headers",
-    "queue", "payload", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs"
-    WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority",
+    rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "retry_after",
+    "headers", "queue", "payload", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id"
+    FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority",
     "retry_after", "id" LIMIT 1) AND "queue" = rowq_group AND "retry_after" <= $1 AND "processed_at"
     IS NULL AND COALESCE("id" <> ALL($2), true) FOR UPDATE SKIP LOCKED) AS rowq_head;
 
@@ -334,6 +344,9 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2;
+
+-- release: $1 due_at, $2 id
+UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2;
 
 -- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
@@ -388,29 +401,29 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- row_lock_isolated
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, headers, payload, priority, retry_after, version
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, json column, headers, payload, priority, retry_after, version
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
     FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM
     (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1),
-    "headers", "payload", "priority", "retry_after", CAST(ctid AS text) FROM "jobs" WHERE "priority"
-    = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true)
-    ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_row) AS
-    rowq_first UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload",
-    "priority", "retry_after", CAST(ctid AS text) FROM "jobs" WHERE "priority" > (SELECT
-    rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after"
-    <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR
-    UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
+    "retry_after", "headers", "payload", "priority", "retry_after", CAST(ctid AS text) FROM "jobs"
+    WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <>
+    ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS
+    rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1),
+    "retry_after", "headers", "payload", "priority", "retry_after", CAST(ctid AS text) FROM "jobs"
+    WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND
+    "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit -> id, attempt, headers, payload, priority, retry_after, version
-SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after", CAST(ctid AS
-    text) FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "queue" = $4 AND
-    "retry_after" <= $5 AND COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id"
-    LIMIT $7 FOR UPDATE SKIP LOCKED;
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit -> id, attempt, json column, headers, payload, priority, retry_after, version
+SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after",
+    CAST(ctid AS text) FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND
+    "queue" = $4 AND "retry_after" <= $5 AND COALESCE("id" <> ALL($6), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED;
 
--- claim: $1 id, $2 version, $3 queue, $4 now, $5 excluded ids -> id, attempt, headers, payload, priority, retry_after, version
-SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after",
+-- claim: $1 id, $2 version, $3 queue, $4 now, $5 excluded ids -> id, attempt, json column, headers, payload, priority, retry_after, version
+SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after",
     set_config('rowq.row', CAST(ctid AS text), true) FROM "jobs" WHERE "id" = $1 AND ctid =
     CAST(CAST($2 AS text) AS tid) AND "queue" = $3 AND "retry_after" <= $4 AND COALESCE("id" <>
     ALL($5), true) FOR UPDATE SKIP LOCKED;
@@ -426,6 +439,10 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2 AND ctid =
+    CAST(NULLIF(current_setting('rowq.row'), '') AS tid);
+
+-- release: $1 due_at, $2 id
+UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2 AND ctid =
     CAST(NULLIF(current_setting('rowq.row'), '') AS tid);
 
 -- dead letter: $1 destination, $2 id
@@ -477,27 +494,27 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_full
 
--- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, headers, payload, priority, retry_after
+-- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, json column, headers, payload, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority" LIMIT 1) UNION ALL SELECT
     (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
-    rowq_priorities CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "headers", "payload",
-    "priority", "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND
-    "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first
-    UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority",
-    "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
-    rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND
-    COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE
-    SKIP LOCKED) AS rowq_rest LIMIT $4;
+    rowq_priorities CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "retry_after",
+    "headers", "payload", "priority", "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND
+    "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3),
+    true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_row) AS
+    rowq_first UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after",
+    "headers", "payload", "priority", "retry_after" FROM "jobs" WHERE "priority" > (SELECT
+    rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after"
+    <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit -> id, attempt, headers, payload, priority, retry_after
-SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after" FROM "jobs"
-    WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "queue" = $4 AND "retry_after" <= $5
-    AND "processed_at" IS NULL AND COALESCE("id" <> ALL($6), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED;
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit -> id, attempt, json column, headers, payload, priority, retry_after
+SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after"
+    FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "queue" = $4 AND
+    "retry_after" <= $5 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($6), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED;
 
 -- ack: $1 now, $2 id
 UPDATE "jobs" SET "processed_at" = $1 WHERE "id" = $2;
@@ -509,6 +526,9 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2;
+
+-- release: $1 due_at, $2 id
+UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2;
 
 -- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
@@ -598,21 +618,22 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- row_lock_keyed
 
--- claim: $1 queue, $2 partition keys, $3 now, $4 excluded ids, $5 limit -> id, attempt, partition key, payload, priority, retry_after
+-- claim: $1 queue, $2 partition keys, $3 now, $4 excluded ids, $5 limit -> id, attempt, json column, partition key, payload, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs"
     WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY "priority" LIMIT 1), rowq_number + 1
     FROM rowq_priorities WHERE rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM
     (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1),
-    CAST("account" AS text), "payload", "priority", "retry_after" FROM "jobs" WHERE "priority" =
-    rowq_priority AND "queue" = $1 AND COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])),
-    true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT
-    * FROM (SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload", "priority",
-    "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
-    rowq_number = 100) AND "queue" = $1 AND COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS
-    text[])), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5;
+    "retry_after", CAST("account" AS text), "payload", "priority", "retry_after" FROM "jobs" WHERE
+    "priority" = rowq_priority AND "queue" = $1 AND COALESCE(CAST("account" AS text) <> ALL(CAST($2
+    AS text[])), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first
+    UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS
+    text), "payload", "priority", "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority
+    FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND COALESCE(CAST("account" AS
+    text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4),
+    true) ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_rest
+    LIMIT $5;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -624,6 +645,9 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2;
+
+-- release: $1 due_at, $2 id
+UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2;
 
 -- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
@@ -673,14 +697,14 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_ordered
 
--- claim: $1 subscription queue, $2 now, $3 excluded ids -> id, attempt, partition key, payload, priority, retry_after
+-- claim: $1 subscription queue, $2 now, $3 excluded ids -> id, attempt, json column, partition key, payload, priority, retry_after
 SELECT rowq_head.* FROM unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
-    rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "account",
-    "payload", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE
-    "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER BY "account",
-    "priority", "retry_after", "id" LIMIT 1) AND "queue" = $1 AND "account" = rowq_group AND
-    "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) FOR UPDATE
-    SKIP LOCKED) AS rowq_head;
+    rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "retry_after",
+    "account", "payload", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM
+    "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER BY
+    "account", "priority", "retry_after", "id" LIMIT 1) AND "queue" = $1 AND "account" = rowq_group
+    AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) FOR
+    UPDATE SKIP LOCKED) AS rowq_head;
 
 -- claim: $1 subscription queue, $2 now, $3 excluded ids, $4 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
@@ -733,6 +757,9 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2;
 
+-- release: $1 due_at, $2 id
+UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2;
+
 -- dead letter: $1 destination, $2 id
 UPDATE "jobs" SET "queue" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
     WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2;
@@ -756,24 +783,25 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 
 ---- row_lock_one_queue
 
--- claim: $1 now, $2 excluded ids, $3 limit -> id, attempt, headers, payload, priority, retry_after
+-- claim: $1 now, $2 excluded ids, $3 limit -> id, attempt, json column, headers, payload, priority, retry_after
 WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority", 1 FROM "jobs"
     ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
     rowq_priority ORDER BY "priority" LIMIT 1), rowq_number + 1 FROM rowq_priorities WHERE
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
-    rowq_priorities CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "headers", "payload",
-    "priority", "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "retry_after" <= $1
-    AND COALESCE("id" <> ALL($2), true) ORDER BY "priority", "retry_after", "id" LIMIT $3 FOR UPDATE
-    SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id",
-    COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after" FROM "jobs" WHERE
-    "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND
+    rowq_priorities CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "retry_after",
+    "headers", "payload", "priority", "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND
     "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY "priority", "retry_after", "id"
-    LIMIT $3 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $3;
+    LIMIT $3 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT
+    "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after"
+    FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number =
+    100) AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY "priority",
+    "retry_after", "id" LIMIT $3 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $3;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 excluded ids, $6 limit -> id, attempt, headers, payload, priority, retry_after
-SELECT "id", COALESCE("attempt", 1), "headers", "payload", "priority", "retry_after" FROM "jobs"
-    WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "retry_after" <= $4 AND COALESCE("id"
-    <> ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED;
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 excluded ids, $6 limit -> id, attempt, json column, headers, payload, priority, retry_after
+SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after"
+    FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "retry_after" <= $4 AND
+    COALESCE("id" <> ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR UPDATE
+    SKIP LOCKED;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -785,6 +813,9 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 -- retry_after: $1 due_at, $2 id
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = $2;
+
+-- release: $1 due_at, $2 id
+UPDATE "jobs" SET "retry_after" = $1 WHERE "id" = $2;
 
 -- dead letter: $1 id
 WITH rowq_gone AS (DELETE FROM "jobs" WHERE "id" = $1 RETURNING "id", "queue", "priority",

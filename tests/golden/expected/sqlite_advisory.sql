@@ -82,11 +82,11 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
     (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY
     "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, payload, key
-SELECT "id", COALESCE("attempt", 1), "payload", 'accounts-' || COALESCE(CAST("account" AS text), '')
-    FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND
-    "queue" = ?2 AND "retry_after" <= ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?4)), true));
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, payload, key
+SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", 'accounts-' ||
+    COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS
+    JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3 AND (?4 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
 -- claim: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
@@ -166,16 +166,19 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
     "retry_after" <= ?6 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
     true)) ORDER BY "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, payload, key
-SELECT "id", "payload", 'accounts-' || COALESCE(CAST("account" AS text), '') FROM (SELECT value AS
-    rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND
-    ("retry_after" IS NULL OR "retry_after" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
-    value FROM json_each(?4)), true));
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, json column, payload, key
+SELECT "id", "retry_after", "payload", 'accounts-' || COALESCE(CAST("account" AS text), '') FROM
+    (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue"
+    = ?2 AND ("retry_after" IS NULL OR "retry_after" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?4)), true));
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
 
 -- retry_after: ?1 due_at, ?2 id
+UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
+
+-- release: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
 -- dead letter: ?1 destination, ?2 id
@@ -244,11 +247,11 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, headers, payload, key
-SELECT "id", COALESCE("attempt", 1), "headers", "payload", 'accounts-' || COALESCE(CAST("account" AS
-    text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" =
-    rowq_id AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, payload, key
+SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", 'accounts-' ||
+    COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS
+    JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS
+    NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
 -- claim: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
@@ -376,9 +379,9 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 partition keys, ?4 now, ?5 excluded ids -> id, attempt, partition key, payload, key
-SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload", 'accounts-' ||
-    COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS
+-- claim: ?1 ids, ?2 queue, ?3 partition keys, ?4 now, ?5 excluded ids -> id, attempt, json column, partition key, payload, key
+SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text), "payload", 'accounts-'
+    || COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS
     JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND COALESCE(CAST("account" AS text) NOT IN
     (SELECT value FROM json_each(?3)), true) AND "retry_after" <= ?4 AND (?5 IS NULL OR
     COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true));
@@ -463,11 +466,11 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
 -- claim: ?1 cursor priority -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, headers, payload, key
-SELECT "id", COALESCE("attempt", 1), "headers", "payload", 'accounts-' || COALESCE(CAST("account" AS
-    text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" =
-    rowq_id AND "retry_after" <= ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?3)), true));
+-- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, json column, headers, payload, key
+SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", 'accounts-' ||
+    COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS
+    JOIN "jobs" WHERE "id" = rowq_id AND "retry_after" <= ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?3)), true));
 
 -- claim: ?1 ids
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +

@@ -77,10 +77,10 @@ SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "retry_after" IS ?1 
     COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "retry_after", "id"
     LIMIT ?5) LIMIT ?5;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, payload
-SELECT "id", COALESCE("attempt", 1), "payload" FROM (SELECT value AS rowq_id FROM json_each(?1))
-    CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3 AND (?4 IS NULL
-    OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, payload
+SELECT "id", COALESCE("attempt", 1), "retry_after", "payload" FROM (SELECT value AS rowq_id FROM
+    json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3
+    AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -92,6 +92,9 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
+
+-- release: ?1 due_at, ?2 id
+UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
@@ -154,15 +157,18 @@ SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "retry_after" IS ?1 
     (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY
     "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, payload
-SELECT "id", "payload" FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE
-    "id" = rowq_id AND "queue" = ?2 AND ("retry_after" IS NULL OR "retry_after" <= ?3) AND (?4 IS
-    NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, json column, payload
+SELECT "id", "retry_after", "payload" FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN
+    "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND ("retry_after" IS NULL OR "retry_after" <= ?3)
+    AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
 
 -- retry_after: ?1 due_at, ?2 id
+UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
+
+-- release: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
 -- dead letter: ?1 destination, ?2 id
@@ -217,12 +223,12 @@ SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FRO
     "queue" = ?1 AND "retry_after" <= ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR COALESCE("id"
     NOT IN (SELECT value FROM json_each(?3)), true));
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, headers, payload
-SELECT "id", COALESCE("attempt", 1), "headers", "payload" FROM (SELECT value AS rowq_id FROM
-    json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3
-    AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?4)), true)) AND "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "processed_at"
-    IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1);
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, payload
+SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload" FROM (SELECT value AS
+    rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND
+    "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?4)), true)) AND "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND
+    "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1);
 
 -- ack: ?1 now, ?2 id
 UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
@@ -234,6 +240,9 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
+
+-- release: ?1 due_at, ?2 id
+UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
@@ -314,9 +323,9 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
     value FROM json_each(?4)), true))) LIMIT ?5;
 
--- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, headers, queue, payload
-SELECT "id", COALESCE("attempt", 1), "headers", "queue", "payload" FROM (SELECT value AS rowq_id
-    FROM json_each(?1)) CROSS JOIN "jobs" AS rowq_row WHERE "id" = rowq_id AND "queue" =
+-- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, json column, headers, queue, payload
+SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "queue", "payload" FROM (SELECT value
+    AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" AS rowq_row WHERE "id" = rowq_id AND "queue" =
     rowq_row."queue" AND "retry_after" <= ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR
     COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) AND "id" = (SELECT "id" FROM
     "jobs" WHERE "queue" = rowq_row."queue" AND "processed_at" IS NULL ORDER BY "queue", "priority",
@@ -332,6 +341,9 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
+
+-- release: ?1 due_at, ?2 id
+UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
@@ -404,10 +416,11 @@ SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priorit
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, headers, payload
-SELECT "id", COALESCE("attempt", 1), "headers", "payload" FROM (SELECT value AS rowq_id FROM
-    json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3
-    AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, payload
+SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload" FROM (SELECT value AS
+    rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND
+    "retry_after" <= ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
+    true));
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -419,6 +432,9 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
+
+-- release: ?1 due_at, ?2 id
+UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
@@ -485,11 +501,11 @@ SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priorit
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, headers, payload
-SELECT "id", COALESCE("attempt", 1), "headers", "payload" FROM (SELECT value AS rowq_id FROM
-    json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3
-    AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?4)), true));
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, payload
+SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload" FROM (SELECT value AS
+    rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND
+    "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?4)), true));
 
 -- ack: ?1 now, ?2 id
 UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
@@ -501,6 +517,9 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
+
+-- release: ?1 due_at, ?2 id
+UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
@@ -611,9 +630,9 @@ SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priorit
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 partition keys, ?4 now, ?5 excluded ids -> id, attempt, partition key, payload
-SELECT "id", COALESCE("attempt", 1), CAST("account" AS text), "payload" FROM (SELECT value AS
-    rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND
+-- claim: ?1 ids, ?2 queue, ?3 partition keys, ?4 now, ?5 excluded ids -> id, attempt, json column, partition key, payload
+SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text), "payload" FROM (SELECT
+    value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND
     COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?3)), true) AND
     "retry_after" <= ?4 AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)),
     true));
@@ -628,6 +647,9 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
+
+-- release: ?1 due_at, ?2 id
+UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
@@ -704,13 +726,13 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= ?3 AND "processed_at" IS NULL AND
     (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true))) LIMIT ?5;
 
--- claim: ?1 ids, ?2 subscription queue, ?3 now, ?4 excluded ids -> id, attempt, partition key, payload
-SELECT "id", COALESCE("attempt", 1), "account", "payload" FROM (SELECT value AS rowq_id FROM
-    json_each(?1)) CROSS JOIN "jobs" AS rowq_row WHERE "id" = rowq_id AND "queue" = ?2 AND "account"
-    = rowq_row."account" AND "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND "id" = (SELECT "id" FROM
-    "jobs" WHERE "queue" = ?2 AND "account" = rowq_row."account" AND "processed_at" IS NULL ORDER BY
-    "account", "priority", "retry_after", "id" LIMIT 1);
+-- claim: ?1 ids, ?2 subscription queue, ?3 now, ?4 excluded ids -> id, attempt, json column, partition key, payload
+SELECT "id", COALESCE("attempt", 1), "retry_after", "account", "payload" FROM (SELECT value AS
+    rowq_id FROM json_each(?1)) CROSS JOIN "jobs" AS rowq_row WHERE "id" = rowq_id AND "queue" = ?2
+    AND "account" = rowq_row."account" AND "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS
+    NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND "id" = (SELECT "id"
+    FROM "jobs" WHERE "queue" = ?2 AND "account" = rowq_row."account" AND "processed_at" IS NULL
+    ORDER BY "account", "priority", "retry_after", "id" LIMIT 1);
 
 -- ack: ?1 now, ?2 id
 UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
@@ -722,6 +744,9 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
+
+-- release: ?1 due_at, ?2 id
+UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
 -- dead letter: ?1 destination, ?2 id
 UPDATE "jobs" SET "queue" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647
@@ -762,10 +787,10 @@ SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priorit
 -- claim: ?1 cursor priority -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, headers, payload
-SELECT "id", COALESCE("attempt", 1), "headers", "payload" FROM (SELECT value AS rowq_id FROM
-    json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "retry_after" <= ?2 AND (?3 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
+-- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, json column, headers, payload
+SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload" FROM (SELECT value AS
+    rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "retry_after" <= ?2 AND
+    (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
 -- ack: ?1 id
 DELETE FROM "jobs" WHERE "id" = ?1;
@@ -777,6 +802,9 @@ UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483
 -- retry_after: ?1 due_at, ?2 id
 UPDATE "jobs" SET "retry_after" = ?1, "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END WHERE "id" = ?2;
+
+-- release: ?1 due_at, ?2 id
+UPDATE "jobs" SET "retry_after" = ?1 WHERE "id" = ?2;
 
 -- dead letter: ?1 id
 INSERT INTO "graveyard" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",

@@ -90,6 +90,9 @@ int run(int argc, char** argv) {
     rowq::cli::add_ls(app, globals);
     rowq::cli::add_show(app, globals);
     rowq::cli::add_stats(app, globals);
+    rowq::cli::add_retry(app, globals);
+    rowq::cli::add_cancel(app, globals);
+    rowq::cli::add_delete(app, globals);
     rowq::cli::add_redrive(app, globals);
     rowq::cli::add_purge(app, globals);
     rowq::cli::add_doctor(app, globals);

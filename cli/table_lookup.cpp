@@ -1,11 +1,10 @@
 // Resolves --db, --table, --queue and --route, using --config, the registration or the catalog.
 #include "table_lookup.hpp"
 
-#include "admin/stats_and_list.hpp"
+#include "admin/checked_table.hpp"
 #include "config.hpp"
 #include "connection_options.hpp"
 #include "control/registry.hpp"
-#include "query/server_clock.hpp"
 #include "sql/create_table.hpp"
 #include "sql/dialect.hpp"
 
@@ -27,10 +26,6 @@ std::string without_file_creation(const std::string& url) {
 
 std::shared_ptr<detail::db::Database> open_database(const GlobalOptions& globals) {
     return detail::db::open_database(without_file_creation(globals.db), database_options(globals));
-}
-
-Timestamp database_time(const std::shared_ptr<detail::db::Database>& database) {
-    return detail::query::server_clock(database)->now();
 }
 
 const Config& load_config(const GlobalOptions& globals) {

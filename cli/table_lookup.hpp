@@ -19,9 +19,6 @@ namespace rowq::cli {
 
 [[nodiscard]] std::shared_ptr<detail::db::Database> open_database(const GlobalOptions& globals);
 
-// Returns the database's current time, because host clocks may be skewed.
-[[nodiscard]] Timestamp database_time(const std::shared_ptr<detail::db::Database>& database);
-
 // Returns the parsed --config file. The result is cached, because a pipe can be read only once.
 [[nodiscard]] const Config& load_config(const GlobalOptions& globals);
 

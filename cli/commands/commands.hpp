@@ -23,6 +23,9 @@ void add_resume(CLI::App& app, const GlobalOptions& globals);
 void add_ls(CLI::App& app, const GlobalOptions& globals);
 void add_show(CLI::App& app, const GlobalOptions& globals);
 void add_stats(CLI::App& app, const GlobalOptions& globals);
+void add_retry(CLI::App& app, const GlobalOptions& globals);
+void add_cancel(CLI::App& app, const GlobalOptions& globals);
+void add_delete(CLI::App& app, const GlobalOptions& globals);
 void add_redrive(CLI::App& app, const GlobalOptions& globals);
 void add_purge(CLI::App& app, const GlobalOptions& globals);
 

@@ -1,7 +1,7 @@
 // rowq init: creates and registers the recommended table, or prints the SQL that does.
 #include "admin/init.hpp"
 
-#include "admin/stats_and_list.hpp"
+#include "admin/checked_table.hpp"
 #include "base/sanitize_text.hpp"
 #include "commands/setup_options.hpp"
 #include "control/migrations.hpp"

@@ -1,16 +1,15 @@
-// rowq ls: lists jobs in claim order.
-#include "admin/stats_and_list.hpp"
+// rowq ls: lists jobs.
+#include "admin_json.hpp"
+#include "admin_session.hpp"
 #include "base/sanitize_text.hpp"
+#include "bulk_run.hpp"
 #include "commands/commands.hpp"
-#include "job_listing.hpp"
+#include "job_selection.hpp"
 
-#include <rowq/clock.hpp>
-#include <rowq/table.hpp>
-
-#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <limits>
 #include <memory>
 
 namespace rowq::cli {
@@ -20,83 +19,91 @@ namespace {
 constexpr std::size_t max_preview = 60; // bytes
 
 struct LsCommand {
-    std::string state;
-    std::string dead_letter;
-    std::optional<std::string> queue;
-    std::int64_t limit = 20;
+    JobSelection jobs;
+    std::size_t limit = 20;
+    std::string cursor;
     bool payload = false;
 };
 
-void print_rows(
-    const std::vector<detail::admin::ListedRow>& rows, const LsCommand& command, bool json,
-    Timestamp now) {
+void print_job_table(const std::vector<JobInfo>& jobs, bool payloads, Timestamp now) {
     const bool workers =
-        std::ranges::any_of(rows, [](const auto& row) { return row.worker.has_value(); });
+        std::ranges::any_of(jobs, [](const auto& job) { return job.worker.has_value(); });
     const bool errors =
-        std::ranges::any_of(rows, [](const auto& row) { return row.last_error.has_value(); });
+        std::ranges::any_of(jobs, [](const auto& job) { return job.last_error.has_value(); });
     std::vector<std::vector<std::string>> cells;
-    for (const auto& row : rows) {
-        if (json) {
-            auto object = summary_json(row);
-            if (command.payload && row.payload) object["payload"] = *row.payload;
-            print_json(object);
-            continue;
-        }
+    for (const auto& job : jobs) {
         cells.push_back(
-            {row.id ? to_string(*row.id) : "?", row.queue, row.state,
-             row.attempt ? std::to_string(*row.attempt) : "-",
-             row.due ? format_relative_time(*row.due - now) : "-"});
-        if (workers) cells.back().push_back(row.worker.value_or("-"));
+            {job.id ? to_string(*job.id) : "?", job.queue, std::string(to_string(job.state)),
+             job.attempt ? std::to_string(*job.attempt) : "-",
+             job.due_at ? format_relative_time(*job.due_at - now) : "-"});
+        if (workers) cells.back().push_back(job.worker.value_or("-"));
         if (errors)
-            cells.back().push_back(detail::shortened(row.last_error.value_or("-"), max_preview));
-        if (command.payload)
-            cells.back().push_back(detail::shortened(row.payload.value_or(""), max_preview));
+            cells.back().push_back(detail::shortened(job.last_error.value_or("-"), max_preview));
+        if (payloads)
+            cells.back().push_back(job.payload.value_or("") + (job.payload_truncated ? "..." : ""));
     }
-    if (json) return;
     std::vector<std::string> head{"ID", "QUEUE", "STATE", "ATTEMPT", "DUE"};
     if (workers) head.emplace_back("WORKER");
     if (errors) head.emplace_back("LAST ERROR");
-    if (command.payload) head.emplace_back("PAYLOAD");
+    if (payloads) head.emplace_back("PAYLOAD");
     print_table(head, std::move(cells));
 }
 
+// A page may be short, so this reads pages until it has enough jobs.
+void list_pages(
+    const GlobalOptions& globals, const LsCommand& command, const Admin& admin, JobQuery query) {
+    constexpr std::size_t max_page = 1'000;
+    std::vector<JobInfo> jobs;
+    Timestamp now;
+    for (std::size_t missing = command.limit; missing > 0;) {
+        query.limit = std::min(missing, max_page);
+        auto page = admin.list(query);
+        now = page.now;
+        missing -= page.jobs.size();
+        for (auto& job : page.jobs) {
+            if (globals.json)
+                print_json(AdminJson().of(job));
+            else
+                jobs.push_back(std::move(job));
+        }
+        query.cursor = std::move(page.next_cursor);
+        if (query.cursor.empty()) break;
+    }
+    if (!globals.json) print_job_table(jobs, command.payload, now);
+    flush_output();
+    if (!query.cursor.empty())
+        print_note(globals, "for the next page, repeat the command with --cursor " + query.cursor);
+}
+
 void run(const GlobalOptions& globals, const LsCommand& command) {
-    const bool moved = !command.dead_letter.empty();
-    if (moved && command.state != "dead") throw UsageError("--dead-letter needs --state dead");
-    const auto description = describe(globals);
-    const auto database = open_database(globals);
-    const auto table = table_to_list(*database, detail::Table(description), command.dead_letter);
-    if (command.state == "dead" && !moved && !table.has_dead_state())
+    const JobSelection& jobs = command.jobs;
+    const bool moved = !jobs.dead_letter.empty();
+    if (moved && jobs.state != "dead") throw UsageError("--dead-letter needs --state dead");
+    static_cast<void>(resolve_queue(describe(globals), jobs.queue));
+    const AdminSession session(globals, {jobs.dead_letter});
+    JobQuery query{.filter = jobs.filter(), .cursor = command.cursor};
+    if (command.payload)
+        query.payload_bytes = globals.json ? std::numeric_limits<std::size_t>::max() : max_preview;
+    const auto table = session.admin.info();
+    if (jobs.state == "dead" && !moved && !table.has_dead_state)
         throw UsageError("--state dead: the table has no failed_at column or dead status; "
                          "pass the same --dead-letter as to \"rowq work\"");
-    detail::admin::Selection selection{command.state, command.dead_letter, command.limit};
-    if (moved) selection.scope = detail::sql::JobScope::dead_letter;
-    if (command.queue) {
-        selection.scope = detail::sql::JobScope::queue;
-        selection.queue = resolve_queue(description, command.queue);
-    }
-    const auto now = database_time(database);
-    print_rows(detail::admin::list(*database, table, selection, now), command, globals.json, now);
-    flush_output();
+    if (moved && table.has_queues) query.filter.queue = jobs.dead_letter;
+    blame_arguments([&] { list_pages(globals, command, session.admin, query); });
 }
 
 } // namespace
 
 void add_ls(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<LsCommand>();
-    auto* ls = app.add_subcommand(
-        "ls", "List jobs with state, attempt, due time and last error, in claim order");
-    ls->footer("Example:\n  rowq ls --state delayed --limit 50");
-    ls->add_option(
-          "--state", command->state, "Only jobs that are due, delayed, running, done or dead")
-        ->check(CLI::IsMember({"due", "delayed", "running", "done", "dead"}));
-    ls->add_option(
-        "--dead-letter", command->dead_letter,
-        "With --state dead: the dead-letter queue (a table if there is no queue column)");
-    ls->add_option("--queue", command->queue, "Only jobs in this queue. Default: all queues")
-        ->excludes("--dead-letter");
+    auto* ls = app.add_subcommand("ls", "List jobs with state, attempt, due time and last error");
+    ls->footer(
+        "Example:\n  rowq ls --state delayed --limit 50\n  rowq ls --state dead --search timeout");
+    command->jobs.add_filters(*ls, {"due", "delayed", "running", "done", "dead", "other"});
+    command->jobs.add_dead_letter(*ls)->excludes("--queue");
     ls->add_option("--limit", command->limit, "Maximum number of jobs. Default: 20")
         ->check(CLI::Range(1, 1'000'000'000));
+    ls->add_option("--cursor", command->cursor, "Continue after the page that printed this value");
     ls->add_flag("--payload", command->payload, "Show the beginning of each payload");
     ls->callback([&globals, command] { run(globals, *command); });
 }

@@ -1,9 +1,8 @@
 // rowq redrive: makes dead jobs due again.
-#include "admin/checked_table.hpp"
+#include "admin_session.hpp"
+#include "bulk_run.hpp"
 #include "commands/commands.hpp"
-#include "progress.hpp"
-
-#include <rowq/clock.hpp>
+#include "job_selection.hpp"
 
 #include <fmt/format.h>
 
@@ -14,58 +13,73 @@ namespace rowq::cli {
 namespace {
 
 struct RedriveCommand {
-    std::string from;
-    std::string to;
-    std::optional<std::string> queue;
-    std::vector<std::string> ids;
-    std::int64_t limit = detail::admin::no_limit;
+    JobSelection jobs; // `dead_letter` is --from
+    std::vector<std::string> id_options;
+    std::optional<std::string> to;
+    BulkRun bulk;
 };
 
-void check_source_and_destination(
-    const GlobalOptions& globals, const RedriveCommand& command, const detail::Table& table) {
-    const bool has_queues = table.has(detail::Role::queue);
-    if (command.from.empty()) {
-        if (!table.has_dead_state())
-            throw UsageError(
-                "--from is required: the table has no failed_at column or dead status, "
-                "so name its dead-letter queue or table");
-        if (!has_queues && !command.to.empty())
-            throw UsageError("--to: the table has no queue column; leave --to out");
-        return;
+void check_source_and_destination(const RedriveCommand& command, const TableInfo& table) {
+    const std::string& from = command.jobs.dead_letter;
+    if (from.empty() && !table.has_dead_state)
+        throw UsageError("--from is required: the table has no failed_at column or dead status, "
+                         "so name its dead-letter queue or table");
+    if (!table.has_queues && command.to)
+        throw UsageError("--to: the table has no queue column; leave --to out");
+    if (!from.empty() && from == command.to)
+        throw UsageError(fmt::format(
+            "--from: {} is also the destination; name the dead-letter queue or table", from));
+}
+
+void report_skipped_jobs(
+    const GlobalOptions& globals, const RedriveCommand& command, const Admin& admin,
+    const TableInfo& table, JobFilter filter, std::int64_t moved) {
+    if (globals.quiet || moved == command.bulk.limit) return;
+    const std::string& from = command.jobs.dead_letter;
+    // Given a destination, a dry run also counts the dead letters of unknown origin.
+    auto to = command.to;
+    if (!to && !from.empty() && table.has_queues) {
+        to = from + "-redriven";
+        const auto left =
+            admin.redrive(filter, {.dry_run = true}, to) - (command.bulk.dry_run ? moved : 0);
+        if (left > 0)
+            print_note(
+                globals, fmt::format(
+                             "skipped {} jobs that are locked or whose failure history names no "
+                             "queue; pass --to for those",
+                             left));
     }
-    if (has_queues && command.to.empty())
-        throw UsageError("--to is required with --from: name the queue that the jobs return to");
-    if (!has_queues && !command.to.empty())
-        throw UsageError(fmt::format(
-            "--to: the table has no queue column, so jobs move from table {} to {}: leave --to out",
-            command.from, globals.table));
-    if (command.from == (has_queues ? command.to : globals.table))
-        throw UsageError(fmt::format(
-            "--from: {} is also the destination; name the dead-letter queue or table",
-            command.from));
+    if (filter.error || !table.records_errors) return;
+    filter.error = cancelled_message;
+    if (const auto cancelled = admin.redrive(filter, {.dry_run = true}, to); cancelled > 0)
+        print_note(
+            globals, fmt::format(
+                         "skipped {} cancelled job{}; to revive those too, pass --error '{}'",
+                         cancelled, cancelled == 1 ? "" : "s", cancelled_message));
 }
 
 void run(const GlobalOptions& globals, const RedriveCommand& command) {
-    const auto description = describe(globals);
-    const auto database = open_database(globals);
-    const auto table = detail::admin::checked_table(*database, detail::Table(description));
-    check_source_and_destination(globals, command, table);
-    if (command.queue) static_cast<void>(resolve_queue(description, command.queue));
-    const detail::admin::Redrive redrive{
-        command.from,
-        command.to,
-        command.queue,
-        {command.ids.begin(), command.ids.end()},
-        command.limit};
-    const auto moved = run_with_progress(globals, "moved", [&](const auto& progress) {
-        return detail::admin::redrive(*database, table, redrive, database_time(database), progress);
+    JobSelection jobs = command.jobs;
+    jobs.ids.insert(jobs.ids.end(), command.id_options.begin(), command.id_options.end());
+    static_cast<void>(resolve_queue(describe(globals), jobs.queue));
+    const AdminSession session(globals, {jobs.dead_letter});
+    TableInfo table;
+    blame_arguments([&] { table = session.admin.info(); });
+    check_source_and_destination(command, table);
+    auto filter = jobs.filter();
+    if (!jobs.dead_letter.empty() && table.has_queues) filter.queue = jobs.dead_letter;
+    const auto moved = command.bulk.run(globals, "moved", [&](const BulkOptions& options) {
+        return session.admin.redrive(filter, options, command.to);
     });
-    const auto named = static_cast<std::int64_t>(redrive.ids.size());
-    if (moved < named)
-        throw std::runtime_error(fmt::format(
-            "--id: {} of {} jobs were not moved, since they are not {} or are running, "
-            "locked or finished",
-            named - moved, named, command.from.empty() ? "dead" : "in " + command.from));
+    const auto named = std::ssize(filter.ids);
+    if (named == 0) report_skipped_jobs(globals, command, session.admin, table, filter, moved);
+    if (moved >= named) return;
+    const bool needs_origin = !jobs.dead_letter.empty() && table.has_queues && !command.to;
+    throw std::runtime_error(fmt::format(
+        "--id: {} of {} jobs were not moved, since they are not {} or are running, "
+        "locked or finished{}",
+        named - moved, named, jobs.dead_letter.empty() ? "dead" : "in " + jobs.dead_letter,
+        needs_origin ? ", or need --to" : ""));
 }
 
 } // namespace
@@ -74,27 +88,18 @@ void add_redrive(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<RedriveCommand>();
     auto* redrive = app.add_subcommand(
         "redrive", "Make dead jobs due now, at attempt 1; they keep their failure history");
-    redrive->footer(
-        "Example:\n  rowq ls --state dead\n  rowq redrive\n  rowq redrive --from failed --to default");
-    redrive
-        ->add_option(
-            "--from", command->from, "The dead-letter queue (a table if there is no queue column)")
-        ->check([](const std::string& name) {
-            return std::string(name.empty() ? "the name is empty" : "");
-        });
-    redrive
-        ->add_option(
-            "--queue", command->queue, "Only the dead jobs of this queue. Default: all queues")
-        ->excludes("--from");
+    redrive->footer("Example:\n  rowq redrive 17 18\n  rowq redrive --search timeout --dry-run\n"
+                    "  rowq redrive --from failed --to default");
+    command->jobs.add_filters(*redrive, {});
+    command->jobs.add_dead_letter(*redrive, "--from,--dead-letter")->excludes("--queue");
     redrive->add_option(
-        "--to", command->to, "The destination queue. Default without --from: each job's own");
-    auto* id =
-        redrive->add_option("--id", command->ids, "Only the job with this id; may be repeated")
-            ->allow_extra_args(false);
-    redrive
-        ->add_option("--limit", command->limit, "Maximum number of jobs, in id order. Default: all")
-        ->check(CLI::Range(1, 1'000'000'000))
-        ->excludes(id);
+        "--to", command->to, "The destination queue. Default: the one in which each job failed");
+    command->bulk.add_options(*redrive);
+    redrive->add_option("ids", command->jobs.ids, "The ids of the jobs. Default: all dead jobs")
+        ->excludes("--limit");
+    redrive->add_option("--id", command->id_options, "Another way to give an id; may be repeated")
+        ->allow_extra_args(false)
+        ->excludes("--limit");
     redrive->callback([&globals, command] { run(globals, *command); });
 }
 

@@ -1,15 +1,15 @@
 // rowq stats: shows the size and age of each queue's backlog.
-#include "admin/checked_table.hpp"
-#include "admin/stats_and_list.hpp"
+#include "admin_json.hpp"
+#include "admin_session.hpp"
+#include "bulk_run.hpp"
 #include "commands/commands.hpp"
-
-#include <rowq/clock.hpp>
+#include "job_selection.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <chrono>
-#include <map>
 #include <memory>
 #include <thread>
 
@@ -17,63 +17,78 @@ namespace rowq::cli {
 
 namespace {
 
-using Queues = std::vector<detail::admin::QueueStats>;
+struct StatsCommand {
+    JobSelection jobs;
+    bool exact = false;
+    bool watch = false;
+};
 
-std::int64_t waiting(const detail::admin::QueueStats& queue) {
-    return queue.due + queue.delayed + queue.running.value_or(0);
+// The number of unfinished jobs. Empty if it is not known exactly.
+std::optional<std::int64_t> backlog_of(const QueueStats& queue) {
+    std::int64_t jobs = 0;
+    for (const Count& count : {queue.due, queue.delayed, queue.running.value_or(Count())}) {
+        if (count.accuracy != Count::Accuracy::exact) return std::nullopt;
+        jobs += count.value;
+    }
+    return jobs;
 }
 
-// `before` holds the backlog sizes of a second ago, for the growth rate. It is null the first time.
-void print_queues(
-    const Queues& queues, const std::map<std::string, std::int64_t>* before, bool json,
-    Timestamp now) {
+std::string backlog_change(const QueueStats& queue, const TableStats& before, Timestamp now) {
+    const auto found = std::ranges::lower_bound(before.queues, queue.queue, {}, &QueueStats::queue);
+    if (found == before.queues.end() || found->queue != queue.queue) return "-";
+    const auto earlier = backlog_of(*found), later = backlog_of(queue);
+    if (!earlier || !later || now <= before.now) return "-";
+    const std::chrono::duration<double> elapsed = now - before.now;
+    return fmt::format("{:+.0f}", static_cast<double>(*later - *earlier) / elapsed.count());
+}
+
+void print_stats_table(const TableStats& stats, const std::optional<TableStats>& before) {
+    const bool live =
+        std::ranges::any_of(stats.queues, [](const auto& each) { return each.workers.has_value(); });
     std::vector<std::vector<std::string>> cells;
-    for (const auto& queue : queues) {
-        const std::string running = queue.running ? std::to_string(*queue.running) : "-";
-        const auto age = queue.oldest_due ? now - *queue.oldest_due : std::chrono::microseconds{0};
-        std::string rate = "-";
-        if (before != nullptr && before->contains(queue.queue))
-            rate = fmt::format("{:+}", waiting(queue) - before->at(queue.queue));
-        if (json) {
-            nlohmann::json object{
-                {"queue", queue.queue},
-                {"due", queue.due},
-                {"delayed", queue.delayed},
-                {"done", queue.done},
-                {"dead", queue.dead}};
-            if (queue.running) object["running"] = *queue.running;
-            if (queue.oldest_due)
-                object["oldest_due_seconds"] = std::chrono::duration<double>(age).count();
-            print_json(object);
-            continue;
-        }
+    for (const auto& queue : stats.queues) {
         cells.push_back(
-            {queue.queue.empty() ? "-" : queue.queue, std::to_string(queue.due),
-             std::to_string(queue.delayed), running, std::to_string(queue.done),
-             std::to_string(queue.dead), queue.oldest_due ? format_relative_time(-age) : "-"});
-        if (before != nullptr) cells.back().push_back(rate);
+            {queue.queue.empty() ? "-" : queue.queue, to_string(queue.due), to_string(queue.delayed),
+             queue.running ? to_string(*queue.running) : "-", to_string(queue.done),
+             to_string(queue.dead),
+             queue.oldest_due ? format_relative_time(*queue.oldest_due - stats.now) : "-"});
+        if (live) {
+            cells.back().push_back(std::to_string(queue.workers.value_or(0)));
+            cells.back().emplace_back(queue.paused ? "yes" : "no");
+        }
+        if (before) cells.back().push_back(backlog_change(queue, *before, stats.now));
     }
-    if (json) return;
     std::vector<std::string> head{"QUEUE", "DUE",  "DELAYED",   "RUNNING",
                                   "DONE",  "DEAD", "OLDEST DUE"};
-    if (before != nullptr) head.emplace_back("CHANGE/S");
+    if (live) head.insert(head.end(), {"WORKERS", "PAUSED"});
+    if (before) head.emplace_back("CHANGE/S");
     print_table(head, std::move(cells));
 }
 
-void run(const GlobalOptions& globals, bool watch) {
-    const auto description = describe(globals);
-    const auto database = open_database(globals);
-    const auto table = detail::admin::checked_table(*database, detail::Table(description));
-    detail::admin::StatsReader reader(*database, table);
-    std::map<std::string, std::int64_t> before;
-    for (bool first = true;; first = false) {
-        const auto now = database_time(database);
-        const auto queues = reader.read(now);
-        print_queues(queues, watch && !first ? &before : nullptr, globals.json, now);
+void print_stats_notes(const GlobalOptions& globals, const TableStats& stats) {
+    const bool inexact = std::ranges::any_of(stats.queues, [](const QueueStats& queue) {
+        return !backlog_of(queue) || queue.done.accuracy != Count::Accuracy::exact ||
+               queue.dead.accuracy != Count::Accuracy::exact;
+    });
+    if (stats.paused) print_note(globals, "the whole table is paused; \"rowq resume\" ends that");
+    if (inexact && !globals.json)
+        print_note(globals, "N+ means at least N, and ~N about N; --exact counts every row");
+    if (stats.more_queues) print_note(globals, "there may be more queues; --exact lists them all");
+}
+
+void run(const GlobalOptions& globals, const StatsCommand& command) {
+    const AdminSession session(globals, {command.jobs.dead_letter});
+    for (std::optional<TableStats> before;;) {
+        auto stats = session.admin.stats({.exact = command.exact});
+        if (globals.json) {
+            for (const auto& queue : stats.queues) print_json(AdminJson::of(queue, stats.now));
+        } else {
+            print_stats_table(stats, before);
+        }
         flush_output();
-        if (!watch) return;
-        before.clear();
-        for (const auto& queue : queues) before[queue.queue] = waiting(queue);
+        if (!before) print_stats_notes(globals, stats);
+        if (!command.watch) return;
+        before = std::move(stats);
         std::this_thread::sleep_for(std::chrono::seconds(1));
     }
 }
@@ -81,14 +96,18 @@ void run(const GlobalOptions& globals, bool watch) {
 } // namespace
 
 void add_stats(CLI::App& app, const GlobalOptions& globals) {
-    const auto watch = std::make_shared<bool>(false);
+    const auto command = std::make_shared<StatsCommand>();
     auto* stats = app.add_subcommand(
         "stats",
         "Count due, delayed, running, done and dead jobs per queue; show the oldest due job's age");
     stats->footer("Example:\n  rowq stats --watch");
     stats->add_flag(
-        "--watch", *watch, "Refresh every second and show the backlog's change, until interrupted");
-    stats->callback([&globals, watch] { run(globals, *watch); });
+        "--watch", command->watch,
+        "Refresh every second and show the backlog's change, until interrupted");
+    stats->add_flag(
+        "--exact", command->exact, "Count every row. Default: large counts are capped or estimated");
+    command->jobs.add_dead_letter(*stats);
+    stats->callback([&globals, command] { run(globals, *command); });
 }
 
 } // namespace rowq::cli

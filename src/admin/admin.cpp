@@ -3,6 +3,11 @@
 #include "admin/doctor/doctor.hpp"
 #include "admin/live_state.hpp"
 #include "admin/pause_and_activity.hpp"
+#include "admin/bulk_actions.hpp"
+#include "admin/error_groups.hpp"
+#include "admin/job_list.hpp"
+#include "admin/job_lookup.hpp"
+#include "admin/queue_stats.hpp"
 #include "admin/source.hpp"
 
 #include <rowq/admin.hpp>
@@ -19,23 +24,47 @@ Admin::Admin(Broker& broker, const AnyTable& table, AdminOptions options)
 
 // Reading jobs.
 
-TableInfo Admin::info() const { return {}; }
-TableStats Admin::stats(const StatsOptions&) const { return {}; }
-JobPage Admin::list(const JobQuery&) const { return {}; }
-std::optional<JobDetails> Admin::find(const Id&) const { return {}; }
-std::vector<ErrorGroup> Admin::dead_by_error(const std::optional<std::string>&) const { return {}; }
+TableInfo Admin::info() const { return admin::table_info(admin::JobTables(source_->open())); }
+
+TableStats Admin::stats(const StatsOptions& options) const {
+    return admin::table_stats(admin::JobTables(source_->open()), options);
+}
+
+JobPage Admin::list(const JobQuery& query) const {
+    return admin::list_jobs(admin::JobTables(source_->open()), query);
+}
+
+std::optional<JobDetails> Admin::find(const Id& id) const {
+    return admin::find_job(admin::JobTables(source_->open()), id);
+}
+
+std::vector<ErrorGroup> Admin::dead_by_error(const std::optional<std::string>& queue) const {
+    return admin::error_groups(admin::JobTables(source_->open()), queue);
+}
 
 // Actions on many jobs.
 
-std::int64_t Admin::retry_now(const JobFilter&, const BulkOptions&) const { return 0; }
-std::int64_t Admin::cancel_all(const JobFilter&, const BulkOptions&) const { return 0; }
-std::int64_t Admin::remove_all(const JobFilter&, const BulkOptions&) const { return 0; }
-std::int64_t Admin::redrive(
-    const JobFilter&, const BulkOptions&, const std::optional<std::string>&) const {
-    return 0;
+std::int64_t Admin::retry_now(const JobFilter& filter, const BulkOptions& options) const {
+    return admin::BulkActions(*source_, filter, options).retry_now();
 }
-std::int64_t Admin::purge(std::chrono::milliseconds, const JobFilter&, const BulkOptions&) const {
-    return 0;
+
+std::int64_t Admin::cancel_all(const JobFilter& filter, const BulkOptions& options) const {
+    return admin::BulkActions(*source_, filter, options).cancel();
+}
+
+std::int64_t Admin::remove_all(const JobFilter& filter, const BulkOptions& options) const {
+    return admin::BulkActions(*source_, filter, options).remove();
+}
+
+std::int64_t Admin::redrive(
+    const JobFilter& filter, const BulkOptions& options,
+    const std::optional<std::string>& to) const {
+    return admin::BulkActions(*source_, filter, options).redrive(to);
+}
+
+std::int64_t Admin::purge(
+    std::chrono::milliseconds age, const JobFilter& filter, const BulkOptions& options) const {
+    return admin::BulkActions(*source_, filter, options).purge(age);
 }
 
 // State that is shared with the workers.

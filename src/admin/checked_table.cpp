@@ -1,12 +1,59 @@
 #include "admin/checked_table.hpp"
 
-#include "admin/stats_and_list.hpp"
 #include "claim/open_queue.hpp"
 #include "preflight/config_checks.hpp"
+#include "query/bind.hpp"
 
 #include <fmt/format.h>
 
+#include <array>
+
 namespace rowq::detail::admin {
+
+namespace {
+
+db::Result read_catalog_rows(
+    db::Database& database, const Table& table, const sql::Statement& statement) try {
+    return std::move(read_unless_locked(database, std::array{query::bind(statement, {})}).front());
+} catch (const Error& error) {
+    throw error.at(table.name(), "");
+}
+
+void check_described_columns(
+    const sql::Dialect& dialect, const Table& table, const sql::Catalog& catalog) try {
+    const std::string queue;
+    const SubscriptionOptions options;
+    const preflight::Request request{
+        .table = table, .queue = queue, .options = options, .lease = table.lease()};
+    preflight::throw_errors(preflight::check_columns(request, dialect, catalog));
+} catch (const Error& error) {
+    throw error.at(table.name(), "");
+}
+
+} // namespace
+
+db::Results read_unless_locked(db::Database& database, std::span<const db::Call> calls) try {
+    return database.read(calls, {.lock = std::chrono::seconds(2)});
+} catch (const Error& error) {
+    if (error.cause() != ErrorCause::lock_not_available) throw;
+    throw Error(
+        error.code(),
+        "another session has locked the table, for example for a migration: "
+        "try again later, or find the session with \"rowq doctor\"",
+        error.details());
+}
+
+sql::Catalog read_columns(db::Database& database, const Table& table) {
+    const auto& dialect = sql::dialect_for(database.kind());
+    const auto rows = read_catalog_rows(database, table, dialect.catalog_columns(table));
+    return sql::read_catalog(rows.values, rows.columns, {}, 0);
+}
+
+std::vector<sql::CatalogIndex> read_indexes(db::Database& database, const Table& table) {
+    const auto& dialect = sql::dialect_for(database.kind());
+    const auto rows = read_catalog_rows(database, table, dialect.catalog_indexes(table));
+    return sql::read_catalog({}, 0, rows.values, rows.columns).indexes;
+}
 
 sql::Catalog require_table(db::Database& database, const Table& table) {
     auto catalog = read_columns(database, table);
@@ -16,27 +63,22 @@ sql::Catalog require_table(db::Database& database, const Table& table) {
 }
 
 sql::Catalog checked_columns(db::Database& database, const Table& table) {
-    const auto& dialect = sql::dialect_for(database.kind());
     auto catalog = require_table(database, table);
-    const std::string queue;
-    const SubscriptionOptions options;
-    const preflight::Request request{
-        .table = table, .queue = queue, .options = options, .lease = table.lease()};
-    try {
-        preflight::throw_errors(preflight::check_columns(request, dialect, catalog));
-    } catch (const Error& error) {
-        throw error.at(table.name(), "");
-    }
+    check_described_columns(sql::dialect_for(database.kind()), table, catalog);
     return catalog;
 }
 
 Table checked_table(db::Database& database, Table table) {
+    const auto catalog = require_table(database, table);
+    return checked_table(sql::dialect_for(database.kind()), std::move(table), catalog);
+}
+
+Table checked_table(const sql::Dialect& dialect, Table table, const sql::Catalog& catalog) {
     // A subscription's custom fetch may take the payload from another table.
-    if (table.has(Role::payload) &&
-        require_table(database, table).find(table.column(Role::payload)) == nullptr)
+    if (table.has(Role::payload) && catalog.find(table.column(Role::payload)) == nullptr)
         table.use_custom_fetch();
-    const auto catalog = checked_columns(database, table);
-    claim::apply_time_precision(sql::dialect_for(database.kind()), catalog, table);
+    check_described_columns(dialect, table, catalog);
+    claim::apply_time_precision(dialect, catalog, table);
     return table;
 }
 

@@ -6,6 +6,16 @@
 
 namespace rowq::detail::admin {
 
+// Runs read-only calls. Gives up after 2 s, with an error that says so, if the table is locked.
+[[nodiscard]] db::Results read_unless_locked(
+    db::Database& database, std::span<const db::Call> calls);
+
+// Returns the table's columns, or an empty catalog if the table does not exist.
+[[nodiscard]] sql::Catalog read_columns(db::Database& database, const Table& table);
+
+[[nodiscard]] std::vector<sql::CatalogIndex> read_indexes(
+    db::Database& database, const Table& table);
+
 // Returns the table's columns. Throws `schema` if the table does not exist.
 sql::Catalog require_table(db::Database& database, const Table& table);
 
@@ -15,5 +25,8 @@ sql::Catalog require_table(db::Database& database, const Table& table);
 // Returns `table` adapted to the types of its columns. Throws the errors that a subscription would
 // get for missing or unsuitable columns.
 [[nodiscard]] Table checked_table(db::Database& database, Table table);
+// Like the other overload, given the result of require_table().
+[[nodiscard]] Table checked_table(
+    const sql::Dialect& dialect, Table table, const sql::Catalog& catalog);
 
 } // namespace rowq::detail::admin

@@ -34,9 +34,9 @@ Source Source::through(const std::shared_ptr<db::Database>& other) const {
 Target Source::open() const try {
     const auto connection = database();
     const auto& dialect = sql::dialect_for(connection->kind());
-    auto table = checked_table(*connection, table_);
-    const auto columns = query::fetch(*connection, dialect.catalog_columns(table), {});
-    const auto indexes = query::fetch(*connection, dialect.catalog_indexes(table), {});
+    auto catalog = require_table(*connection, table_);
+    auto table = checked_table(dialect, table_, catalog);
+    catalog.indexes = read_indexes(*connection, table);
     auto now = Clock().now();
     if (const auto clock = dialect.server_clock())
         now = as_timestamp(query::fetch(*connection, *clock, {}).at(0, 0)).value();
@@ -45,7 +45,7 @@ Target Source::open() const try {
         *connection,
         dialect,
         std::move(table),
-        sql::read_catalog(columns.values, columns.columns, indexes.values, indexes.columns),
+        std::move(catalog),
         now,
         options_};
 } catch (const Error& error) {
@@ -68,7 +68,13 @@ std::optional<Id> canonical_id(const Target& target, const Id& id) {
         return format_uuid(as_chars(*bytes));
     }
     if (column == nullptr || !sql::is_integer(*column)) return text;
-    if (const auto number = parse_number<std::int64_t>(text)) return *number;
+    if (const auto number = parse_number<std::int64_t>(text)) {
+        // PostgreSQL rejects a parameter that does not fit the column's type.
+        const bool overflows = (column->type == "integer" && !std::in_range<std::int32_t>(*number)) ||
+                               (column->type == "smallint" && !std::in_range<std::int16_t>(*number));
+        if (overflows && target.database.kind() == db::Kind::postgres) return std::nullopt;
+        return *number;
+    }
     if (parse_number<std::uint64_t>(text) && column->type.find("unsigned") != std::string::npos)
         return text;
     return std::nullopt;

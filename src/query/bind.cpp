@@ -88,6 +88,7 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
     case sql::Parameter::headers:
     case sql::Parameter::payload:
     case sql::Parameter::data: return argument_of_insert(parameter, inputs.row, written);
+    case sql::Parameter::constant: break;
     }
     throw Error(ErrorCode::dialect, "internal error: unknown statement parameter");
 }
@@ -155,8 +156,13 @@ void read_output(
 db::Call bind(const sql::Statement& statement, const Inputs& inputs) {
     db::Call call{&statement.query(), {}, false, statement.takes_named_locks};
     std::size_t written = 0;
-    for (const auto parameter : statement.parameters)
-        call.parameters.push_back(argument(parameter, inputs, written));
+    auto constant = statement.constants.begin();
+    for (const auto parameter : statement.parameters) {
+        if (parameter == sql::Parameter::constant)
+            call.parameters.push_back(Value(*constant++));
+        else
+            call.parameters.push_back(argument(parameter, inputs, written));
+    }
     for (std::size_t i = 0; i < statement.time_encodings.size(); ++i) {
         const auto* time = std::get_if<Timestamp>(&call.parameters[i]);
         if (time != nullptr) call.parameters[i] = statement.time_encodings[i].encode(*time);

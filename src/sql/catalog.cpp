@@ -60,14 +60,12 @@ std::string pending_term(const Table& table, Role marker) {
 
 // True if the index covers all pending jobs. A partial index may exclude only other rows.
 bool holds_pending_jobs(const Table& table, const CatalogIndex& index) {
-    auto implied = terms_of(table.condition());
+    std::vector<std::string> implied{table.condition()};
     for (const Role marker : {Role::status, Role::processed_at, Role::failed_at}) {
         if (marker == Role::failed_at && table.dead_head_blocks()) continue;
         if (table.has(marker)) implied.push_back(pending_term(table, marker));
     }
-    return std::ranges::all_of(terms_of(index.predicate), [&](const auto& term) {
-        return std::ranges::count(implied, term) > 0;
-    });
+    return holds_rows(index, joined(implied, " and "));
 }
 
 // Returns the columns, in normalized() form, that have one value in all pending jobs.
@@ -198,6 +196,13 @@ IndexChoice choose_lease_index(const Dialect& dialect, const Table& table, const
         dialect, table, catalog, {Role::locked_until}, [&](const CatalogIndex& index) {
             return index.predicate.empty() || normalized(index.predicate) == leased;
         });
+}
+
+bool holds_rows(const CatalogIndex& index, std::string_view condition) {
+    const auto implied = terms_of(condition);
+    return std::ranges::all_of(terms_of(index.predicate), [&](const auto& term) {
+        return std::ranges::count(implied, term) > 0;
+    });
 }
 
 std::vector<std::string> columns_fixed_by_filter(const Dialect& dialect, const Table& table) {

@@ -72,6 +72,9 @@ struct IndexChoice {
 [[nodiscard]] IndexChoice choose_lease_index(
     const Dialect& dialect, const Table& table, const Catalog& catalog);
 
+// Whether the index has all rows that meet `condition`, judging by the terms of its predicate.
+[[nodiscard]] bool holds_rows(const CatalogIndex& index, std::string_view condition);
+
 // The columns, in lower case, that a `where` of the form "a = 'x' AND b IS NULL AND .." fixes.
 [[nodiscard]] std::vector<std::string> columns_fixed_by_filter(
     const Dialect& dialect, const Table& table);

@@ -19,6 +19,14 @@ std::string outcome_columns(
            ",\n    errors " + json + ",\n";
 }
 
+std::vector<std::string> with_init_indexes(
+    std::string create_table, const Dialect& dialect, const Table& table) {
+    auto statements = required_indexes_ddl(dialect, table);
+    statements.insert(statements.begin(), std::move(create_table));
+    if (table.has(Role::failed_at)) statements.push_back(dead_index_ddl(dialect, table));
+    return statements;
+}
+
 } // namespace
 
 InitOptions with_existing_columns(InitOptions options, const Catalog& catalog) {
@@ -83,8 +91,7 @@ std::vector<std::string> postgres_create_table(const Dialect& dialect, const Ini
     text += ", autovacuum_vacuum_scale_factor = 0.02,"
             " autovacuum_vacuum_threshold = 1000, autovacuum_analyze_scale_factor = 0.02,"
             " autovacuum_vacuum_cost_delay = 0)";
-    auto statements = required_indexes_ddl(dialect, table);
-    statements.insert(statements.begin(), std::move(text));
+    auto statements = with_init_indexes(std::move(text), dialect, table);
     if (options.notify_trigger)
         statements.push_back(postgres_notify_trigger_ddl(dialect, options.table));
     return statements;
@@ -133,9 +140,7 @@ std::vector<std::string> sqlite_create_table(const Dialect& dialect, const InitO
             "    payload TEXT NOT NULL,\n"
             "    created_at TEXT NOT NULL DEFAULT " +
             now + "\n)";
-    auto statements = required_indexes_ddl(dialect, Table(init_description(options)));
-    statements.insert(statements.begin(), std::move(text));
-    return statements;
+    return with_init_indexes(std::move(text), dialect, Table(init_description(options)));
 }
 
 } // namespace rowq::detail::sql

@@ -2,6 +2,7 @@
 #include "sql/dialect.hpp"
 
 #include "sql/recommended_indexes.hpp"
+#include "sql/text.hpp"
 
 #include <rowq/error.hpp>
 
@@ -20,6 +21,12 @@ std::string Dialect::quote_table(std::string_view name) const {
 std::vector<std::string> Dialect::schema_warnings(
     const Table& table, const Catalog& catalog) const {
     return index_advice(*this, table, catalog);
+}
+
+Sql Dialect::exact_text(const Sql& text) const { return text; }
+
+Sql Dialect::contains(const Sql& whole, const Sql& part) const {
+    return "POSITION(" + part + " IN " + whole + ") > 0";
 }
 
 const Dialect& dialect_for(db::Kind kind) {

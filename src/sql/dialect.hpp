@@ -79,6 +79,7 @@ struct IndexFeatures {
     bool hints = false;               // statements name their index with FORCE INDEX
     bool prefers_primary_key = false; // for ORDER BY id, even over a partial index on (queue, id)
     bool loose_scan = false;          // SELECT DISTINCT can jump from one value to the next
+    bool nulls_last = false;          // NULL sorts after all other values
 };
 
 class Dialect {
@@ -208,6 +209,15 @@ public:
 
     // An expression for the errors column `column` with Parameter::error_entry appended.
     [[nodiscard]] virtual Sql appended_error(const std::string& column) const = 0;
+
+    // An expression for the text `key` of the last entry in the errors column `column`, or NULL.
+    [[nodiscard]] virtual std::string last_failure(
+        const std::string& column, std::string_view key) const = 0;
+
+    // Converts text so that comparisons ignore its collation.
+    [[nodiscard]] virtual Sql exact_text(const Sql& text) const;
+    // The condition that `part` occurs in `whole`.
+    [[nodiscard]] virtual Sql contains(const Sql& whole, const Sql& part) const;
 
     [[nodiscard]] virtual BulkSyntax bulk_syntax() const noexcept = 0;
 

@@ -111,6 +111,13 @@ std::string in_flight_index_ddl(const Dialect& dialect, const Table& table) {
     return dialect.index_ddl(table, in_flight_index(dialect, table));
 }
 
+std::string dead_index_ddl(const Dialect& dialect, const Table& table) {
+    const TableSql t{dialect, table};
+    const std::string queue = t.has(Role::queue) ? t.column(Role::queue) + ", " : "";
+    return dialect.index_ddl(
+        table, {"_dead", "(" + queue + t.id + ")", t.column(Role::failed_at) + " IS NOT NULL"});
+}
+
 std::vector<IndexParts> required_indexes(const Dialect& dialect, const Table& table) {
     std::vector<IndexParts> indexes{claim_index(dialect, table)};
     if (table.fifo() && table.strategy() == ClaimStrategy::lease && !table.writes_running())

@@ -18,6 +18,10 @@ inline constexpr std::string_view advice_separator = "; add: ";
 [[nodiscard]] std::vector<std::string> required_indexes_ddl(
     const Dialect& dialect, const Table& table);
 
+// DDL for the index with which rowq::Admin finds dead jobs. Other jobs never enter it, so it costs
+// workers nothing. Needs partial indexes and a failed_at column.
+[[nodiscard]] std::string dead_index_ddl(const Dialect& dialect, const Table& table);
+
 // DDL for the index that serves the claim order, and for the index that finds the leased job of
 // a FIFO group.
 [[nodiscard]] std::string claim_index_ddl(const Dialect& dialect, const Table& table);

@@ -58,6 +58,7 @@ enum class Parameter : std::uint8_t {
     failed_attempt, // integer
     last_error,     // text
     error_entry,    // a JSON object for the errors column
+    constant,       // the next element of Statement::constants
 };
 
 // What a column of the result means.
@@ -99,6 +100,7 @@ public:
 
     std::vector<Parameter> parameters;
     std::vector<Output> outputs;
+    std::vector<Value> constants; // see Sql::value()
     // How each parameter is encoded if it is a time. Empty if all use the default encoding.
     std::vector<TimeEncoding> time_encodings;
     TimeEncoding token_encoding; // of Output::token

@@ -80,7 +80,14 @@ std::vector<Output> outputs(const ResultColumns& columns) {
     return kinds;
 }
 
+Sql Sql::value(Value constant) {
+    Sql placeholder(Parameter::constant, false);
+    placeholder.constants_.push_back(std::move(constant));
+    return placeholder;
+}
+
 Sql& Sql::operator<<(const Sql& next) {
+    constants_.insert(constants_.end(), next.constants_.begin(), next.constants_.end());
     for (const auto& [offset, parameter, shared, time] : next.placeholders_)
         placeholders_.push_back({text_.size() + offset, parameter, shared, time});
     text_ += next.text_;
@@ -106,6 +113,7 @@ Statement Sql::build(const Dialect& dialect, std::vector<Output> outputs) const 
     Statement statement(text.append(text_, copied), std::move(bound), std::move(outputs));
     if (std::ranges::count(times, TimeEncoding{}) < std::ssize(times))
         statement.time_encodings = std::move(times);
+    statement.constants = constants_;
     return statement;
 }
 

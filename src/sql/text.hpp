@@ -41,6 +41,8 @@ public:
     // A placeholder for a time. It shares its number only with those of the same encoding.
     Sql(Parameter parameter, const TimeEncoding& time, bool shared = true)
         : placeholders_{{0, parameter, shared, time}} {}
+    // A placeholder that carries its value, for statements that are built for one use.
+    [[nodiscard]] static Sql value(Value constant);
 
     Sql& operator<<(const Sql& next); // appends
     [[nodiscard]] bool empty() const noexcept { return text_.empty() && placeholders_.empty(); }
@@ -55,6 +57,7 @@ private:
     };
     std::string text_;
     std::vector<Placeholder> placeholders_;
+    std::vector<Value> constants_; // one for each Parameter::constant
 };
 
 [[nodiscard]] Sql operator+(Sql left, const Sql& right);

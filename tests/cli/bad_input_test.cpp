@@ -182,7 +182,12 @@ TEST_P(BadInput, options) {
     refused("rowq ls --state dead --dead-letter a --queue b", 2, "--dead-letter");
     refused("rowq ls --state due --dead-letter failed", 2, "--dead-letter");
     refused("rowq redrive --from '' --to b", 2, "--from");
-    refused("rowq redrive --from failed", 2, "--to is required");
+    refused("rowq ls --cursor nonsense", 2, "cursor");
+    for (const std::string command : {"rowq retry", "rowq cancel", "rowq delete"}) {
+        refused(command, 2, "--all");
+        refused(command + " --search ''", 2, "--search");
+        refused(command + " 1 --queue default", 2, "--queue");
+    }
     refused("rowq redrive --from failed --to failed", 2, "--from");
     refused("rowq redrive --from failed --to b --id 1 --limit 1", 2, "--limit");
     refused("rowq purge", 2, "--older-than");
@@ -256,7 +261,7 @@ TEST_P(BadInput, worker_stops_when_events_cannot_be_written) {
 TEST_P(BadInput, help_is_no_error) {
     for (const std::string command :
          {"", "init", "migrate", "register", "push", "work", "ls", "show", "stats", "redrive",
-          "purge"}) {
+          "purge", "retry", "cancel", "delete"}) {
         const auto ended = run("rowq " + command + " --help");
         EXPECT_EQ(ended.status, 0);
         EXPECT_NE(ended.out.find("rowq"), std::string::npos);

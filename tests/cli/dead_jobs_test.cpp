@@ -99,7 +99,7 @@ payload = "payload"
         "1:due:1 2:running:1 3:due:2 4:done:1 5:done:1 6:dead:2 7:dead:2 8:other:1 ");
     auto stats = object(tasks + "stats");
     EXPECT_GT(stats.at("oldest_due_seconds"), 1e9);
-    stats.erase("oldest_due_seconds");
+    for (const char* key : {"oldest_due_seconds", "paused", "workers"}) stats.erase(key);
     EXPECT_EQ(
         stats.dump(), R"({"dead":2,"delayed":0,"done":2,"due":2,"queue":"default","running":1})");
     EXPECT_EQ(output(tasks + "purge --older-than 1h"), "1 deleted\n");

@@ -1,6 +1,7 @@
 // Which jobs are claimed, in what order, and how many at a time.
-#include "admin/stats_and_list.hpp"
 #include "support/matrix.hpp"
+
+#include <rowq/admin.hpp>
 
 #include <rowq/json.hpp>
 
@@ -72,12 +73,11 @@ TEST_P(Claims, treat_null_retry_after_as_due) {
             "(1, 'q', 0, '2020-01-01 00:00:00.000000', '1', 'x'), (2, 'q', 0, NULL, '2', 'x'), "
             "(3, 'q', 0, '2100-01-01 00:00:00.000000', '3', 'x'), (4, 'q', 1, NULL, '4', 'x')");
         const auto table = describe(strategy(), {.priority = priority}, "undated");
-        const detail::Table described(detail::Access::description(table));
-        const auto opened = detail::db::open_database(database().url(), {});
-        const auto groups = detail::admin::StatsReader(*opened, described).read(Clock().now());
+        Broker inspector = broker();
+        const auto groups = Admin(inspector, table).stats().queues;
         ASSERT_EQ(groups.size(), 1U);
-        EXPECT_EQ(groups[0].due, 3);
-        EXPECT_EQ(groups[0].delayed, 1);
+        EXPECT_EQ(groups[0].due.value, 3);
+        EXPECT_EQ(groups[0].delayed.value, 1);
         auto ids = run_all(table, priority ? 6 : 3);
         std::sort(ids.begin(), ids.end());
         EXPECT_EQ(ids, (std::vector<std::string>{"1", "2", "4"}));

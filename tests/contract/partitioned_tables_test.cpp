@@ -1,7 +1,8 @@
 // Partitioned PostgreSQL tables: rows that move, ids that repeat, and partitions that come and go.
-#include "admin/purge_redrive.hpp"
 #include "sql/postgres/notify_trigger.hpp"
 #include "support/matrix.hpp"
+
+#include <rowq/admin.hpp>
 
 #include <algorithm>
 #include <atomic>
@@ -278,10 +279,10 @@ TEST_P(PartitionUpkeep, purge_and_redrive_spare_other_rows_with_the_same_id) {
     partition(by_status);
     session().run(
         "INSERT INTO jobs (id, status, retry_after, account) SELECT 1, generate_series(1, 3), now(), ''");
-    const auto db = detail::db::open_database(database().url(), {});
-    const detail::Table table(detail::Access::description(with_status()));
-    EXPECT_EQ(detail::admin::purge(*db, table, {}, [](std::int64_t) {}), 1);
-    EXPECT_EQ(detail::admin::redrive(*db, table, {}, {}, [](std::int64_t) {}), 1);
+    Broker inspector = broker();
+    const Admin admin(inspector, with_status());
+    EXPECT_EQ(admin.purge({}), 1);
+    EXPECT_EQ(admin.redrive(), 1);
     EXPECT_EQ(session().rows("SELECT status FROM jobs ORDER BY 1"), (Rows{{"0"}, {"1"}}));
 }
 

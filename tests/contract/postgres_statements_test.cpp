@@ -4,7 +4,7 @@
 #if ROWQ_WITH_POSTGRES
 
 #include "admin/init.hpp"
-#include "admin/stats_and_list.hpp"
+#include "admin/checked_table.hpp"
 #include "db/prepared_statements.hpp"
 #include "sql/create_table.hpp"
 
@@ -78,18 +78,18 @@ TEST_F(PostgresStatements, cache_keeps_the_most_recently_used) {
     EXPECT_EQ(kept.at(0, 1), name);
 }
 
-TEST_F(PostgresStatements, repeated_list_calls_reuse_one_statement) {
+TEST_F(PostgresStatements, statements_built_per_call_are_prepared_once) {
     const detail::Table table(detail::sql::init_description({}));
     detail::admin::init(*database, {});
     const auto kept = [&] { return run("SELECT count(*) FROM pg_prepared_statements").at(0, 0); };
-    const auto list_once = [&] {
-        EXPECT_TRUE(detail::admin::list(*database, table, {"", "", 20}, Timestamp{}).empty());
+    const auto read_once = [&] {
+        EXPECT_FALSE(detail::admin::read_columns(*database, table).columns.empty());
     };
-    list_once();
+    read_once();
     connection.reset();
     const Value before = kept();
-    connection.reset(); // return the only connection to the pool, so that list() uses it
-    for (int i = 0; i < 1'000; ++i) list_once();
+    connection.reset(); // return the only connection to the pool, so that the reads use it
+    for (int i = 0; i < 1'000; ++i) read_once();
     EXPECT_EQ(kept(), before);
 }
 

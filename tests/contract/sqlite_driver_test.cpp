@@ -1,6 +1,6 @@
 // The SQLite driver: opening, values, statements, reads.
 #include "admin/init.hpp"
-#include "admin/stats_and_list.hpp"
+#include "admin/checked_table.hpp"
 #include "db/sqlite/database.hpp"
 #include "db/sqlite/shared_file.hpp"
 #include "sql/create_table.hpp"
@@ -193,15 +193,15 @@ TEST_P(SqliteDriver, runs_more_statements_than_the_cache_holds) {
     }
 }
 
-TEST_P(SqliteDriver, repeated_list_calls_reuse_one_statement) {
+TEST_P(SqliteDriver, statements_built_per_call_are_prepared_once) {
     const detail::Table table(detail::sql::init_description({}));
     detail::admin::init(*database, {});
-    const auto list_once = [&] {
-        EXPECT_TRUE(detail::admin::list(*database, table, {"", "", 20}, Timestamp{}).empty());
+    const auto read_once = [&] {
+        EXPECT_FALSE(detail::admin::read_columns(*database, table).columns.empty());
     };
-    list_once();
+    read_once();
     const auto before = sqlite3_memory_used();
-    for (int i = 0; i < 1'000; ++i) list_once();
+    for (int i = 0; i < 1'000; ++i) read_once();
     // Each leaked statement would take several kilobytes.
     EXPECT_LT(sqlite3_memory_used() - before, 100'000);
 }

@@ -1,6 +1,5 @@
 // Runs the generated SQL on real servers without a broker, to check its syntax and effects.
 #include "base/value_conversions.hpp"
-#include "sql/stats_and_list.hpp"
 #include "support/described_tables.hpp"
 #include "support/job_table.hpp"
 #include "support/required.hpp"
@@ -321,60 +320,6 @@ TEST_P(StatementsTest, dead_letter_preserves_all_columns_except_lease_and_attemp
                  postgres() ? (lease ? "t" : "f") : (lease ? "1" : "0"), "acc", "21", "42"}}));
         drop(described);
     }
-}
-
-TEST_P(StatementsTest, stats_and_list_give_each_job_one_state) {
-    create_table(database());
-    const auto add = [&](int id, const std::string& columns, const std::string& values) {
-        session().run(
-            "INSERT INTO jobs(id, payload, retry_after" + columns + ") VALUES (" +
-            std::to_string(id) + ", 'x', " + values + ")");
-    };
-    const auto at = [](const std::string& instant) { return "'" + instant + "'"; };
-    add(1, "", at(now));
-    add(2, "", at("2026-01-01 11:00:00.000000"));
-    add(3, "", at(later));
-    add(4, ", locked_until", at(now) + ", " + at(token));
-    add(5, ", locked_until", at(later) + ", " + at(now));
-    add(6, ", processed_at", at(now) + ", " + at(now));
-    add(7, ", queue", at(later) + ", 'r'");
-    const Arguments arguments{
-        {Parameter::now, now}, {Parameter::limit, "10"}, {Parameter::queue, "r"}};
-    const auto ids = [&](const detail::Table& table, std::string_view state,
-                         detail::sql::JobScope scope = {}) {
-        std::string text;
-        for (const auto& row :
-             run(detail::sql::select_jobs(dialect(), table, state, scope), arguments))
-            text += (text.empty() ? "" : " ") + row.at(0) + ":" + row.at(2);
-        return text;
-    };
-    const detail::Table leased(
-        detail::Access::description(describe(ClaimStrategy::lease, {.processed_at = true})));
-    auto stats = run(detail::sql::select_stats(dialect(), leased), arguments);
-    ASSERT_EQ(stats.size(), 2U);
-    EXPECT_EQ(stats[0].at(6), session().one("SELECT retry_after FROM jobs WHERE id = 2"));
-    stats[0].resize(5);
-    EXPECT_EQ(stats[0], (std::vector<std::string>{"q", "2", "2", "1", "1"}));
-    EXPECT_EQ(stats[1], (std::vector<std::string>{"r", "0", "1", "0", "0", "0", "NULL", "NULL"}));
-    EXPECT_EQ(ids(leased, ""), "2:due 1:due 4:running 6:done 3:delayed 5:delayed 7:delayed");
-    EXPECT_EQ(ids(leased, "due"), "2:due 1:due");
-    EXPECT_EQ(ids(leased, "delayed"), "3:delayed 5:delayed 7:delayed");
-    EXPECT_EQ(ids(leased, "running"), "4:running");
-    EXPECT_EQ(ids(leased, "done"), "6:done");
-    EXPECT_EQ(ids(leased, "dead", detail::sql::JobScope::dead_letter), "7:dead");
-
-    const detail::Table bare(
-        detail::Access::description(rowq::table("jobs").id("id").payload("payload")));
-    EXPECT_EQ(
-        run(detail::sql::select_stats(dialect(), bare), arguments),
-        (Rows{{"", "7", "0", "NULL", "0", "0", "NULL", "NULL"}}))
-        << "who is at work cannot be read from the rows";
-    EXPECT_EQ(ids(bare, "running"), "");
-    EXPECT_EQ(ids(bare, "due"), ids(bare, ""));
-    EXPECT_EQ(
-        ids(bare, "dead", detail::sql::JobScope::dead_letter),
-        "1:dead 2:dead 3:dead 4:dead 5:dead 6:dead 7:dead");
-    EXPECT_THROW(static_cast<void>(detail::sql::select_jobs(dialect(), bare, "sleeping")), Error);
 }
 
 }} // namespace rowq::test

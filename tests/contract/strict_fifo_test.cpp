@@ -1,7 +1,8 @@
 // Strict FIFO order: no job overtakes a head that is delayed, backing off or dead.
-#include "admin/purge_redrive.hpp"
 #include "sql/recommended_indexes.hpp"
 #include "support/matrix.hpp"
+
+#include <rowq/admin.hpp>
 
 #include <rowq/json.hpp>
 
@@ -128,9 +129,8 @@ TEST_P(StrictFifo, a_head_that_dies_runs_first_after_a_redrive) {
     for_each_shape(FifoOrder::strict, [&] {
         EXPECT_EQ(drain(3), "111");
         EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "\"a\" is blocked by dead job"));
-        const auto db = detail::db::open_database(database().url(), {});
-        const detail::Table table(detail::Access::description(events()));
-        EXPECT_EQ(detail::admin::redrive(*db, table, {}, {}, [](std::int64_t) {}), 1);
+        Broker inspector = broker();
+        EXPECT_EQ(Admin(inspector, events()).redrive(), 1);
         EXPECT_EQ(drain(), "123");
     });
 }

@@ -2,9 +2,9 @@
 // types.
 #include "support/described_tables.hpp"
 
+#include "sql/bulk_changes.hpp"
 #include "sql/insert.hpp"
-#include "sql/purge_redrive.hpp"
-#include "sql/stats_and_list.hpp"
+#include "sql/job_queries.hpp"
 #include "support/job_table.hpp"
 
 #include <array>
@@ -245,17 +245,12 @@ std::vector<std::pair<std::string, detail::sql::Statement>> named_statements(
 
 std::vector<std::pair<std::string, detail::sql::Statement>> other_statements(
     const detail::sql::Dialect& dialect, const detail::Table& table) {
+    const sql::JobView view{{dialect, table}};
     return {
         {"insert", detail::sql::insert_jobs(dialect, table, {})},
         {"insert with everything",
          detail::sql::insert_jobs(dialect, table, {true, true, true, true})},
-        {"stats", detail::sql::select_stats(dialect, table)},
-        {"list", detail::sql::select_jobs(dialect, table, "")},
-        {"list what is due", detail::sql::select_jobs(dialect, table, "due")},
-        {"list what is dead",
-         detail::sql::select_jobs(
-             dialect, table, "dead",
-             table.has_dead_state() ? sql::JobScope::table : sql::JobScope::dead_letter)}};
+        {"stats", sql::select_job_counts(view, sql::from_id_range(view.t, {}, {}), {}, {})}};
 }
 
 std::vector<std::pair<std::string, detail::sql::Statement>> bulk_statements(
@@ -268,15 +263,21 @@ std::vector<std::pair<std::string, detail::sql::Statement>> bulk_statements(
         named.emplace_back(event + ": lock", statements.lock);
         for (const auto& statement : statements.change)
             named.emplace_back(event + ": change", statement);
+        for (const auto& statement : statements.move)
+            named.emplace_back(event + ": move", statement);
     };
     const auto& table = described.table;
     named.emplace_back("insert two rows", detail::sql::insert_jobs(dialect, table, {}, 2));
     const bool has_groups = table.has(detail::Role::queue);
-    add("redrive", has_groups ? detail::sql::redrive_statements(dialect, table)
-                              : detail::sql::redrive_statements(
-                                    dialect, table.named(described.dead_letter), table, catalog));
+    const auto dead_letters = table.named(described.dead_letter);
+    const sql::JobView view{{dialect, table, catalog}};
+    const sql::JobView moved{
+        {dialect, has_groups ? table : dead_letters, catalog},
+        has_groups ? described.dead_letter : "",
+        !has_groups};
+    add("redrive", sql::redrive_statements(moved, {}, view.t, {.has_destination = true}));
     if (table.has(detail::Role::processed_at))
-        add("purge", detail::sql::purge_statements(dialect, table, has_groups));
+        add("purge", sql::delete_statements(view, {.state = JobState::done}, Timestamp{}));
     return named;
 }
 

@@ -33,7 +33,7 @@ struct DescribedTable {
 [[nodiscard]] std::vector<std::pair<std::string, detail::sql::Statement>> named_statements(
     const detail::sql::QueuePlan& plan);
 
-// Returns the statements of publishers and the CLI: insert, stats and list.
+// Returns the statements of publishers and the CLI: insert and stats.
 [[nodiscard]] std::vector<std::pair<std::string, detail::sql::Statement>> other_statements(
     const detail::sql::Dialect& dialect, const detail::Table& table);
 

@@ -71,6 +71,15 @@ public:
     Sql appended_error(const std::string& column) const override {
         return mysql_appended_error(column);
     }
+    // MariaDB 10.6 has no "$[last]".
+    std::string last_failure(const std::string& column, std::string_view key) const override {
+        return "CASE WHEN json_valid(" + column + ") THEN json_unquote(json_extract(" + column +
+               ", CONCAT('$[', GREATEST(json_length(" + column + "), 1) - 1, ']." +
+               std::string(key) + "'))) END";
+    }
+    Sql exact_text(const Sql& text) const override {
+        return "CAST(CONVERT(" + text + " USING utf8mb4) AS binary)";
+    }
     Statement catalog_columns(const Table& table) const override {
         return mysql_columns(*this, table);
     }

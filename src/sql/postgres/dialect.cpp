@@ -24,7 +24,7 @@ public:
         return {.nested_comments = true, .dollar_quotes = true, .escape_strings = true};
     }
     IndexFeatures index_features() const noexcept override {
-        return {.partial = true, .prefers_primary_key = true};
+        return {.partial = true, .prefers_primary_key = true, .nulls_last = true};
     }
     Version min_server_version() const noexcept override { return {12, 0}; }
     std::string_view isolation_problem(Isolation level) const noexcept override {
@@ -76,6 +76,9 @@ public:
     }
     Sql appended_error(const std::string& column) const override {
         return postgres_appended_error(column);
+    }
+    std::string last_failure(const std::string& column, std::string_view key) const override {
+        return "(" + column + " -> -1 ->> " + literal(key) + ")";
     }
     Statement catalog_columns(const Table& table) const override {
         return postgres_columns(*this, table);

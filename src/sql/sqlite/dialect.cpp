@@ -61,6 +61,15 @@ public:
     Sql appended_error(const std::string& column) const override {
         return sqlite_appended_error(column);
     }
+    std::string last_failure(const std::string& column, std::string_view key) const override {
+        const std::string text = "CAST(" + column + " AS text)";
+        return "CASE WHEN json_valid(" + text + ") THEN json_extract(" + text + ", '$[#-1]." +
+               std::string(key) + "') END";
+    }
+    Sql exact_text(const Sql& text) const override { return "CAST(" + text + " AS blob)"; }
+    Sql contains(const Sql& whole, const Sql& part) const override {
+        return "instr(" + whole + ", " + part + ") > 0";
+    }
     Statement catalog_columns(const Table& table) const override {
         return sqlite_columns(*this, table);
     }

@@ -1,0 +1,120 @@
+// rowq cancel and rowq delete: end jobs by id, even running ones, or many jobs by filter.
+#include "admin_json.hpp"
+#include "admin_session.hpp"
+#include "base/sanitize_text.hpp"
+#include "bulk_run.hpp"
+#include "commands/commands.hpp"
+#include "job_selection.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <memory>
+
+namespace rowq::cli {
+
+namespace {
+
+struct CancelCommand {
+    bool deletes = false;
+    JobSelection jobs;
+    BulkRun bulk;
+    std::string wait = "3s";
+};
+
+CancelResult predict_cancel(const CancelCommand& command, const Admin& admin, const Id& id) {
+    const auto found = admin.find(id);
+    if (!found) return CancelResult::not_found;
+    if (command.deletes) return CancelResult::deleted;
+    if (found->job.state == JobState::done || found->job.state == JobState::dead)
+        return CancelResult::finished;
+    const auto table = admin.info();
+    return table.has_dead_state || table.keeps_done_jobs ? CancelResult::cancelled
+                                                         : CancelResult::deleted;
+}
+
+std::string cancel_sentence(const CancelCommand& command, const Id& id, CancelResult result) {
+    const auto job = "job " + to_string(id);
+    switch (result) {
+    case CancelResult::cancelled:
+    case CancelResult::deleted:
+        return fmt::format(
+            "{} {} {}", job, command.bulk.dry_run ? "would be" : "was", to_string(result));
+    case CancelResult::requested:
+        return fmt::format(
+            "{} is still running or locked; it will not start again, and a worker will {} it once "
+            "it is free",
+            job, command.deletes ? "delete" : "cancel");
+    case CancelResult::finished: return job + " has finished already";
+    case CancelResult::not_found: break;
+    }
+    return "there is no " + job;
+}
+
+void cancel_by_id(const GlobalOptions& globals, const CancelCommand& command, const Admin& admin) {
+    const auto wait = parse_duration("--wait", command.wait);
+    const auto ids = command.jobs.distinct_ids();
+    std::vector<std::string> failures;
+    for (const auto& id : ids) {
+        const auto result = command.bulk.dry_run ? predict_cancel(command, admin, id)
+                            : command.deletes    ? admin.remove(id, wait)
+                                                 : admin.cancel(id, wait);
+        const auto sentence = cancel_sentence(command, id, result);
+        const bool failed = result == CancelResult::finished || result == CancelResult::not_found;
+        if (failed) failures.push_back(sentence);
+        if (globals.json) {
+            nlohmann::json object{{"id", AdminJson().id(id)}, {"result", to_string(result)}};
+            if (command.bulk.dry_run) object["dry_run"] = true;
+            print_json(object);
+        } else if (!globals.quiet && !failed) {
+            print_line(detail::printable(detail::on_one_line(sentence)));
+        }
+        flush_output();
+    }
+    if (!failures.empty()) throw std::runtime_error(fmt::format("{}", fmt::join(failures, "; ")));
+}
+
+void run(const GlobalOptions& globals, const CancelCommand& command) {
+    command.jobs.require_any();
+    static_cast<void>(resolve_queue(describe(globals), command.jobs.queue));
+    const AdminSession session(globals, {command.jobs.dead_letter});
+    if (!command.jobs.ids.empty()) return cancel_by_id(globals, command, session.admin);
+    const auto filter = command.jobs.filter();
+    command.bulk.run(
+        globals, command.deletes ? "deleted" : "cancelled", [&](const BulkOptions& options) {
+            return command.deletes ? session.admin.remove_all(filter, options)
+                                   : session.admin.cancel_all(filter, options);
+        });
+}
+
+void add_cancel_options(
+    CLI::App& app, const GlobalOptions& globals, bool deletes,
+    const std::vector<std::string>& states) {
+    const auto command = std::make_shared<CancelCommand>();
+    command->deletes = deletes;
+    command->jobs.add_filters(app, states);
+    command->jobs.add_dead_letter(app);
+    command->bulk.add_options(app);
+    command->jobs.add_ids(app);
+    app.add_option(
+        "--wait", command->wait, "With ids: how long to wait for a running job. Default: 3s");
+    app.callback([&globals, command] { run(globals, *command); });
+}
+
+} // namespace
+
+void add_cancel(CLI::App& app, const GlobalOptions& globals) {
+    auto* cancel = app.add_subcommand(
+        "cancel", "End jobs without running them again; given ids, stops running jobs too");
+    cancel->footer("Example:\n  rowq cancel 17\n  rowq cancel --queue emails --search acme --dry-run");
+    add_cancel_options(*cancel, globals, false, {"due", "delayed"});
+}
+
+void add_delete(CLI::App& app, const GlobalOptions& globals) {
+    auto* remove =
+        app.add_subcommand("delete", "Delete jobs in any state; given ids, stops running jobs too");
+    remove->footer("Example:\n  rowq delete 17\n  rowq delete --state dead --queue emails --dry-run");
+    add_cancel_options(*remove, globals, true, {"due", "delayed", "done", "dead", "other"});
+}
+
+} // namespace rowq::cli

@@ -1,0 +1,70 @@
+// rowq retry: makes delayed jobs due now.
+#include "admin_session.hpp"
+#include "bulk_run.hpp"
+#include "commands/commands.hpp"
+#include "job_selection.hpp"
+
+#include <fmt/format.h>
+
+#include <memory>
+
+namespace rowq::cli {
+
+namespace {
+
+struct RetryCommand {
+    JobSelection jobs;
+    BulkRun bulk;
+};
+
+// Says why a job that is not delayed cannot be retried.
+std::string retry_obstacle(const Id& id, const std::optional<JobDetails>& found) {
+    const auto name = to_string(id);
+    if (!found) return "there is no job " + name;
+    switch (found->job.state) {
+    case JobState::due: return fmt::format("job {0} is due already; see \"rowq explain {0}\"", name);
+    case JobState::dead: return fmt::format("job {0} is dead; use \"rowq redrive {0}\"", name);
+    case JobState::other: return fmt::format("job {} has a status that rowq does not know", name);
+    default: return fmt::format("job {} is {}", name, to_string(found->job.state));
+    }
+}
+
+void run(const GlobalOptions& globals, const RetryCommand& command) {
+    command.jobs.require_any();
+    static_cast<void>(resolve_queue(describe(globals), command.jobs.queue));
+    const AdminSession session(globals, {command.jobs.dead_letter});
+    const auto filter = command.jobs.filter();
+    // Looks first, because a worker may take a job as soon as it is due.
+    std::int64_t due = 0;
+    for (const auto& id : filter.ids) {
+        const auto found = session.admin.find(id);
+        if (found && found->job.state == JobState::delayed) continue;
+        if (found && found->job.state == JobState::due) ++due;
+        print_note(globals, retry_obstacle(id, found));
+    }
+    const auto retried = command.bulk.run(globals, "retried", [&](const BulkOptions& options) {
+        return session.admin.retry_now(filter, options);
+    });
+    if (filter.ids.empty() && retried == 0)
+        print_note(globals, "no delayed job matches; for dead jobs, use \"rowq redrive\"");
+    if (const auto named = std::ssize(filter.ids); retried + due < named)
+        throw std::runtime_error(fmt::format(
+            "{} of {} jobs were not retried, since they are not delayed or are locked",
+            named - retried - due, named));
+}
+
+} // namespace
+
+void add_retry(CLI::App& app, const GlobalOptions& globals) {
+    const auto command = std::make_shared<RetryCommand>();
+    auto* retry =
+        app.add_subcommand("retry", "Make delayed jobs due now; for dead jobs, see redrive");
+    retry->footer("Example:\n  rowq retry 17 18\n  rowq retry --queue emails --dry-run");
+    command->jobs.add_filters(*retry, {});
+    command->jobs.add_dead_letter(*retry);
+    command->bulk.add_options(*retry);
+    command->jobs.add_ids(*retry);
+    retry->callback([&globals, command] { run(globals, *command); });
+}
+
+} // namespace rowq::cli

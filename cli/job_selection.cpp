@@ -1,0 +1,73 @@
+#include "job_selection.hpp"
+
+#include "global_options.hpp"
+
+#include <rowq/error.hpp>
+
+#include <set>
+
+namespace rowq::cli {
+
+namespace {
+
+// An empty shell variable must not select all jobs.
+std::string reject_empty_text(const std::string& text) {
+    return text.empty() ? "the value is empty" : "";
+}
+
+} // namespace
+
+void JobSelection::add_filters(CLI::App& command, const std::vector<std::string>& states) {
+    if (!states.empty())
+        command.add_option("--state", state, "Only jobs in this state")->check(CLI::IsMember(states));
+    command.add_option("--queue", queue, "Only jobs in this queue. Default: all queues")
+        ->check(reject_empty_text);
+    command.add_option("--error", error, "Only jobs whose last error is exactly this text")
+        ->check(reject_empty_text);
+    command.add_option("--search", search, "Only jobs with this text in the payload or last error")
+        ->check(reject_empty_text);
+}
+
+CLI::Option* JobSelection::add_dead_letter(CLI::App& command, const std::string& name) {
+    return command
+        .add_option(
+            name, dead_letter,
+            "The dead-letter queue (a table if there is no queue column). Its jobs count as dead")
+        ->check(reject_empty_text);
+}
+
+void JobSelection::add_ids(CLI::App& command) {
+    auto* named = command.add_option("ids", ids, "The ids of the jobs");
+    auto* every = command.add_flag("--all", all, "All jobs that the command applies to");
+    named->excludes(every);
+    for (const char* name : {"--state", "--queue", "--error", "--search", "--limit"}) {
+        if (auto* option = command.get_option_no_throw(name)) named->excludes(option);
+    }
+}
+
+void JobSelection::require_any() const {
+    if (ids.empty() && state.empty() && !queue && !error && !search && !all)
+        throw UsageError("no jobs are selected: give ids, a filter such as --queue, or --all");
+}
+
+std::vector<Id> JobSelection::distinct_ids() const {
+    std::vector<Id> distinct;
+    std::set<std::string> seen;
+    for (const auto& id : ids) {
+        if (seen.insert(id).second) distinct.emplace_back(id);
+    }
+    return distinct;
+}
+
+JobFilter JobSelection::filter() const {
+    return {parse_job_state(state), queue, distinct_ids(), error, search};
+}
+
+void blame_arguments(const std::function<void()>& command) try {
+    command();
+} catch (const Error& error) {
+    if (error.code() == ErrorCode::invalid_config) throw UsageError(error.what());
+    throw;
+}
+
+} // namespace rowq::cli

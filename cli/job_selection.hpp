@@ -1,0 +1,35 @@
+// The command-line options that select jobs.
+#pragma once
+
+#include <rowq/admin.hpp>
+
+#include <CLI/CLI.hpp>
+
+namespace rowq::cli {
+
+struct JobSelection {
+    std::vector<std::string> ids;
+    std::string state;
+    std::optional<std::string> queue;
+    std::optional<std::string> error;
+    std::optional<std::string> search;
+    std::string dead_letter;
+    bool all = false;
+
+    // Adds --queue, --error and --search, and --state if there are `states` to choose from.
+    void add_filters(CLI::App& command, const std::vector<std::string>& states);
+    CLI::Option* add_dead_letter(CLI::App& command, const std::string& name = "--dead-letter");
+    // Adds the positional ids and --all, which exclude each other, the filters and --limit. Call
+    // after adding those.
+    void add_ids(CLI::App& command);
+
+    // Throws UsageError unless there are ids, filters or --all.
+    void require_any() const;
+    [[nodiscard]] std::vector<Id> distinct_ids() const; // in the given order
+    [[nodiscard]] JobFilter filter() const;
+};
+
+// Calls `command`, and turns Error `invalid_config` into UsageError.
+void blame_arguments(const std::function<void()>& command);
+
+} // namespace rowq::cli

@@ -1,0 +1,162 @@
+#include "admin/bulk_change.hpp"
+
+#include "admin/checked_table.hpp"
+#include "base/value_conversions.hpp"
+#include "db/conflict_retry.hpp"
+
+#include <algorithm>
+#include <array>
+#include <limits>
+#include <map>
+
+namespace rowq::detail::admin {
+
+namespace {
+
+constexpr std::int64_t bulk_ids_per_page = 100'000;
+constexpr std::int64_t bulk_rows_per_transaction = 1'000;
+constexpr std::chrono::milliseconds bulk_heartbeat_age{500};
+
+} // namespace
+
+BulkChange::BulkChange(
+    const Source& source, const JobTables& tables, const BulkOptions& options,
+    Statements statements, query::Inputs inputs)
+    : source_(source),
+      tables_(tables),
+      database_(tables.target().database),
+      options_(options),
+      statements_(std::move(statements)),
+      inputs_(std::move(inputs)),
+      live_(tables.live()) {}
+
+std::int64_t BulkChange::run(const std::vector<Id>& ids) {
+    for (const auto& view : tables_.views()) change_table(view, ids);
+    return changed_;
+}
+
+void BulkChange::change_table(const sql::JobView& view, const std::vector<Id>& ids) {
+    if (!ids.empty()) return change_listed(view, ids);
+    const auto statements = statements_(view);
+    query::Inputs inputs = inputs_;
+    query::Position last;
+    for (bool more = true; more && remaining() > 0;) {
+        // Asks for spare ids, because some rows may turn out to be locked.
+        inputs.limit = std::clamp(remaining(), bulk_rows_per_transaction, bulk_ids_per_page);
+        const auto& find = inputs.cursor == nullptr ? statements.find : statements.find_after;
+        const auto page =
+            std::move(read_unless_locked(database_, std::array{query::bind(find, inputs)}).front());
+        std::vector<Id> found;
+        for (const auto& value : page.values) {
+            if (auto id = query::decode_id(find, value)) found.push_back(std::move(*id));
+        }
+        if (options_.dry_run) {
+            changed_ += std::min(std::ssize(found), remaining());
+            if (options_.progress) options_.progress(changed_);
+        } else {
+            change_listed(view, found);
+        }
+        more = !found.empty() && std::ssize(page.values) == inputs.limit;
+        if (more) last.id = found.back();
+        inputs.cursor = &last;
+    }
+}
+
+void BulkChange::change_listed(const sql::JobView& view, std::span<const Id> ids) {
+    while (!ids.empty() && remaining() > 0) {
+        const auto size = std::min({bulk_rows_per_transaction, std::ssize(ids), remaining()});
+        const auto batch = ids.first(static_cast<std::size_t>(size));
+        ids = ids.subspan(batch.size());
+        const auto statements = statements_(view_of_batch(view, batch));
+        const auto count =
+            options_.dry_run
+                ? count_batch(statements, batch)
+                : db::retry_on_conflict(database_, [&] { return change_batch(statements, batch); });
+        changed_ += count;
+        // Removing a job can make one due too: the next of its FIFO group.
+        if (count > 0 && !options_.dry_run) source_.wake();
+        if (options_.progress) options_.progress(changed_);
+    }
+}
+
+// An action may take minutes, so each batch gets recent heartbeats.
+sql::JobView BulkChange::view_of_batch(const sql::JobView& view, std::span<const Id> ids) {
+    if (view.is_dead_letter_table) return view;
+    if (live_.available && std::chrono::steady_clock::now() - live_at_ > bulk_heartbeat_age) {
+        live_ = read_live_state(tables_.target());
+        live_at_ = std::chrono::steady_clock::now();
+    }
+    sql::JobView current{view.t, view.dead_letter_queue};
+    for (const auto& id : ids) {
+        if (const auto found = live_.running.find(id); found != live_.running.end())
+            current.running.push_back(found->second.job);
+    }
+    return current;
+}
+
+std::int64_t BulkChange::count_batch(
+    const sql::BulkStatements& statements, std::span<const Id> ids) {
+    std::size_t count = 0;
+    for (const auto& result : read_unless_locked(database_, calls_for(ids, {&statements.check, 1})))
+        count += result.rows();
+    return static_cast<std::int64_t>(count);
+}
+
+// Changes the listed rows that can be locked, in one transaction, and returns their count.
+std::int64_t BulkChange::change_batch(
+    const sql::BulkStatements& statements, std::span<const Id> ids) {
+    std::int64_t changed = 0;
+    database_.transact([&](db::Transaction& transaction) {
+        std::map<std::string, std::vector<Id>> by_destination;
+        for (const auto& locked : transaction.run(calls_for(ids, {&statements.lock, 1}))) {
+            for (std::size_t i = 0; i < locked.rows(); ++i) {
+                if (auto id = query::decode_id(statements.lock, locked.at(i, 0)))
+                    by_destination[as_text(locked.at(i, 1)).value_or(inputs_.destination)]
+                        .push_back(std::move(*id));
+            }
+        }
+        changed = 0;
+        for (const auto& [destination, group] : by_destination) {
+            const auto& steps = destination.empty() ? statements.change : statements.move;
+            const auto calls = calls_for(group, steps, destination);
+            const auto results = transaction.run(calls);
+            db::check_moves(calls, results);
+            for (std::size_t i = steps.size(); i <= results.size(); i += steps.size())
+                changed += results[i - 1].affected;
+        }
+        return transaction.finish({});
+    });
+    return changed;
+}
+
+// Builds one call per statement, or one per statement and id if the dialect avoids id lists.
+std::vector<db::Call> BulkChange::calls_for(
+    std::span<const Id> ids, std::span<const sql::Statement> statements,
+    const std::string& destination) const {
+    query::Inputs inputs = inputs_;
+    inputs.destination = destination;
+    std::vector<db::Call> calls;
+    const auto add = [&] {
+        for (const auto& statement : statements) {
+            calls.push_back(query::bind(statement, inputs));
+            calls.back().completes_move = &statement != statements.data();
+        }
+    };
+    const auto& dialect = tables_.target().dialect;
+    if (dialect.bulk_syntax().rows == sql::Parameter::ids) {
+        inputs.ids = dialect.list_of(ids);
+        add();
+    } else {
+        for (const auto& id : ids) {
+            inputs.id = id;
+            add();
+        }
+    }
+    return calls;
+}
+
+std::int64_t BulkChange::remaining() const {
+    return options_.limit.value_or(std::numeric_limits<std::int64_t>::max()) - changed_;
+}
+
+} // namespace rowq::detail::admin

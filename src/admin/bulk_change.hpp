@@ -1,0 +1,48 @@
+// Applies one change to many jobs: reads their ids without locks, then locks and changes the rows in
+// batches of at most 1,000, so that workers are never blocked for long.
+#pragma once
+
+#include "admin/job_tables.hpp"
+#include "query/bind.hpp"
+#include "sql/bulk_changes.hpp"
+
+#include <functional>
+
+namespace rowq::detail::admin {
+
+// The constructor's arguments must outlive the object.
+class BulkChange {
+public:
+    using Statements = std::function<sql::BulkStatements(const sql::JobView&)>;
+
+    // Moves every job to `inputs.destination` unless that is empty.
+    BulkChange(
+        const Source& source, const JobTables& tables, const BulkOptions& options,
+        Statements statements, query::Inputs inputs);
+
+    // Changes the matching jobs among `ids`, or all if that is empty. Returns how many it changed.
+    std::int64_t run(const std::vector<Id>& ids);
+
+private:
+    void change_table(const sql::JobView& view, const std::vector<Id>& ids);
+    void change_listed(const sql::JobView& view, std::span<const Id> ids);
+    [[nodiscard]] sql::JobView view_of_batch(const sql::JobView& view, std::span<const Id> ids);
+    std::int64_t count_batch(const sql::BulkStatements& statements, std::span<const Id> ids);
+    std::int64_t change_batch(const sql::BulkStatements& statements, std::span<const Id> ids);
+    [[nodiscard]] std::vector<db::Call> calls_for(
+        std::span<const Id> ids, std::span<const sql::Statement> statements,
+        const std::string& destination = {}) const;
+    [[nodiscard]] std::int64_t remaining() const;
+
+    const Source& source_;
+    const JobTables& tables_;
+    db::Database& database_;
+    const BulkOptions& options_;
+    Statements statements_;
+    query::Inputs inputs_;
+    LiveState live_;
+    std::chrono::steady_clock::time_point live_at_ = std::chrono::steady_clock::now();
+    std::int64_t changed_ = 0;
+};
+
+} // namespace rowq::detail::admin

@@ -1,0 +1,100 @@
+#include "admin/job_tables.hpp"
+
+#include "admin/checked_table.hpp"
+#include "base/value_conversions.hpp"
+#include "query/bind.hpp"
+
+#include <fmt/format.h>
+
+#include <set>
+
+namespace rowq::detail::admin {
+
+JobTables::JobTables(Target target)
+    : target_(std::move(target)),
+      live_(read_live_state(target_)),
+      dead_letter_table_(target_.table.named(target_.options.dead_letter)) {
+    const std::string& dead_letter = target_.options.dead_letter;
+    const bool has_queues = target_.table.has(Role::queue);
+    views_.push_back({target_.table_sql(), has_queues ? dead_letter : ""});
+    for (const auto& [id, running] : live_.running) {
+        // Other processes write the heartbeats, and an id of the wrong type would fail the query.
+        if (auto canonical = canonical_id(target_, id))
+            views_.front().running.push_back({std::move(*canonical), running.job.queue});
+    }
+    if (dead_letter.empty() || has_queues) return;
+    if (dead_letter == target_.table.name())
+        throw invalid("the dead-letter table is the job table itself: name another table");
+    dead_letter_catalog_ = require_table(target_.database, dead_letter_table_);
+    dead_letter_catalog_.indexes = read_indexes(target_.database, dead_letter_table_);
+    views_.push_back({{target_.dialect, dead_letter_table_, dead_letter_catalog_}, "", true});
+}
+
+std::optional<JobFilter> JobTables::checked(JobFilter filter) const {
+    for (const auto* text : {&filter.queue, &filter.error, &filter.search}) {
+        if (*text && (!is_utf8(**text) || (*text)->find('\0') != std::string::npos))
+            throw invalid("a filter's queue, error and search must be UTF-8 without zero bytes");
+    }
+    if (filter.queue && !target_.table.has(Role::queue)) {
+        if (!filter.queue->empty()) throw invalid("the table has no queue column: name no queue");
+        filter.queue.reset();
+    }
+    if (filter.search == "") filter.search.reset();
+    if (filter.ids.empty()) return filter;
+    std::set<Id> ids;
+    for (const auto& id : filter.ids) {
+        if (auto canonical = canonical_id(target_, id)) ids.insert(std::move(*canonical));
+    }
+    if (ids.empty()) return std::nullopt;
+    filter.ids.assign(ids.begin(), ids.end());
+    return filter;
+}
+
+db::Result JobTables::read(const sql::Statement& statement) const {
+    return std::move(read_all({&statement, 1}).front());
+}
+
+db::Results JobTables::read_all(std::span<const sql::Statement> statements) const try {
+    if (statements.empty()) return {};
+    const query::Inputs inputs{.now = target_.now};
+    std::vector<db::Call> calls;
+    for (const auto& statement : statements) calls.push_back(query::bind(statement, inputs));
+    return read_unless_locked(target_.database, calls);
+} catch (const Error& error) {
+    throw error.at(target_.table.name(), "");
+}
+
+Error JobTables::invalid(std::string_view text) const {
+    return Error(ErrorCode::invalid_config, text).at(target_.table.name(), "");
+}
+
+TableInfo table_info(const JobTables& tables) {
+    const Target& target = tables.target();
+    const Table& table = target.table;
+    const auto version = target.database.server().version;
+    const auto strategy = table.strategy();
+    return {
+        .table = table.name(),
+        .database = target.database.name(),
+        .server = fmt::format(
+            "{} {}", target.dialect.name(),
+            version.substr(0, version.find_first_not_of("0123456789."))),
+        .claim = strategy == ClaimStrategy::lease      ? "lease"
+                 : strategy == ClaimStrategy::row_lock ? "row-lock"
+                                                       : "advisory",
+        .dead_letter = target.options.dead_letter,
+        .now = target.now,
+        .has_queues = table.has(Role::queue),
+        .has_due_times = table.has(Role::retry_after),
+        .has_dead_state = table.has_dead_state(),
+        .keeps_done_jobs = table.keeps_done_jobs(),
+        .records_errors = table.records_failures(),
+        .has_control_tables = tables.live().available};
+}
+
+std::optional<JobState> read_job_state(const Value& value) {
+    const auto number = as_integer(value);
+    return number ? std::optional(static_cast<JobState>(*number)) : std::nullopt;
+}
+
+} // namespace rowq::detail::admin

@@ -1,0 +1,67 @@
+#include "admin/scan_coverage.hpp"
+
+#include "base/value_conversions.hpp"
+#include "sql/job_queries.hpp"
+
+#include <algorithm>
+
+namespace rowq::detail::admin {
+
+namespace {
+
+constexpr std::size_t max_counted_queues = 50; // each costs several queries
+
+bool are_small_ranges(
+    const JobTables& tables, const sql::JobView& view, const sql::JobScan& scan,
+    const std::vector<sql::KeyRange>& ranges) {
+    return std::ranges::all_of(ranges, [&](const auto& range) {
+        const auto rows = sql::from_key_range(view.t, scan, range);
+        return tables.read(sql::select_excess_row(view.t, rows, small_scan_rows)).rows() == 0;
+    });
+}
+
+} // namespace
+
+ScanCoverage cover_scan(
+    const JobTables& tables, const sql::JobView& view, const sql::JobScan& scan,
+    const std::vector<std::string>& preferred) {
+    using Test = sql::KeyRange::Test;
+    const auto first_queues = [&](std::int64_t count) {
+        return tables.read(sql::select_scan_queues(view.t, scan, {}, count)).values;
+    };
+    ScanCoverage coverage;
+    std::vector<Value> queues;
+    const bool needs_names = !scan.queue && !scan.condition_in_queue.empty();
+    const bool has_null = scan.by_queue && scan.key.front().nullable;
+    if (needs_names) {
+        queues = first_queues(max_listed_queues + 1);
+        if (std::ssize(queues) > max_listed_queues) {
+            queues.pop_back();
+            coverage.only_queues = queues;
+        }
+        if (!queues.empty()) coverage.ranges.push_back({{}, Test::among, queues});
+        if (has_null) coverage.ranges.push_back({{}, Test::null});
+    } else {
+        coverage.ranges.emplace_back();
+        if (scan.queue) coverage.ranges.back().prefix = {*scan.queue};
+    }
+    coverage.small = scan.index != nullptr && are_small_ranges(tables, view, scan, coverage.ranges);
+    if (coverage.small || scan.queue || !scan.by_queue) return coverage;
+
+    if (!needs_names) queues = first_queues(max_counted_queues + 1);
+    if (queues.size() > max_counted_queues) {
+        queues.resize(max_counted_queues);
+        for (const auto& name : preferred) {
+            const auto same = [&](const Value& queue) { return as_text(queue) == name; };
+            if (queues.size() < 2 * max_counted_queues && std::ranges::none_of(queues, same))
+                queues.emplace_back(name);
+        }
+        coverage.only_queues = queues;
+    }
+    if (has_null) queues.emplace_back();
+    coverage.ranges.clear();
+    for (auto& queue : queues) coverage.ranges.push_back({{std::move(queue)}});
+    return coverage;
+}
+
+} // namespace rowq::detail::admin

@@ -1,0 +1,170 @@
+// "After the key (a, b, c)" is not one index range on every database, so the walker reads it as
+// three: a = .. AND b = .. AND c > .., then a = .. AND b > .., then a > ...
+#include "admin/scan_walker.hpp"
+
+#include "base/value_conversions.hpp"
+#include "sql/job_queries.hpp"
+
+#include <algorithm>
+
+namespace rowq::detail::admin {
+
+namespace {
+
+using KeyTest = sql::KeyRange::Test;
+
+constexpr std::int64_t min_window = 16;
+constexpr std::int64_t max_window = 4'000;
+constexpr std::int64_t queues_per_window = 500;
+// Claims take jobs in order, so leases are not expected behind this many waiting jobs.
+constexpr std::size_t max_lease_depth = 1'000;
+
+// The columns of sql::select_job_keys().
+enum WalkedColumn : std::uint8_t { walked_match, walked_state, walked_future, walked_key };
+
+bool is_null_value(const Value& value) { return std::holds_alternative<Null>(value); }
+
+std::vector<Value> walked_key_of(const db::Result& rows, std::size_t row, std::size_t columns) {
+    const auto key = rows.row(row).subspan(walked_key, columns);
+    return {key.begin(), key.end()};
+}
+
+} // namespace
+
+ScanWalker::ScanWalker(
+    const JobTables& tables, const sql::JobView& view, const sql::JobScan& scan, sql::Sql condition,
+    std::optional<JobState> state, PageCursor start)
+    : tables_(tables),
+      view_(view),
+      scan_(scan),
+      condition_(std::move(condition)),
+      state_(state),
+      position_{start.step} {
+    seek(std::move(start.key), start.inclusive);
+}
+
+std::vector<ScanWalker::Match> ScanWalker::next(std::int64_t wanted) {
+    name_queues();
+    if (finished()) return {};
+    window_ = std::clamp(std::max(window_, wanted), min_window, max_window);
+    const sql::KeyRange range = std::move(ranges_.front());
+    ranges_.pop_front();
+    const auto rows = tables_.read(sql::select_job_keys(view_, scan_, range, condition_, window_));
+    const auto count = static_cast<std::int64_t>(rows.rows());
+    rows_read_ += count;
+
+    std::vector<Match> matches;
+    for (std::size_t i = 0; i < rows.rows(); ++i) {
+        if (is_null_value(rows.at(i, walked_match))) continue;
+        matches.push_back(
+            {walked_key_of(rows, i, scan_.key.size()),
+             read_job_state(rows.at(i, walked_state)).value_or(JobState::other)});
+    }
+    if (count == window_) {
+        if (skip_ahead(rows)) return matches;
+        seek(walked_key_of(rows, rows.rows() - 1, scan_.key.size()));
+        window_ *= 4;
+    } else if (range.test == KeyTest::among) {
+        position_ = {position_.step, {range.operands.back()}};
+    } else if (count > 0) {
+        position_ = {position_.step, walked_key_of(rows, rows.rows() - 1, scan_.key.size())};
+    }
+    return matches;
+}
+
+void ScanWalker::seek(std::vector<Value> key, bool inclusive) {
+    ranges_.clear();
+    position_ = {position_.step, key, inclusive};
+    const std::size_t fixed = scan_.queue ? 1 : 0;
+    if (key.empty()) {
+        if (scan_.queue)
+            ranges_.push_back({{*scan_.queue}});
+        else if (scan_.condition_in_queue.empty())
+            ranges_.emplace_back();
+        else
+            add_ranges_after({}, nullptr);
+        return;
+    }
+    if (inclusive) ranges_.push_back({key});
+    while (key.size() > fixed) {
+        const Value value = std::move(key.back());
+        key.pop_back();
+        add_ranges_after(key, &value);
+    }
+}
+
+// Adds the rows with this prefix whose next column sorts after `value`, or all if that is null.
+void ScanWalker::add_ranges_after(const std::vector<Value>& prefix, const Value* value) {
+    const bool nullable = scan_.key.at(prefix.size()).nullable;
+    const bool nulls_last = view_.t.dialect.index_features().nulls_last;
+    if (value != nullptr && is_null_value(*value)) {
+        if (!nulls_last) ranges_.push_back({prefix, KeyTest::not_null});
+        return;
+    }
+    if (nullable && !nulls_last && value == nullptr) ranges_.push_back({prefix, KeyTest::null});
+    if (value == nullptr)
+        ranges_.push_back({prefix, KeyTest::not_null});
+    else
+        ranges_.push_back({prefix, KeyTest::above, {*value}});
+    if (nullable && nulls_last) ranges_.push_back({prefix, KeyTest::null});
+}
+
+// If the index serves the scan only within a queue, replaces a range of queues by their names.
+void ScanWalker::name_queues() {
+    while (!scan_.condition_in_queue.empty() && !finished() && ranges_.front().prefix.empty()) {
+        const sql::KeyRange range = ranges_.front();
+        if (range.test == KeyTest::null || range.test == KeyTest::among) return;
+        ranges_.pop_front();
+        const Value after = range.operands.empty() ? Value() : range.operands.front();
+        auto names =
+            tables_.read(sql::select_scan_queues(view_.t, scan_, after, queues_per_window)).values;
+        rows_read_ += std::ssize(names);
+        if (std::ssize(names) == queues_per_window)
+            ranges_.push_front({{}, KeyTest::above, {names.back()}});
+        if (!names.empty()) ranges_.push_front({{}, KeyTest::among, std::move(names)});
+    }
+}
+
+// Moves past the rows after the last of `rows` that cannot be in the wanted state, if there are any.
+bool ScanWalker::skip_ahead(const db::Result& rows) {
+    if (state_ != JobState::due && state_ != JobState::delayed && state_ != JobState::running)
+        return false;
+    const std::size_t last = rows.rows() - 1;
+    if (scan_.by_queue && state_ != JobState::running && !view_.dead_letter_queue.empty() &&
+        as_text(rows.at(last, walked_key)) == view_.dead_letter_queue) {
+        seek(walked_key_of(rows, last, 1));
+        return true;
+    }
+    if (!scan_.due_column) return false;
+    auto group = walked_key_of(rows, last, *scan_.due_column); // the queue and the priority
+    const bool nulls_follow = scan_.key.at(group.size()).nullable &&
+                              view_.t.dialect.index_features().nulls_last;
+    const bool future = !is_null_value(rows.at(last, walked_future));
+    const bool undated = is_null_value(rows.at(last, walked_key + group.size()));
+    const auto is_deep_backlog = [&] {
+        if (rows.rows() < max_lease_depth) return false;
+        for (std::size_t i = rows.rows() - max_lease_depth; i <= last; ++i) {
+            if (read_job_state(rows.at(i, walked_state)) == JobState::running) return false;
+        }
+        return walked_key_of(rows, rows.rows() - max_lease_depth, group.size()) == group;
+    };
+
+    if (state_ == JobState::delayed) {
+        if (future) return false;
+        if (!(undated && nulls_follow))
+            group.push_back(view_.t.table.time(Role::retry_after).encode(tables_.target().now));
+    } else if (!future && !(state_ == JobState::running && is_deep_backlog())) {
+        return false;
+    } else if (nulls_follow && !undated) {
+        group.emplace_back();
+        seek(std::move(group), true);
+        return true;
+    }
+    if (group.empty())
+        ranges_.clear();
+    else
+        seek(std::move(group));
+    return true;
+}
+
+} // namespace rowq::detail::admin

@@ -1,0 +1,51 @@
+// Reads the keys of a scan's rows from any position, a bounded number at a time.
+#pragma once
+
+#include "admin/job_tables.hpp"
+#include "admin/page_cursor.hpp"
+#include "sql/job_scans.hpp"
+
+#include <deque>
+
+namespace rowq::detail::admin {
+
+// The constructor's arguments must outlive the walker.
+class ScanWalker {
+public:
+    struct Match {
+        std::vector<Value> key; // ends with the id
+        JobState state;
+    };
+
+    // Looks for the jobs that meet `condition`. If all of them are in one `state`, the walker skips
+    // the parts of the index that have no such jobs.
+    ScanWalker(
+        const JobTables& tables, const sql::JobView& view, const sql::JobScan& scan,
+        sql::Sql condition, std::optional<JobState> state, PageCursor start);
+
+    [[nodiscard]] bool finished() const noexcept { return ranges_.empty(); }
+    [[nodiscard]] const PageCursor& position() const noexcept { return position_; }
+    [[nodiscard]] std::int64_t rows_read() const noexcept { return rows_read_; }
+
+    // Runs one or two queries, and returns the matches in order. The caller needs `wanted` more,
+    // and may get fewer or more.
+    [[nodiscard]] std::vector<Match> next(std::int64_t wanted);
+
+private:
+    void seek(std::vector<Value> key, bool inclusive = false);
+    void add_ranges_after(const std::vector<Value>& prefix, const Value* value);
+    void name_queues();
+    bool skip_ahead(const db::Result& rows);
+
+    const JobTables& tables_;
+    const sql::JobView& view_;
+    const sql::JobScan& scan_;
+    sql::Sql condition_;
+    std::optional<JobState> state_;
+    PageCursor position_;
+    std::deque<sql::KeyRange> ranges_; // all rows after `position_`, in order
+    std::int64_t window_ = 0;          // the rows per query; grows while few of them match
+    std::int64_t rows_read_ = 0;
+};
+
+} // namespace rowq::detail::admin

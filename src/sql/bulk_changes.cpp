@@ -1,0 +1,172 @@
+#include "sql/bulk_changes.hpp"
+
+#include "base/value_conversions.hpp"
+#include "sql/cancel.hpp"
+
+#include <algorithm>
+
+namespace rowq::detail::sql {
+
+namespace {
+
+Sql in_bulk_batch(const TableSql& t) {
+    const auto syntax = t.dialect.bulk_syntax();
+    if (syntax.rows == Parameter::ids && t.table.has_binary_ids())
+        return t.id + " IN (" + t.binary_ids(Parameter::ids) + ")";
+    return Sql(t.id) + syntax.before + syntax.rows + syntax.after;
+}
+
+// IS TRUE keeps this a lookup by id.
+Sql where_in_bulk_batch(const TableSql& t, const Sql& condition) {
+    return where({in_bulk_batch(t), "(" + condition + ") IS TRUE"});
+}
+
+// Applies `changes`, which lack their WHERE clause, to the rows that meet `condition`. Pages by id,
+// which is always indexed, so the table is scanned once however many rows remain.
+BulkStatements bulk_change(
+    const TableSql& t, const Sql& condition, const std::vector<Sql>& changes,
+    const Sql& destination = "NULL") {
+    const auto find = [&](const Sql& range) {
+        return t.statement(
+            "SELECT " + t.id + " FROM " + t.name + where({range, condition}) + " ORDER BY " + t.id +
+            " LIMIT " + Parameter::limit);
+    };
+    // The changes repeat the condition, because a row in another partition may have the same id.
+    const Sql batch = where_in_bulk_batch(t, condition);
+    const Sql check = "SELECT " + t.id + ", " + destination + " FROM " + t.name + batch;
+    BulkStatements statements{
+        find(""),
+        find(t.id + " > " + Parameter::cursor_id),
+        t.statement(check),
+        t.statement(check + t.dialect.bulk_syntax().locking),
+        {}};
+    for (const auto& change : changes) statements.change.push_back(t.statement(change + batch));
+    return statements;
+}
+
+Sql matches_in_state(const JobView& view, JobFilter filter, JobState state) {
+    filter.state = state;
+    return matches_filter(view, filter);
+}
+
+// The value that a redrive gives the column with this role. Empty if it keeps its value.
+Sql redriven_value(const TableSql& t, Role role) {
+    switch (role) {
+    case Role::attempt: return std::to_string(t.table.first_attempt());
+    case Role::retry_after: return t.time(role, Parameter::now);
+    case Role::status: return constant(t.table.value(Status::pending));
+    case Role::locked_until:
+    case Role::locked_by:
+    case Role::processed_at:
+    case Role::failed_at: return "NULL";
+    default: return {};
+    }
+}
+
+Sql redrive_update(const TableSql& t, bool moves) {
+    std::vector<Sql> assignments;
+    if (moves) assignments.push_back(t.equals(Role::queue, Parameter::destination));
+    for (const auto& column : t.table.columns()) {
+        const Sql value = redriven_value(t, column.role);
+        if (!value.empty()) assignments.push_back(t.equals(column.role, value));
+    }
+    return "UPDATE " + t.name + " SET " + separated(assignments, ", ");
+}
+
+Sql redrive_copy(const TableSql& from, const TableSql& to) {
+    std::vector<std::string> names;
+    std::vector<Sql> values;
+    for (const auto& column : to.catalog.columns) {
+        if (column.computed) continue;
+        const auto* described = to.table.find_named(column.name);
+        names.push_back(to.dialect.quote(column.name));
+        const Sql value = redriven_value(to, described == nullptr ? Role::data : described->role);
+        values.push_back(value.empty() ? names.back() : value);
+    }
+    return "INSERT INTO " + to.name + " (" + joined(names, ", ") + ")" +
+           Sql(to.dialect.bulk_syntax().override_ids) + " SELECT " + separated(values, ", ") +
+           " FROM " + from.name;
+}
+
+// One condition for each column that may tell when a job ended, the most exact first.
+std::vector<Sql> end_time_tests(const JobView& view, JobState state, Timestamp ended_by) {
+    const TableSql& t = view.t;
+    std::vector<Sql> tests;
+    const auto add = [&](Role role) {
+        if (!t.has(role)) return;
+        auto encoding = t.table.time(role);
+        encoding.offset = {}; // compare locked_at itself, not the end of its lease
+        tests.push_back(t.column(role) + " <= " + Sql::value(encoding.encode(ended_by)));
+    };
+    const bool dead = state == JobState::dead, moved = dead && view.has_dead_letters();
+    add(dead ? Role::failed_at : Role::processed_at);
+    if (moved && t.has(Role::errors))
+        tests.push_back(
+            t.dialect.last_failure(t.column(Role::errors), "time") +
+            " <= " + Sql::value(format_timestamp(ended_by) + "Z"));
+    // A job that ends in place and without a status value always has its marker set.
+    if (!moved && !t.table.has(dead ? Status::dead : Status::done)) return tests;
+    if (t.has(Role::locked_until) && t.table.find(Role::locked_until)->is_lease_start)
+        add(Role::locked_until);
+    add(Role::created_at);
+    return tests;
+}
+
+} // namespace
+
+BulkStatements retry_statements(const JobView& view, const JobFilter& filter) {
+    const TableSql& t = view.t;
+    const Sql due = t.equals(Role::retry_after, t.time(Role::retry_after, Parameter::now));
+    return bulk_change(
+        t, matches_in_state(view, filter, JobState::delayed), {"UPDATE " + t.name + " SET " + due});
+}
+
+BulkStatements cancel_statements(const JobView& view, const JobFilter& filter) {
+    const Sql waits = "(" + has_job_state(view, JobState::due) + " OR " +
+                      has_job_state(view, JobState::delayed) + ")";
+    return bulk_change(
+        view.t, conjunction({filter.state ? Sql() : waits, matches_filter(view, filter)}),
+        {cancel_change(view.t)});
+}
+
+bool records_end_time(const JobView& view, JobState state) {
+    return !end_time_tests(view, state, {}).empty();
+}
+
+BulkStatements delete_statements(
+    const JobView& view, const JobFilter& filter, std::optional<Timestamp> ended_by) {
+    std::vector<Sql> conditions{matches_filter(view, filter)};
+    if (!filter.state)
+        conditions.push_back("(" + has_job_state(view, JobState::running) + ") IS NOT TRUE");
+    if (ended_by && filter.state) {
+        const auto tests = end_time_tests(view, *filter.state, *ended_by);
+        conditions.push_back(
+            tests.empty() ? "false" : "COALESCE(" + separated(tests, ", ") + ", false)");
+    }
+    return bulk_change(view.t, conjunction(conditions), {"DELETE FROM " + view.t.name});
+}
+
+BulkStatements redrive_statements(
+    const JobView& view, const JobFilter& filter, const TableSql& home, RedriveRules rules) {
+    const TableSql& t = view.t;
+    Sql condition = matches_in_state(view, filter, JobState::dead);
+    if (rules.skips_cancelled && t.table.records_failures())
+        condition << " AND NOT (" << has_last_error(t, cancelled_message) << ")";
+    if (view.is_dead_letter_table)
+        return bulk_change(t, condition, {redrive_copy(t, home), "DELETE FROM " + t.name});
+
+    Sql destination = "NULL";
+    if (view.has_dead_letters() && !rules.has_destination) {
+        const std::string origin =
+            t.has(Role::errors) ? t.dialect.last_failure(t.column(Role::errors), "queue") : "NULL";
+        const Sql moved = is_dead_letter_row(view);
+        destination = "CASE WHEN " + moved + " THEN " + origin + " END";
+        condition << " AND ((" << moved << ") IS NOT TRUE OR " << origin << " IS NOT NULL)";
+    }
+    auto statements = bulk_change(t, condition, {redrive_update(t, false)}, destination);
+    if (t.has(Role::queue))
+        statements.move = {t.statement(redrive_update(t, true) + where_in_bulk_batch(t, condition))};
+    return statements;
+}
+
+} // namespace rowq::detail::sql

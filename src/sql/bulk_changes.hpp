@@ -1,0 +1,46 @@
+// The statements of rowq::Admin's actions on many jobs. Each function selects the jobs that meet the
+// filter, which has no ids, and that the action applies to.
+#pragma once
+
+#include "sql/job_view.hpp"
+
+namespace rowq::detail::sql {
+
+// Statements that change many rows in small batches to keep locks short. `lock` and `change` run in
+// one transaction per batch, either on a list of ids or once per id.
+struct BulkStatements {
+    Statement find;       // selects the first `limit` matching ids in order, without locks
+    Statement find_after; // like `find`, but starts after Parameter::cursor_id
+    // Selects the listed rows that match: the id, and the queue to move the job to or NULL.
+    Statement check;
+    Statement lock; // like `check`, but locks the rows and skips those that other sessions hold
+    std::vector<Statement> change; // each must change as many rows as the one before
+    std::vector<Statement> move = {}; // like `change`, for a move to Parameter::destination
+};
+
+[[nodiscard]] BulkStatements retry_statements(const JobView& view, const JobFilter& filter);
+
+// Records Inputs::failure.
+[[nodiscard]] BulkStatements cancel_statements(const JobView& view, const JobFilter& filter);
+
+// Whether a column tells when the view's done or dead jobs ended.
+[[nodiscard]] bool records_end_time(const JobView& view, JobState state);
+
+// With `ended_by`, deletes only jobs that ended at or before that time. The filter's state must then
+// be done or dead.
+[[nodiscard]] BulkStatements delete_statements(
+    const JobView& view, const JobFilter& filter, std::optional<Timestamp> ended_by = {});
+
+struct RedriveRules {
+    bool skips_cancelled = false;
+    // Whether the caller moves all jobs to a queue. Otherwise a dead letter returns to the queue in
+    // its failure history, and is skipped if there is none.
+    bool has_destination = false;
+};
+
+// Makes dead jobs due at Parameter::now, at attempt 1. `home` is the job table, to which the jobs of
+// a dead-letter table return.
+[[nodiscard]] BulkStatements redrive_statements(
+    const JobView& view, const JobFilter& filter, const TableSql& home, RedriveRules rules);
+
+} // namespace rowq::detail::sql

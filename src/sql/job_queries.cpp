@@ -1,0 +1,125 @@
+#include "sql/job_queries.hpp"
+
+#include "sql/predicates.hpp"
+
+namespace rowq::detail::sql {
+
+namespace {
+
+// `value` if the condition is met or empty, otherwise NULL.
+Sql value_if(const Sql& condition, const Sql& value) {
+    return condition.empty() ? value : "CASE WHEN " + condition + " THEN " + value + " END";
+}
+
+std::string column_or_null(const TableSql& t, Role role) {
+    return t.has(role) ? t.column(role) : "NULL";
+}
+
+Sql limit_of(std::int64_t rows) { return " LIMIT " + Sql::value(rows); }
+
+} // namespace
+
+Sql from_id_range(const TableSql& t, const Value& after, const Value& last) {
+    const auto bound = [&](const char* comparison, const Value& id) {
+        return std::holds_alternative<Null>(id) ? Sql() : t.id + comparison + Sql::value(id);
+    };
+    return " FROM " + t.name + where({bound(" > ", after), bound(" <= ", last)});
+}
+
+Statement select_nth_id(const TableSql& t, const Value& after, std::int64_t count) {
+    return t.statement(
+        "SELECT " + t.id + from_id_range(t, after, {}) + " ORDER BY " + t.id + " LIMIT 1 OFFSET " +
+        Sql::value(count - 1));
+}
+
+Statement select_id_bounds(const TableSql& t) {
+    const auto bound = [&](const std::string& function) {
+        return "(SELECT " + function + "(" + t.id + ") FROM " + t.name + ")";
+    };
+    return t.statement("SELECT " + bound("min") + ", " + bound("max"));
+}
+
+Statement select_excess_row(const TableSql& t, const Sql& rows, std::int64_t count) {
+    return t.statement("SELECT 1" + rows + " LIMIT 1 OFFSET " + Sql::value(count));
+}
+
+Statement select_next_key(const TableSql& t, const JobScan& scan, const KeyRange& range) {
+    return t.statement(
+        "SELECT " + scan.key.at(range.prefix.size()).name + from_key_range(t, scan, range) +
+        " LIMIT 1");
+}
+
+Statement select_job_keys(
+    const JobView& view, const JobScan& scan, const KeyRange& range, const Sql& condition,
+    std::int64_t limit) {
+    const TableSql& t = view.t;
+    Sql text = "SELECT " + value_if(conjunction({scan.member, condition}), "1") + ", ";
+    text << job_state(view) << ", ";
+    if (scan.due_column)
+        text << value_if(
+            t.column(Role::retry_after) + " > " + t.time(Role::retry_after, Parameter::now), "1");
+    else
+        text << "NULL";
+    for (const auto& column : scan.key) text << ", " << column.name;
+    return t.statement(text + from_key_range(t, scan, range) + limit_of(limit));
+}
+
+Statement select_jobs(
+    const JobView& view, const JobFilter& filter, std::size_t payload_bytes, bool all_columns) {
+    const TableSql& t = view.t;
+    Sql payload = "NULL";
+    if (t.has(Role::payload) && payload_bytes > 0)
+        payload = "SUBSTR(" + payload_as_string(t) + ", 1, " +
+                  Sql::value(static_cast<std::int64_t>(payload_bytes)) + ")";
+    std::vector<Sql> columns{
+        t.id,
+        queue_of_job(t),
+        job_state(view),
+        column_or_null(t, Role::attempt),
+        column_or_null(t, Role::retry_after),
+        payload,
+        all_columns ? column_or_null(t, Role::last_error) : last_error_of_job(t),
+        column_or_null(t, Role::errors),
+        column_or_null(t, Role::locked_by)};
+    for (const auto& column : t.catalog.columns) {
+        if (all_columns) columns.emplace_back(t.dialect.quote(column.name));
+    }
+    // IS TRUE keeps this a lookup by id.
+    JobFilter others = filter;
+    others.ids.clear();
+    const Sql condition = matches_filter(view, others);
+    return t.statement(
+        "SELECT " + separated(columns, ", ") + " FROM " + t.name +
+        where({id_among(t, filter.ids), condition.empty() ? "" : "(" + condition + ") IS TRUE"}));
+}
+
+Statement select_job_counts(
+    const JobView& view, const Sql& rows, const Sql& member, std::optional<std::int64_t> limit) {
+    const TableSql& t = view.t;
+    const bool has_due = t.has(Role::retry_after), has_created = t.has(Role::created_at);
+    Sql columns = queue_of_job(t) + " AS rowq_queue, " +
+                  value_if(conjunction({member, passes_filter(t)}), job_state(view)) +
+                  " AS rowq_state";
+    if (has_due) columns << ", " << t.column(Role::retry_after) << " AS rowq_due";
+    if (has_created)
+        columns << ", "
+                << value_if(
+                       has_due ? t.column(Role::retry_after) + " IS NULL" : "",
+                       t.column(Role::created_at))
+                << " AS rowq_created";
+    return t.statement(
+        Sql("SELECT rowq_queue, rowq_state, count(*), ") + (has_due ? "min(rowq_due)" : "NULL") +
+        ", " + (has_created ? "min(rowq_created)" : "NULL") + " FROM (SELECT " + columns + rows +
+        (limit ? limit_of(*limit) : Sql()) + ") AS rowq_jobs GROUP BY rowq_queue, rowq_state");
+}
+
+Statement select_error_counts(
+    const TableSql& t, const Sql& rows, const Sql& condition, std::int64_t limit) {
+    return t.statement(
+        "SELECT rowq_queue, rowq_error, count(*), min(rowq_id) FROM (SELECT " + queue_of_job(t) +
+        " AS rowq_queue, " + value_if(condition, last_error_of_job(t)) + " AS rowq_error, " +
+        t.as_text(t.readable(t.table.column(Role::id))) + " AS rowq_id" + rows + limit_of(limit) +
+        ") AS rowq_jobs GROUP BY rowq_queue, rowq_error");
+}
+
+} // namespace rowq::detail::sql

@@ -1,0 +1,48 @@
+// The queries by which rowq::Admin lists and counts jobs. `rows` is a result of from_key_range() or
+// from_id_range(). Every query applies the table's `where`, and binds only Parameter::now.
+#pragma once
+
+#include "sql/job_scans.hpp"
+
+namespace rowq::detail::sql {
+
+// " FROM .. WHERE ..", for the ids above `after` and up to `last`. NULL leaves that end open.
+[[nodiscard]] Sql from_id_range(const TableSql& t, const Value& after, const Value& last);
+
+// Selects the id of the last of the first `count` rows above the id `after`, if there are so many.
+[[nodiscard]] Statement select_nth_id(const TableSql& t, const Value& after, std::int64_t count);
+
+// Selects the lowest and the highest id.
+[[nodiscard]] Statement select_id_bounds(const TableSql& t);
+
+// Returns a row if there are more than `count` rows. Reads only an index.
+[[nodiscard]] Statement select_excess_row(const TableSql& t, const Sql& rows, std::int64_t count);
+
+// Selects the value that the range's first row has in the key column after the prefix.
+[[nodiscard]] Statement select_next_key(
+    const TableSql& t, const JobScan& scan, const KeyRange& range);
+
+// Selects the first `limit` rows, whether they match or not: 1 if the row belongs to the scan and
+// meets `condition`, its state, 1 if its retry_after is in the future, and the scan's key columns.
+[[nodiscard]] Statement select_job_keys(
+    const JobView& view, const JobScan& scan, const KeyRange& range, const Sql& condition,
+    std::int64_t limit);
+
+// Selects id, queue, state, attempt, retry_after, the first `payload_bytes` of the payload, the last
+// error, errors and locked_by, with NULL for what the table lacks. `all_columns` appends those of
+// the catalog.
+[[nodiscard]] Statement select_jobs(
+    const JobView& view, const JobFilter& filter, std::size_t payload_bytes, bool all_columns);
+
+// Groups the rows, or the first `limit`. Selects queue, state, count, the earliest retry_after, and
+// the earliest created_at of rows without retry_after. The state of rows that do not meet `member`
+// or the table's `where` is NULL.
+[[nodiscard]] Statement select_job_counts(
+    const JobView& view, const Sql& rows, const Sql& member, std::optional<std::int64_t> limit);
+
+// Groups the first `limit` rows. Selects queue, last error, count, and one id as text. The error of
+// rows that do not meet `condition` is NULL.
+[[nodiscard]] Statement select_error_counts(
+    const TableSql& t, const Sql& rows, const Sql& condition, std::int64_t limit);
+
+} // namespace rowq::detail::sql

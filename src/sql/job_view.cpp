@@ -1,0 +1,151 @@
+#include "sql/job_view.hpp"
+
+#include "sql/column_types.hpp"
+#include "sql/job_states.hpp"
+#include "sql/predicates.hpp"
+
+namespace rowq::detail::sql {
+
+namespace {
+
+Sql row_is(const JobView& view, RowState state) {
+    const Sql condition = in_state(view.t, state);
+    return condition.empty() ? "true" : condition;
+}
+
+Sql not_true(const Sql& condition) {
+    return condition.empty() ? condition : "(" + condition + ") IS NOT TRUE";
+}
+
+// Empty if no heartbeat reports a job. A job that has just moved to the dead-letter queue is still
+// reported, but with the queue that it left.
+Sql is_reported_running(const JobView& view) {
+    if (view.running.empty()) return {};
+    std::vector<Id> regular, dead_letters;
+    for (const auto& job : view.running) {
+        const bool moved = !job.queue.empty() && job.queue == view.dead_letter_queue;
+        (moved ? dead_letters : regular).push_back(job.id);
+    }
+    if (view.dead_letter_queue.empty()) return id_among(view.t, regular);
+    return "CASE WHEN " + is_dead_letter_row(view) + " THEN " + id_among(view.t, dead_letters) +
+           " ELSE " + id_among(view.t, regular) + " END";
+}
+
+std::string state_number(JobState state) { return std::to_string(static_cast<int>(state)); }
+
+Sql error_prefix(const TableSql& t, const Sql& error) {
+    return t.dialect.exact_text("SUBSTR(" + error + ", 1, 2000)");
+}
+
+Sql whole_last_error(const TableSql& t) {
+    Sql sources;
+    if (t.has(Role::last_error)) sources << t.as_text(t.column(Role::last_error)) << ", ";
+    if (t.has(Role::errors))
+        sources << t.dialect.last_failure(t.column(Role::errors), "message") << ", ";
+    return sources.empty() ? "''" : "COALESCE(" + sources + "'')";
+}
+
+Sql mentions_text(const TableSql& t, const std::string& text) {
+    const Sql part = t.dialect.exact_text(Sql::value(text));
+    Sql in_error = t.dialect.contains(t.dialect.exact_text(whole_last_error(t)), part);
+    if (!t.has(Role::payload)) return in_error;
+    return "(" + t.dialect.contains(payload_as_string(t), part) + " OR " + in_error + ")";
+}
+
+} // namespace
+
+Sql has_job_state(const JobView& view, JobState state) {
+    const Sql reported = is_reported_running(view);
+    const Sql moved = view.has_dead_letters() ? is_dead_letter_row(view) : Sql();
+    const auto is = [&](RowState row) { return row_is(view, row); };
+    switch (state) {
+    case JobState::due: return conjunction({is(RowState::due), not_true(reported), not_true(moved)});
+    case JobState::delayed: return conjunction({is(RowState::delayed), not_true(moved)});
+    case JobState::running:
+        if (reported.empty()) return is(RowState::running);
+        return "(" + is(RowState::running) + " OR " + is(RowState::due) + " AND " + reported + ")";
+    case JobState::done: return is(RowState::done);
+    case JobState::dead:
+        if (moved.empty()) return is(RowState::dead);
+        return "(" + is(RowState::dead) + " OR " + moved + " AND (" + is(RowState::delayed) +
+               " OR " + conjunction({is(RowState::due), not_true(reported)}) + "))";
+    case JobState::other: break;
+    }
+    return job_state(view) + " = " + state_number(JobState::other);
+}
+
+Sql job_state(const JobView& view) {
+    const auto unless = [](const Sql& condition, JobState state, const Sql& otherwise) {
+        if (condition.empty()) return otherwise;
+        return "CASE WHEN " + condition + " THEN " + state_number(state) + " ELSE " + otherwise +
+               " END";
+    };
+    const Sql moved = view.has_dead_letters() ? is_dead_letter_row(view) : Sql();
+    const auto waiting = [&](JobState state) {
+        return unless(moved, JobState::dead, state_number(state));
+    };
+    Sql cases = "CASE";
+    const auto add = [&](RowState row, const Sql& result) {
+        if (records_state(view.t.table, row))
+            cases << " WHEN " << row_is(view, row) << " THEN " << result;
+    };
+    add(RowState::due, unless(is_reported_running(view), JobState::running, waiting(JobState::due)));
+    add(RowState::delayed, waiting(JobState::delayed));
+    add(RowState::running, state_number(JobState::running));
+    add(RowState::done, state_number(JobState::done));
+    add(RowState::dead, state_number(JobState::dead));
+    return cases + " ELSE " + state_number(JobState::other) + " END";
+}
+
+Sql is_dead_letter_row(const JobView& view) {
+    if (view.dead_letter_queue.empty()) return view.is_dead_letter_table ? "true" : "false";
+    return queue_of_job(view.t) + " = " + Sql::value(view.dead_letter_queue);
+}
+
+Sql matches_filter(const JobView& view, const JobFilter& filter) {
+    const TableSql& t = view.t;
+    std::vector<Sql> conditions{passes_filter(t)};
+    if (!filter.ids.empty()) conditions.push_back(id_among(t, filter.ids));
+    if (filter.queue) conditions.push_back(queue_of_job(t) + " = " + Sql::value(*filter.queue));
+    if (filter.state) conditions.push_back(has_job_state(view, *filter.state));
+    if (filter.error) conditions.push_back(has_last_error(t, *filter.error));
+    if (filter.search) conditions.push_back(mentions_text(t, *filter.search));
+    return conjunction(conditions);
+}
+
+Sql id_among(const TableSql& t, std::span<const Id> ids) {
+    if (ids.empty()) return "false";
+    const Sql list = Sql::value(t.dialect.list_of(ids));
+    if (t.table.has_binary_ids()) {
+        const auto [before, after] = t.dialect.binary_uuid_syntax().from_list;
+        return Sql(t.id + " IN (") + before + list + after + ")";
+    }
+    const auto* column = t.find(Role::id);
+    const auto [before, after] = t.dialect.list_elements(column != nullptr ? column->type : "bigint");
+    return t.id + " IN (" + before + list + after + ")";
+}
+
+Sql last_error_of_job(const TableSql& t) { return error_prefix(t, whole_last_error(t)); }
+
+Sql has_last_error(const TableSql& t, std::string_view error) {
+    return last_error_of_job(t) + " = " + error_prefix(t, Sql::value(std::string(error)));
+}
+
+Sql payload_as_string(const TableSql& t) {
+    const std::string payload = t.column(Role::payload);
+    const auto* column = t.find(Role::payload);
+    const std::string type = column != nullptr ? column->type : "";
+    const bool binary = type == "bytea" || type.ends_with("blob") ||
+                        type.find("binary") != std::string::npos;
+    if (binary) return payload;
+    const bool text = column != nullptr && is_text(*column);
+    // A cast of SQLite's blobs to text would end at a zero byte, but exact_text() does not.
+    if (text || t.dialect.stores_json_numbers()) return t.dialect.exact_text(payload);
+    return t.dialect.exact_text(t.as_text(payload));
+}
+
+std::string queue_of_job(const TableSql& t) {
+    return t.has(Role::queue) ? t.queue_name(t.table.column(Role::queue)) : "''";
+}
+
+} // namespace rowq::detail::sql

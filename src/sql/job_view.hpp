@@ -1,0 +1,50 @@
+// A table's jobs as rowq::Admin shows them: the states of job_states.hpp, corrected for dead letters
+// and heartbeats.
+#pragma once
+
+#include "sql/table_sql.hpp"
+
+#include <rowq/admin.hpp>
+
+#include <span>
+
+namespace rowq::detail::sql {
+
+struct JobView {
+    TableSql t;
+    std::string dead_letter_queue = {}; // the queue whose waiting jobs are dead; empty: none
+    bool is_dead_letter_table = false;  // all waiting jobs are dead
+    // The jobs that heartbeats report. They are running if their rows look due.
+    std::vector<RunningJob> running = {};
+
+    [[nodiscard]] bool has_dead_letters() const noexcept {
+        return is_dead_letter_table || !dead_letter_queue.empty();
+    }
+};
+
+// The condition that a job is in the state. Never empty. Ignores the table's `where`.
+[[nodiscard]] Sql has_job_state(const JobView& view, JobState state);
+
+// An expression for a job's JobState, as a number.
+[[nodiscard]] Sql job_state(const JobView& view);
+
+// The condition that a row is in the dead-letter queue or table. Never empty.
+[[nodiscard]] Sql is_dead_letter_row(const JobView& view);
+
+// The condition that a job meets the filter and the table's `where`. Empty if all jobs do.
+[[nodiscard]] Sql matches_filter(const JobView& view, const JobFilter& filter);
+
+// The condition that a job has one of these ids, which must be in the form of canonical_id().
+[[nodiscard]] Sql id_among(const TableSql& t, std::span<const Id> ids);
+
+// An expression for the first 2,000 characters of a job's last error, or '' if it has none.
+[[nodiscard]] Sql last_error_of_job(const TableSql& t);
+[[nodiscard]] Sql has_last_error(const TableSql& t, std::string_view error);
+
+// An expression for the payload that SUBSTR() accepts. The table must have a payload column.
+[[nodiscard]] Sql payload_as_string(const TableSql& t);
+
+// An expression for a job's queue, or '' if the table has no queue column.
+[[nodiscard]] std::string queue_of_job(const TableSql& t);
+
+} // namespace rowq::detail::sql

@@ -19,7 +19,8 @@ std::string reject_empty_text(const std::string& text) {
 
 void JobSelection::add_filters(CLI::App& command, const std::vector<std::string>& states) {
     if (!states.empty())
-        command.add_option("--state", state, "Only jobs in this state")->check(CLI::IsMember(states));
+        command.add_option("--state", state, "Only jobs in this state")
+            ->check(CLI::IsMember(states));
     command.add_option("--queue", queue, "Only jobs in this queue. Default: all queues")
         ->check(reject_empty_text);
     command.add_option("--error", error, "Only jobs whose last error is exactly this text")

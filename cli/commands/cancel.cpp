@@ -106,14 +106,16 @@ void add_cancel_options(
 void add_cancel(CLI::App& app, const GlobalOptions& globals) {
     auto* cancel = app.add_subcommand(
         "cancel", "End jobs without running them again; given ids, stops running jobs too");
-    cancel->footer("Example:\n  rowq cancel 17\n  rowq cancel --queue emails --search acme --dry-run");
+    cancel->footer(
+        "Example:\n  rowq cancel 17\n  rowq cancel --queue emails --search acme --dry-run");
     add_cancel_options(*cancel, globals, false, {"due", "delayed"});
 }
 
 void add_delete(CLI::App& app, const GlobalOptions& globals) {
     auto* remove =
         app.add_subcommand("delete", "Delete jobs in any state; given ids, stops running jobs too");
-    remove->footer("Example:\n  rowq delete 17\n  rowq delete --state dead --queue emails --dry-run");
+    remove->footer(
+        "Example:\n  rowq delete 17\n  rowq delete --state dead --queue emails --dry-run");
     add_cancel_options(*remove, globals, true, {"due", "delayed", "done", "dead", "other"});
 }
 

@@ -22,7 +22,8 @@ std::string retry_obstacle(const Id& id, const std::optional<JobDetails>& found)
     const auto name = to_string(id);
     if (!found) return "there is no job " + name;
     switch (found->job.state) {
-    case JobState::due: return fmt::format("job {0} is due already; see \"rowq explain {0}\"", name);
+    case JobState::due:
+        return fmt::format("job {0} is due already; see \"rowq explain {0}\"", name);
     case JobState::dead: return fmt::format("job {0} is dead; use \"rowq redrive {0}\"", name);
     case JobState::other: return fmt::format("job {} has a status that rowq does not know", name);
     default: return fmt::format("job {} is {}", name, to_string(found->job.state));

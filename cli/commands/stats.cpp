@@ -43,14 +43,14 @@ std::string backlog_change(const QueueStats& queue, const TableStats& before, Ti
 }
 
 void print_stats_table(const TableStats& stats, const std::optional<TableStats>& before) {
-    const bool live =
-        std::ranges::any_of(stats.queues, [](const auto& each) { return each.workers.has_value(); });
+    const bool live = std::ranges::any_of(
+        stats.queues, [](const auto& each) { return each.workers.has_value(); });
     std::vector<std::vector<std::string>> cells;
     for (const auto& queue : stats.queues) {
         cells.push_back(
-            {queue.queue.empty() ? "-" : queue.queue, to_string(queue.due), to_string(queue.delayed),
-             queue.running ? to_string(*queue.running) : "-", to_string(queue.done),
-             to_string(queue.dead),
+            {queue.queue.empty() ? "-" : queue.queue, to_string(queue.due),
+             to_string(queue.delayed), queue.running ? to_string(*queue.running) : "-",
+             to_string(queue.done), to_string(queue.dead),
              queue.oldest_due ? format_relative_time(*queue.oldest_due - stats.now) : "-"});
         if (live) {
             cells.back().push_back(std::to_string(queue.workers.value_or(0)));
@@ -105,7 +105,8 @@ void add_stats(CLI::App& app, const GlobalOptions& globals) {
         "--watch", command->watch,
         "Refresh every second and show the backlog's change, until interrupted");
     stats->add_flag(
-        "--exact", command->exact, "Count every row. Default: large counts are capped or estimated");
+        "--exact", command->exact,
+        "Count every row. Default: large counts are capped or estimated");
     command->jobs.add_dead_letter(*stats);
     stats->callback([&globals, command] { run(globals, *command); });
 }

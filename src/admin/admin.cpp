@@ -1,12 +1,12 @@
 // Implements rowq::Admin by forwarding to the other files of this folder.
+#include "admin/bulk_actions.hpp"
 #include "admin/cancel.hpp"
 #include "admin/doctor/doctor.hpp"
-#include "admin/live_state.hpp"
-#include "admin/pause_and_activity.hpp"
-#include "admin/bulk_actions.hpp"
 #include "admin/error_groups.hpp"
 #include "admin/job_list.hpp"
 #include "admin/job_lookup.hpp"
+#include "admin/live_state.hpp"
+#include "admin/pause_and_activity.hpp"
 #include "admin/queue_stats.hpp"
 #include "admin/source.hpp"
 

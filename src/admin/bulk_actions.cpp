@@ -16,7 +16,8 @@ BulkActions::BulkActions(const Source& source, const JobFilter& filter, const Bu
       tables_(source.open()),
       filter_{.state = filter.state},
       inputs_{.now = tables_.target().now} {
-    if (options.limit && *options.limit < 0) throw tables_.invalid("the limit must not be negative");
+    if (options.limit && *options.limit < 0)
+        throw tables_.invalid("the limit must not be negative");
     if (auto checked = tables_.checked(filter)) {
         filter_ = std::move(*checked);
         ids_ = std::exchange(filter_.ids, {});
@@ -60,7 +61,8 @@ std::int64_t BulkActions::redrive(const std::optional<std::string>& to) try {
             "name the destination queue");
     inputs_.destination = to.value_or("");
     const sql::RedriveRules rules{
-        .skips_cancelled = !filter_.error && ids_ && ids_->empty(), .has_destination = to.has_value()};
+        .skips_cancelled = !filter_.error && ids_ && ids_->empty(),
+        .has_destination = to.has_value()};
     return run([&](const sql::JobView& view) {
         return sql::redrive_statements(view, filter_, home.t, rules);
     });
@@ -92,7 +94,8 @@ std::int64_t BulkActions::purge(std::chrono::milliseconds age) {
                 "no column tells a job's age; declare {}, locked_at or created_at, "
                 "or pass an age of 0 to delete all {} jobs",
                 state == JobState::dead ? "failed_at" : "processed_at", rowq::to_string(state)));
-        const auto since_1970 = std::chrono::floor<std::chrono::milliseconds>(target.now.time_since_epoch());
+        const auto since_1970 =
+            std::chrono::floor<std::chrono::milliseconds>(target.now.time_since_epoch());
         ended_by = target.now - std::min(age, since_1970);
     }
     return run(
@@ -104,7 +107,8 @@ void BulkActions::require_state(
     if (!filter_.state || std::ranges::count(states, *filter_.state) > 0) return;
     std::vector<std::string> names;
     for (const JobState state : states) names.emplace_back(rowq::to_string(state));
-    throw tables_.invalid(fmt::format("only {} jobs can be {}", sql::joined(names, " or "), action));
+    throw tables_.invalid(
+        fmt::format("only {} jobs can be {}", sql::joined(names, " or "), action));
 }
 
 void BulkActions::require_dead_jobs() const {

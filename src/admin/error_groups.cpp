@@ -29,9 +29,8 @@ public:
             std::ranges::sort(group.queues);
             groups.push_back(std::move(group));
         }
-        std::ranges::stable_sort(groups, std::greater(), [](const ErrorGroup& group) {
-            return group.count.value;
-        });
+        std::ranges::stable_sort(
+            groups, std::greater(), [](const ErrorGroup& group) { return group.count.value; });
         return groups;
     }
 

@@ -50,7 +50,7 @@ public:
 private:
     using Test = sql::KeyRange::Test;
     static constexpr std::int64_t chunk_rows = 200'000;
-    static constexpr std::int64_t first_limit = 100;   // per range
+    static constexpr std::int64_t first_limit = 100;    // per range
     static constexpr std::int64_t second_rows = 20'000; // shared by the ranges that have more
     static constexpr std::int64_t samples = 40;
     static constexpr std::int64_t ids_per_sample = 200;
@@ -80,7 +80,8 @@ private:
 
     void count_bounded() {
         auto scans = sql::choose_scans(view_);
-        std::erase_if(scans, [](const auto& scan) { return scan.states == std::vector{JobState::other}; });
+        std::erase_if(
+            scans, [](const auto& scan) { return scan.states == std::vector{JobState::other}; });
         std::vector<std::pair<const sql::JobScan*, std::set<std::string>>> partial;
         for (const auto& scan : scans) {
             const auto coverage = cover_scan(tables_, view_, scan, known_);
@@ -96,9 +97,8 @@ private:
             if (is_capped(part) && part.has_one_queue())
                 counts_.queues.try_emplace(queue_name(part.range.prefix.front()));
         }
-        const auto estimates = partial.empty() && std::ranges::none_of(parts_, is_capped)
-                                   ? Estimates()
-                                   : sample();
+        const auto estimates =
+            partial.empty() && std::ranges::none_of(parts_, is_capped) ? Estimates() : sample();
         for (const auto& [scan, counted] : partial) mark_all_inexact(*scan, scan->states, counted);
         for (const auto& part : parts_) {
             if (!is_capped(part)) continue;
@@ -156,7 +156,8 @@ private:
         constexpr std::size_t max_groups = 100;
         for (int round = 0; round < max_rounds && !rest.empty(); ++round) {
             std::vector<sql::Statement> probes;
-            for (const auto& range : rest) probes.push_back(sql::select_next_key(view_.t, scan, range));
+            for (const auto& range : rest)
+                probes.push_back(sql::select_next_key(view_.t, scan, range));
             const auto results = tables_.read_all(probes);
             std::vector<sql::KeyRange> remaining;
             for (std::size_t i = 0; i < rest.size(); ++i) {
@@ -221,7 +222,8 @@ private:
         std::vector<sql::Statement> statements;
         for (std::int64_t i = 0; i < samples; ++i) {
             // Varies the offset, so that a regular pattern in the ids cannot skew the result.
-            const std::int64_t start = *low + i * stride + (stride - ids_per_sample) / samples * (i * 17 % samples);
+            const std::int64_t start =
+                *low + i * stride + (stride - ids_per_sample) / samples * (i * 17 % samples);
             const auto rows = sql::from_id_range(view_.t, start, start + ids_per_sample);
             statements.push_back(sql::select_job_counts(view_, rows, {}, {}));
         }
@@ -236,10 +238,13 @@ private:
                 ++hits[key];
             }
         }
-        std::erase_if(estimates, [&](const auto& each) { return hits[each.first] < min_sample_hits; });
+        std::erase_if(
+            estimates, [&](const auto& each) { return hits[each.first] < min_sample_hits; });
         for (auto& [key, rows] : estimates) {
             counts_.queues.try_emplace(key.first);
-            rows = rounded_estimate(rows * (stride / ids_per_sample) + rows * (stride % ids_per_sample) / ids_per_sample);
+            rows = rounded_estimate(
+                rows * (stride / ids_per_sample) +
+                rows * (stride % ids_per_sample) / ids_per_sample);
         }
         return estimates;
     }
@@ -279,7 +284,9 @@ private:
         for (const auto& [queue, counts] : counts_.queues) {
             if (!except.contains(queue)) mark_inexact(queue, scan, states);
         }
-        const auto matters = [](JobState state) { return state != JobState::done && state != JobState::other; };
+        const auto matters = [](JobState state) {
+            return state != JobState::done && state != JobState::other;
+        };
         if (view_.t.has(Role::queue) && std::ranges::any_of(states, matters))
             counts_.more_queues = true;
     }

@@ -137,8 +137,8 @@ bool ScanWalker::skip_ahead(const db::Result& rows) {
     }
     if (!scan_.due_column) return false;
     auto group = walked_key_of(rows, last, *scan_.due_column); // the queue and the priority
-    const bool nulls_follow = scan_.key.at(group.size()).nullable &&
-                              view_.t.dialect.index_features().nulls_last;
+    const bool nulls_follow =
+        scan_.key.at(group.size()).nullable && view_.t.dialect.index_features().nulls_last;
     const bool future = !is_null_value(rows.at(last, walked_future));
     const bool undated = is_null_value(rows.at(last, walked_key + group.size()));
     const auto is_deep_backlog = [&] {
@@ -153,7 +153,7 @@ bool ScanWalker::skip_ahead(const db::Result& rows) {
         if (future) return false;
         if (!(undated && nulls_follow))
             group.push_back(view_.t.table.time(Role::retry_after).encode(tables_.target().now));
-    } else if (!future && !(state_ == JobState::running && is_deep_backlog())) {
+    } else if (state_ == JobState::running ? !is_deep_backlog() : !future) {
         return false;
     } else if (nulls_follow && !undated) {
         group.emplace_back();

@@ -40,14 +40,7 @@ Target Source::open() const try {
     auto now = Clock().now();
     if (const auto clock = dialect.server_clock())
         now = as_timestamp(query::fetch(*connection, *clock, {}).at(0, 0)).value();
-    return {
-        connection,
-        *connection,
-        dialect,
-        std::move(table),
-        std::move(catalog),
-        now,
-        options_};
+    return {connection, *connection, dialect, std::move(table), std::move(catalog), now, options_};
 } catch (const Error& error) {
     throw error.at(table_.name(), "");
 }
@@ -70,8 +63,9 @@ std::optional<Id> canonical_id(const Target& target, const Id& id) {
     if (column == nullptr || !sql::is_integer(*column)) return text;
     if (const auto number = parse_number<std::int64_t>(text)) {
         // PostgreSQL rejects a parameter that does not fit the column's type.
-        const bool overflows = (column->type == "integer" && !std::in_range<std::int32_t>(*number)) ||
-                               (column->type == "smallint" && !std::in_range<std::int16_t>(*number));
+        const bool overflows =
+            (column->type == "integer" && !std::in_range<std::int32_t>(*number)) ||
+            (column->type == "smallint" && !std::in_range<std::int16_t>(*number));
         if (overflows && target.database.kind() == db::Kind::postgres) return std::nullopt;
         return *number;
     }

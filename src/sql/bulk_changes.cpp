@@ -165,7 +165,8 @@ BulkStatements redrive_statements(
     }
     auto statements = bulk_change(t, condition, {redrive_update(t, false)}, destination);
     if (t.has(Role::queue))
-        statements.move = {t.statement(redrive_update(t, true) + where_in_bulk_batch(t, condition))};
+        statements.move = {
+            t.statement(redrive_update(t, true) + where_in_bulk_batch(t, condition))};
     return statements;
 }
 

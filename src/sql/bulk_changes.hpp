@@ -14,7 +14,7 @@ struct BulkStatements {
     // Selects the listed rows that match: the id, and the queue to move the job to or NULL.
     Statement check;
     Statement lock; // like `check`, but locks the rows and skips those that other sessions hold
-    std::vector<Statement> change; // each must change as many rows as the one before
+    std::vector<Statement> change;    // each must change as many rows as the one before
     std::vector<Statement> move = {}; // like `change`, for a move to Parameter::destination
 };
 

@@ -87,7 +87,8 @@ public:
     [[nodiscard]] std::optional<std::tuple<bool, bool, std::ptrdiff_t, bool>> rating() const {
         const auto served = std::ranges::count(served_, true);
         const bool claims = section_.is_claimed && t_.claim_index().index == &index_;
-        const bool orders = (claims || (section_.is_claimed && scan_.by_queue)) && scan_.key.size() > 1;
+        const bool orders =
+            (claims || (section_.is_claimed && scan_.by_queue)) && scan_.key.size() > 1;
         if (!usable_ || (served == 0 && !orders)) return std::nullopt;
         return std::tuple(claims, served > 0 && served_.front(), served, scan_.by_queue);
     }
@@ -119,7 +120,8 @@ private:
         for (const auto& name : index_.columns) {
             scan_.order.push_back(t_.dialect.quote(name));
             const auto* test = in_key ? nullptr : serve_test(name);
-            if (!in_key && (test != nullptr ? test->kind != MarkerTest::not_null : serve_filter(name)))
+            if (!in_key &&
+                (test != nullptr ? test->kind != MarkerTest::not_null : serve_filter(name)))
                 continue;
             const auto* column = t_.catalog.find(name);
             if (column == nullptr) return false;
@@ -300,8 +302,8 @@ Sql from_key_range(const TableSql& t, const JobScan& scan, const KeyRange& range
 Statement select_scan_queues(
     const TableSql& t, const JobScan& scan, const Value& after, std::int64_t limit) {
     const std::string queue = t.column(Role::queue);
-    const std::string columns = joined(
-        {scan.order.begin(), std::next(std::ranges::find(scan.order, queue))}, ", ");
+    const std::string columns =
+        joined({scan.order.begin(), std::next(std::ranges::find(scan.order, queue))}, ", ");
     const auto select = [&](const Sql& test) {
         return "SELECT " + queue + " FROM " + t.hinted(scan.index) + where({scan.condition, test});
     };
@@ -310,7 +312,8 @@ Statement select_scan_queues(
                                             : queue + " > " + Sql::value(after));
     if (t.dialect.index_features().loose_scan)
         return t.statement(
-            first + " GROUP BY " + columns + " ORDER BY " + columns + " LIMIT " + Sql::value(limit));
+            first + " GROUP BY " + columns + " ORDER BY " + columns + " LIMIT " +
+            Sql::value(limit));
     const std::string lowest = " ORDER BY " + columns + " LIMIT 1)";
     return t.statement(
         "WITH RECURSIVE rowq_queues(rowq_queue, rowq_number) AS (SELECT (" + first + lowest +

@@ -22,9 +22,9 @@ struct JobScan {
     // The conditions that the index serves for all queues at once, and only within one queue.
     Sql condition = {};
     Sql condition_in_queue = {};
-    std::vector<KeyColumn> key = {};     // the columns that order its rows; the last is the id
-    std::vector<std::string> order = {}; // `key` and the index's columns that have one value
-    bool by_queue = false;               // the key starts with the queue
+    std::vector<KeyColumn> key = {};       // the columns that order its rows; the last is the id
+    std::vector<std::string> order = {};   // `key` and the index's columns that have one value
+    bool by_queue = false;                 // the key starts with the queue
     std::optional<std::string> queue = {}; // with `by_queue`: reads only this queue
     // The position of retry_after in `key`, if at most the queue and the priority precede it.
     std::optional<std::size_t> due_column = {};

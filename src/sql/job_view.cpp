@@ -59,7 +59,8 @@ Sql has_job_state(const JobView& view, JobState state) {
     const Sql moved = view.has_dead_letters() ? is_dead_letter_row(view) : Sql();
     const auto is = [&](RowState row) { return row_is(view, row); };
     switch (state) {
-    case JobState::due: return conjunction({is(RowState::due), not_true(reported), not_true(moved)});
+    case JobState::due:
+        return conjunction({is(RowState::due), not_true(reported), not_true(moved)});
     case JobState::delayed: return conjunction({is(RowState::delayed), not_true(moved)});
     case JobState::running:
         if (reported.empty()) return is(RowState::running);
@@ -89,7 +90,8 @@ Sql job_state(const JobView& view) {
         if (records_state(view.t.table, row))
             cases << " WHEN " << row_is(view, row) << " THEN " << result;
     };
-    add(RowState::due, unless(is_reported_running(view), JobState::running, waiting(JobState::due)));
+    add(RowState::due,
+        unless(is_reported_running(view), JobState::running, waiting(JobState::due)));
     add(RowState::delayed, waiting(JobState::delayed));
     add(RowState::running, state_number(JobState::running));
     add(RowState::done, state_number(JobState::done));
@@ -121,7 +123,8 @@ Sql id_among(const TableSql& t, std::span<const Id> ids) {
         return Sql(t.id + " IN (") + before + list + after + ")";
     }
     const auto* column = t.find(Role::id);
-    const auto [before, after] = t.dialect.list_elements(column != nullptr ? column->type : "bigint");
+    const auto [before, after] =
+        t.dialect.list_elements(column != nullptr ? column->type : "bigint");
     return t.id + " IN (" + before + list + after + ")";
 }
 
@@ -135,8 +138,8 @@ Sql payload_as_string(const TableSql& t) {
     const std::string payload = t.column(Role::payload);
     const auto* column = t.find(Role::payload);
     const std::string type = column != nullptr ? column->type : "";
-    const bool binary = type == "bytea" || type.ends_with("blob") ||
-                        type.find("binary") != std::string::npos;
+    const bool binary =
+        type == "bytea" || type.ends_with("blob") || type.find("binary") != std::string::npos;
     if (binary) return payload;
     const bool text = column != nullptr && is_text(*column);
     // A cast of SQLite's blobs to text would end at a zero byte, but exact_text() does not.

@@ -1,6 +1,5 @@
 // Tests how rowq::Admin lists, counts and changes jobs.
 #include "support/matrix.hpp"
-#include "support/required.hpp"
 
 #include <rowq/admin.hpp>
 #include <rowq/control.hpp>
@@ -77,7 +76,7 @@ protected:
         return jobs;
     }
     static std::int64_t number_of(const JobInfo& job) {
-        return std::get<std::int64_t>(required(job.id));
+        return std::get<std::int64_t>(job.id.value());
     }
     // Returns the sorted ids, such as "1 4".
     static std::string listed(const Admin& admin, JobFilter filter, std::size_t limit = 100) {
@@ -124,7 +123,9 @@ protected:
                         filter.queue.value_or(job.queue) == job.queue)
                         ids.push_back(number_of(job));
                 }
-                EXPECT_EQ(listed(admin, filter, 1 + ids.size() / 4), fmt::format("{}", fmt::join(ids, " ")))
+                EXPECT_EQ(
+                    listed(admin, filter, 1 + ids.size() / 4),
+                    fmt::format("{}", fmt::join(ids, " ")))
                     << state << " in " << queue;
             }
         }
@@ -146,7 +147,7 @@ TEST_P(AdminJobs, each_job_has_one_state) {
         long_ago, far_ahead));
     const Admin jobs = admin(work());
     EXPECT_EQ(counted(jobs), "q 2/2/1/1/1, r 0/1/0/0/0");
-    EXPECT_EQ(jobs.stats().queues.at(0).oldest_due, required(jobs.find(2)).job.due_at);
+    EXPECT_EQ(jobs.stats().queues.at(0).oldest_due, jobs.find(2).value().job.due_at);
     EXPECT_EQ(listed(jobs, {JobState::due}), "1 2");
     EXPECT_EQ(listed(jobs, {JobState::delayed}), "3 5 7");
     EXPECT_EQ(listed(jobs, {JobState::running}), "4");
@@ -210,19 +211,23 @@ TEST_P(AdminJobs, waiting_jobs_are_listed_in_claim_order) {
     session().run("UPDATE work SET due = '2019-01-01 00:00:00.000000' WHERE id = 4");
     const Admin jobs = admin(work());
     std::string order;
-    for (const auto& job : all_pages(jobs, {JobState::due}, 1)) order += to_string(required(job.id));
+    for (const auto& job : all_pages(jobs, {JobState::due}, 1)) order += to_string(job.id.value());
     EXPECT_EQ(order, "1342");
 
     const auto cursor = jobs.list({{JobState::due}, 1}).next_cursor;
     for (const auto& wrong : {cursor + "1", cursor.substr(1), std::string("..")})
-        EXPECT_TRUE(is_rejected([&] { static_cast<void>(jobs.list({{JobState::due}, 1, wrong})); }));
+        EXPECT_TRUE(is_rejected([&] {
+            static_cast<void>(jobs.list({{JobState::due}, 1, wrong}));
+        }));
     EXPECT_TRUE(is_rejected([&] { static_cast<void>(jobs.list({{JobState::done}, 1, cursor})); }));
     EXPECT_TRUE(is_rejected([&] { static_cast<void>(jobs.list({.limit = 0})); }));
 }
 
 TEST_P(AdminJobs, are_found_by_error_and_text) {
     create_work();
-    generate(6, "queue, failed, payload", "CASE WHEN i < 3 THEN 'a' ELSE 'b' END, " + time_if("i < 6", long_ago) + ", 'x'");
+    generate(
+        6, "queue, failed, payload",
+        "CASE WHEN i < 3 THEN 'a' ELSE 'b' END, " + time_if("i < 6", long_ago) + ", 'x'");
     fail("id IN (1, 2, 3, 6)", "Zeitüberschreitung");
     fail("id = 4", "zeitüberschreitung");
     session().run(R"(UPDATE work SET payload = 'éé 100%', errors = '{"a":1}' WHERE id = 5)");
@@ -241,8 +246,8 @@ TEST_P(AdminJobs, are_found_by_error_and_text) {
     EXPECT_EQ(cut.payload, "é");
     EXPECT_TRUE(cut.payload_truncated);
     EXPECT_FALSE(jobs.list().jobs.at(0).payload);
-    EXPECT_EQ(required(jobs.find("5")).job.payload, "éé 100%");
-    EXPECT_EQ(required(jobs.find(1)).job.errors.size(), 2U);
+    EXPECT_EQ(jobs.find("5").value().job.payload, "éé 100%");
+    EXPECT_EQ(jobs.find(1).value().job.errors.size(), 2U);
 }
 
 TEST_P(AdminJobs, bulk_actions_change_only_the_selected_jobs) {
@@ -284,7 +289,7 @@ TEST_P(AdminJobs, dead_letters_return_to_the_queue_that_they_left) {
     fail("id IN (2, 4)", "boom", R"(,"queue":"b")");
     const Admin jobs = admin(work(), "failed");
     EXPECT_EQ(grouped(jobs), "boom=3 in failed, =1 in failed");
-    EXPECT_EQ(required(jobs.find(1)).job.attempt, 3);
+    EXPECT_EQ(jobs.find(1).value().job.attempt, 3);
     EXPECT_EQ(jobs.cancel_all({}, {.dry_run = true}), 1);
     EXPECT_EQ(jobs.purge(1h, {.state = JobState::dead, .ids = {3, 4}}), 1);
     EXPECT_EQ(jobs.redrive(), 2);
@@ -305,7 +310,7 @@ TEST_P(AdminJobs, a_dead_letter_table_counts_as_part_of_the_table) {
     EXPECT_EQ(counted(jobs), " 1/0/0/0/4");
     EXPECT_EQ(grouped(jobs), "boom=3 in , =1 in ");
     EXPECT_EQ(listed(jobs, {}, 2), "1 2 3 4 5");
-    EXPECT_EQ(required(jobs.find(2)).job.state, JobState::dead);
+    EXPECT_EQ(jobs.find(2).value().job.state, JobState::dead);
     EXPECT_EQ(jobs.redrive({.ids = {1, 3}}), 1);
     EXPECT_EQ(jobs.remove_all({.ids = {4}}), 1);
     EXPECT_EQ(jobs.purge(1h, {JobState::dead}), 1);
@@ -330,7 +335,7 @@ TEST_P(AdminJobs, text_ids_and_a_last_error_column_work) {
     EXPECT_EQ(all_pages(jobs, {.search = "bc"}, 1).size(), 2U);
     const auto group = jobs.dead_by_error().at(0);
     EXPECT_EQ(group.example, Id(id + "b"));
-    EXPECT_EQ(required(jobs.find(id + "c")).job.last_error.value_or("").size(), 3'001U);
+    EXPECT_EQ(jobs.find(id + "c").value().job.last_error.value_or("").size(), 3'001U);
     EXPECT_EQ(jobs.cancel_all({.ids = {id + "a", "nonsense"}}), 1);
     EXPECT_EQ(jobs.redrive({.error = group.error}), 2);
     EXPECT_EQ(counted(jobs), " 2/0/-/0/1");
@@ -357,7 +362,7 @@ TEST_P(AdminJobs, large_counts_are_labelled_and_small_ones_stay_exact) {
         mysql() ? "CREATE INDEX work_claim ON work (queue, failed, priority, due, id)"
                 : "CREATE INDEX work_claim ON work (queue, priority, due, id) WHERE failed IS NULL;"
                   "CREATE INDEX work_dead ON work (queue, id) WHERE failed IS NOT NULL");
-    EXPECT_EQ(counted(jobs), "big 596/~39000/3+/0/8, small 1/39/0/0/0");
+    EXPECT_EQ(counted(jobs), "big 596/~39000/3/0/8, small 1/39/0/0/0");
     EXPECT_EQ(grouped(jobs), "=8 in big");
     EXPECT_EQ(all_pages(jobs, {JobState::due}, 1'000).size(), 597U);
     EXPECT_EQ(listed(jobs, {JobState::running}), "1 2 3");
@@ -371,7 +376,7 @@ ROWQ_CASES(AdminOfLockedTable, cases_where([](const Case& c) {
 TEST_P(AdminOfLockedTable, says_so_instead_of_waiting) {
     const auto other = database().connect();
     lock_table(*other);
-    const auto error = required(error_of([&] { static_cast<void>(admin(jobs()).stats()); }));
+    const auto error = error_of([&] { static_cast<void>(admin(jobs()).stats()); }).value();
     unlock_table(*other);
     EXPECT_EQ(error.cause(), ErrorCause::lock_not_available);
     EXPECT_NE(error.text().find("has locked the table"), std::string::npos) << error.what();
@@ -386,11 +391,11 @@ TEST_P(AdminBesideWorkers, shows_running_jobs_and_leaves_them_alone) {
     Gate gate;
     Broker worker = broker();
     migrate(worker, {.table = "work"});
-    worker.subscribe(work(), "q", [&](const std::string&) { gate.pass(); });
+    worker.subscribe(work(), "q", [&](const std::string&) { gate.wait(); });
     worker.subscribe(work(), "idle", [](const std::string&) {}).workers(3);
     worker.start();
     const Admin jobs = admin(work());
-    EXPECT_TRUE(eventually([&] { return required(jobs.find(1)).job.worker.has_value(); }));
+    EXPECT_TRUE(eventually([&] { return jobs.find(1).value().job.worker.has_value(); }));
     jobs.pause("later");
     session().run("INSERT INTO work (id, queue, payload) VALUES (2, 'later', 'x')");
 
@@ -400,7 +405,7 @@ TEST_P(AdminBesideWorkers, shows_running_jobs_and_leaves_them_alone) {
     EXPECT_TRUE(queues.at(1).paused && !queues.at(2).paused && !queues.at(2).oldest_due);
     EXPECT_EQ(listed(jobs, {JobState::running}), "1");
     EXPECT_EQ(listed(jobs, {JobState::due}), "2");
-    EXPECT_EQ(required(jobs.find(1)).job.attempt, 1);
+    EXPECT_EQ(jobs.find(1).value().job.attempt, 1);
     EXPECT_EQ(jobs.cancel_all({}), 1);
     EXPECT_EQ(jobs.remove_all({.ids = {1, 2}}), 1);
     EXPECT_EQ(counted(jobs), "idle 0/0/0/0/0, later 0/0/0/0/0, q 0/0/1/0/0");

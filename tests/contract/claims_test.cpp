@@ -2,7 +2,6 @@
 #include "support/matrix.hpp"
 
 #include <rowq/admin.hpp>
-
 #include <rowq/json.hpp>
 
 #include <algorithm>

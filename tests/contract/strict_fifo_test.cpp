@@ -3,7 +3,6 @@
 #include "support/matrix.hpp"
 
 #include <rowq/admin.hpp>
-
 #include <rowq/json.hpp>
 
 #include <mutex>

@@ -223,7 +223,8 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
         "process id",
         "failed attempt",
         "last error",
-        "error entry"};
+        "error entry",
+        "constant"};
     return names.at(static_cast<std::size_t>(parameter));
 }
 

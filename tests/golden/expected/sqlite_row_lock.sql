@@ -48,16 +48,8 @@ INSERT INTO "jobs" ("payload") VALUES (?1) RETURNING "id";
 INSERT INTO "jobs" ("payload") VALUES (?1) RETURNING "id";
 
 -- stats
-SELECT '', count(*), 0, NULL, 0, 0, NULL, NULL FROM "jobs";
-
--- list: ?1 limit
-SELECT "id", '', 'due', NULL, NULL, "payload", NULL, NULL, NULL FROM "jobs" ORDER BY "id" LIMIT ?1;
-
--- list what is due: ?1 limit
-SELECT "id", '', 'due', NULL, NULL, "payload", NULL, NULL, NULL FROM "jobs" ORDER BY "id" LIMIT ?1;
-
--- list what is dead: ?1 limit
-SELECT "id", '', 'dead', NULL, NULL, "payload", NULL, NULL, NULL FROM "jobs" ORDER BY "id" LIMIT ?1;
+SELECT rowq_queue, rowq_state, count(*), NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN true
+    THEN 0 ELSE 5 END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
@@ -118,24 +110,10 @@ INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2) RETURNING "id";
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES (?1, ?2, ?3) RETURNING "id";
 
 -- stats: ?1 now
-SELECT "queue", count(CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 1 END),
-    count(CASE WHEN "retry_after" > ?1 THEN 1 END), NULL, 0, 0, min(CASE WHEN ("retry_after" IS NULL
-    OR "retry_after" <= ?1) THEN "retry_after" END), NULL FROM "jobs" GROUP BY 1 ORDER BY 1;
-
--- list: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN
-    "retry_after" > ?1 THEN 'delayed' ELSE 'other' END, "attempt", "retry_after", "payload", NULL,
-    NULL, NULL FROM "jobs" ORDER BY "retry_after", "id" LIMIT ?2;
-
--- list what is due: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN
-    "retry_after" > ?1 THEN 'delayed' ELSE 'other' END, "attempt", "retry_after", "payload", NULL,
-    NULL, NULL FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY
-    "retry_after", "id" LIMIT ?2;
-
--- list what is dead: ?1 queue, ?2 limit
-SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
-    WHERE "queue" = ?1 ORDER BY "retry_after", "id" LIMIT ?2;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
+    CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN "retry_after" > ?1 THEN 1
+    ELSE 5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
+    rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id");
@@ -193,24 +171,10 @@ INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2) RETURNING "id";
 INSERT INTO "jobs" ("payload", "queue", "retry_after") VALUES (?1, ?2, ?3) RETURNING "id";
 
 -- stats: ?1 now
-SELECT "queue", count(CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 1 END),
-    count(CASE WHEN "retry_after" > ?1 THEN 1 END), NULL, 0, 0, min(CASE WHEN ("retry_after" IS NULL
-    OR "retry_after" <= ?1) THEN "retry_after" END), NULL FROM "jobs" GROUP BY 1 ORDER BY 1;
-
--- list: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN
-    "retry_after" > ?1 THEN 'delayed' ELSE 'other' END, NULL, "retry_after", "payload", NULL, NULL,
-    NULL FROM "jobs" ORDER BY "retry_after", "id" LIMIT ?2;
-
--- list what is due: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN
-    "retry_after" > ?1 THEN 'delayed' ELSE 'other' END, NULL, "retry_after", "payload", NULL, NULL,
-    NULL FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "retry_after",
-    "id" LIMIT ?2;
-
--- list what is dead: ?1 queue, ?2 limit
-SELECT "id", "queue", 'dead', NULL, "retry_after", "payload", NULL, NULL, NULL FROM "jobs" WHERE
-    "queue" = ?1 ORDER BY "retry_after", "id" LIMIT ?2;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
+    CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN "retry_after" > ?1 THEN 1
+    ELSE 5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
+    rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id");
@@ -268,28 +232,11 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
     ?4, ?5) RETURNING "id";
 
 -- stats: ?1 now
-SELECT "queue", count(CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after"
-    <= ?1) THEN 1 END), count(CASE WHEN "processed_at" IS NULL AND "retry_after" > ?1 THEN 1 END),
-    NULL, count(CASE WHEN "processed_at" IS NOT NULL THEN 1 END), 0, min(CASE WHEN "processed_at" IS
-    NULL AND ("retry_after" IS NULL OR "retry_after" <= ?1) THEN "retry_after" END), NULL FROM
-    "jobs" GROUP BY 1 ORDER BY 1;
-
--- list: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after"
-    <= ?1) THEN 'due' WHEN "processed_at" IS NULL AND "retry_after" > ?1 THEN 'delayed' WHEN
-    "processed_at" IS NOT NULL THEN 'done' ELSE 'other' END, "attempt", "retry_after", "payload",
-    NULL, NULL, NULL FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT ?2;
-
--- list what is due: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after"
-    <= ?1) THEN 'due' WHEN "processed_at" IS NULL AND "retry_after" > ?1 THEN 'delayed' WHEN
-    "processed_at" IS NOT NULL THEN 'done' ELSE 'other' END, "attempt", "retry_after", "payload",
-    NULL, NULL, NULL FROM "jobs" WHERE "processed_at" IS NULL AND ("retry_after" IS NULL OR
-    "retry_after" <= ?1) ORDER BY "priority", "retry_after", "id" LIMIT ?2;
-
--- list what is dead: ?1 queue, ?2 limit
-SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
-    WHERE "queue" = ?1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT ?2;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
+    CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN
+    "processed_at" IS NULL AND "retry_after" > ?1 THEN 1 WHEN "processed_at" IS NOT NULL THEN 3 ELSE
+    5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue,
+    rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after", "id")
@@ -369,28 +316,11 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
     ?4, ?5) RETURNING "id";
 
 -- stats: ?1 now
-SELECT "queue", count(CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after"
-    <= ?1) THEN 1 END), count(CASE WHEN "processed_at" IS NULL AND "retry_after" > ?1 THEN 1 END),
-    NULL, count(CASE WHEN "processed_at" IS NOT NULL THEN 1 END), 0, min(CASE WHEN "processed_at" IS
-    NULL AND ("retry_after" IS NULL OR "retry_after" <= ?1) THEN "retry_after" END), NULL FROM
-    "jobs" GROUP BY 1 ORDER BY 1;
-
--- list: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after"
-    <= ?1) THEN 'due' WHEN "processed_at" IS NULL AND "retry_after" > ?1 THEN 'delayed' WHEN
-    "processed_at" IS NOT NULL THEN 'done' ELSE 'other' END, "attempt", "retry_after", "payload",
-    NULL, NULL, NULL FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT ?2;
-
--- list what is due: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after"
-    <= ?1) THEN 'due' WHEN "processed_at" IS NULL AND "retry_after" > ?1 THEN 'delayed' WHEN
-    "processed_at" IS NOT NULL THEN 'done' ELSE 'other' END, "attempt", "retry_after", "payload",
-    NULL, NULL, NULL FROM "jobs" WHERE "processed_at" IS NULL AND ("retry_after" IS NULL OR
-    "retry_after" <= ?1) ORDER BY "priority", "retry_after", "id" LIMIT ?2;
-
--- list what is dead: ?1 queue, ?2 limit
-SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
-    WHERE "queue" = ?1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT ?2;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
+    CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN
+    "processed_at" IS NULL AND "retry_after" > ?1 THEN 1 WHEN "processed_at" IS NOT NULL THEN 3 ELSE
+    5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue,
+    rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priority", "retry_after",
@@ -459,24 +389,10 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
     ?4, ?5) RETURNING "id";
 
 -- stats: ?1 now
-SELECT "queue", count(CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 1 END),
-    count(CASE WHEN "retry_after" > ?1 THEN 1 END), NULL, 0, 0, min(CASE WHEN ("retry_after" IS NULL
-    OR "retry_after" <= ?1) THEN "retry_after" END), NULL FROM "jobs" GROUP BY 1 ORDER BY 1;
-
--- list: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN
-    "retry_after" > ?1 THEN 'delayed' ELSE 'other' END, "attempt", "retry_after", "payload", NULL,
-    NULL, NULL FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT ?2;
-
--- list what is due: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN
-    "retry_after" > ?1 THEN 'delayed' ELSE 'other' END, "attempt", "retry_after", "payload", NULL,
-    NULL, NULL FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?2;
-
--- list what is dead: ?1 queue, ?2 limit
-SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
-    WHERE "queue" = ?1 ORDER BY "priority", "retry_after", "id" LIMIT ?2;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
+    CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN "retry_after" > ?1 THEN 1
+    ELSE 5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
+    rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id");
@@ -545,63 +461,57 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "headers") VA
     ?4, ?5) RETURNING "id";
 
 -- stats: ?1 now
-SELECT "queue", count(CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after"
-    <= ?1) THEN 1 END), count(CASE WHEN "processed_at" IS NULL AND "retry_after" > ?1 THEN 1 END),
-    NULL, count(CASE WHEN "processed_at" IS NOT NULL THEN 1 END), 0, min(CASE WHEN "processed_at" IS
-    NULL AND ("retry_after" IS NULL OR "retry_after" <= ?1) THEN "retry_after" END), NULL FROM
-    "jobs" GROUP BY 1 ORDER BY 1;
-
--- list: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after"
-    <= ?1) THEN 'due' WHEN "processed_at" IS NULL AND "retry_after" > ?1 THEN 'delayed' WHEN
-    "processed_at" IS NOT NULL THEN 'done' ELSE 'other' END, "attempt", "retry_after", "payload",
-    NULL, NULL, NULL FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT ?2;
-
--- list what is due: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after"
-    <= ?1) THEN 'due' WHEN "processed_at" IS NULL AND "retry_after" > ?1 THEN 'delayed' WHEN
-    "processed_at" IS NOT NULL THEN 'done' ELSE 'other' END, "attempt", "retry_after", "payload",
-    NULL, NULL, NULL FROM "jobs" WHERE "processed_at" IS NULL AND ("retry_after" IS NULL OR
-    "retry_after" <= ?1) ORDER BY "priority", "retry_after", "id" LIMIT ?2;
-
--- list what is dead: ?1 queue, ?2 limit
-SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
-    WHERE "queue" = ?1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT ?2;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
+    CASE WHEN "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN
+    "processed_at" IS NULL AND "retry_after" > ?1 THEN 1 WHEN "processed_at" IS NOT NULL THEN 3 ELSE
+    5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue,
+    rowq_state;
 
 -- insert two rows: ?1 payload, ?2 queue, ?3 payload -> id
 INSERT INTO "jobs" ("payload", "queue") VALUES (?1, ?2), (?3, ?2) RETURNING "id";
 
--- redrive: find: ?1 queue, ?2 limit -> id
-SELECT "id" FROM "jobs" WHERE true AND "queue" = ?1 AND "processed_at" IS NULL ORDER BY "id" LIMIT
-    ?2;
+-- redrive: find: ?1 constant, ?2 now, ?3 limit
+SELECT "id" FROM "jobs" WHERE (false OR "queue" = ?1 AND ("processed_at" IS NULL AND "retry_after" >
+    ?2 OR "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <= ?2))) ORDER BY "id"
+    LIMIT ?3;
 
--- redrive: find after a row: ?1 cursor id, ?2 queue, ?3 limit -> id
-SELECT "id" FROM "jobs" WHERE true AND "id" > ?1 AND "queue" = ?2 AND "processed_at" IS NULL ORDER
-    BY "id" LIMIT ?3;
+-- redrive: find after a row: ?1 cursor id, ?2 constant, ?3 now, ?4 limit
+SELECT "id" FROM "jobs" WHERE "id" > ?1 AND (false OR "queue" = ?2 AND ("processed_at" IS NULL AND
+    "retry_after" > ?3 OR "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <=
+    ?3))) ORDER BY "id" LIMIT ?4;
 
--- redrive: lock: ?1 ids, ?2 queue -> id
-SELECT "id" FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND "queue" = ?2 AND
-    "processed_at" IS NULL;
+-- redrive: lock: ?1 ids, ?2 constant, ?3 now
+SELECT "id", NULL FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND ((false OR "queue"
+    = ?2 AND ("processed_at" IS NULL AND "retry_after" > ?3 OR "processed_at" IS NULL AND
+    ("retry_after" IS NULL OR "retry_after" <= ?3)))) IS TRUE;
 
--- redrive: change: ?1 destination, ?2 now, ?3 ids, ?4 queue
+-- redrive: change: ?1 now, ?2 ids, ?3 constant
+UPDATE "jobs" SET "retry_after" = ?1, "attempt" = 1, "processed_at" = NULL WHERE "id" IN (SELECT
+    value FROM json_each(?2)) AND ((false OR "queue" = ?3 AND ("processed_at" IS NULL AND
+    "retry_after" > ?1 OR "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <=
+    ?1)))) IS TRUE;
+
+-- redrive: move: ?1 destination, ?2 now, ?3 ids, ?4 constant
 UPDATE "jobs" SET "queue" = ?1, "retry_after" = ?2, "attempt" = 1, "processed_at" = NULL WHERE "id"
-    IN (SELECT value FROM json_each(?3)) AND ("queue" = ?4 AND "processed_at" IS NULL) IS TRUE;
+    IN (SELECT value FROM json_each(?3)) AND ((false OR "queue" = ?4 AND ("processed_at" IS NULL AND
+    "retry_after" > ?2 OR "processed_at" IS NULL AND ("retry_after" IS NULL OR "retry_after" <=
+    ?2)))) IS TRUE;
 
--- purge: find: ?1 now, ?2 queue, ?3 limit -> id
-SELECT "id" FROM "jobs" WHERE true AND "processed_at" IS NOT NULL AND "processed_at" <= ?1 AND
-    "queue" = ?2 ORDER BY "id" LIMIT ?3;
+-- purge: find: ?1 constant, ?2 limit
+SELECT "id" FROM "jobs" WHERE "processed_at" IS NOT NULL AND COALESCE("processed_at" <= ?1, false)
+    ORDER BY "id" LIMIT ?2;
 
--- purge: find after a row: ?1 cursor id, ?2 now, ?3 queue, ?4 limit -> id
-SELECT "id" FROM "jobs" WHERE true AND "id" > ?1 AND "processed_at" IS NOT NULL AND "processed_at"
-    <= ?2 AND "queue" = ?3 ORDER BY "id" LIMIT ?4;
+-- purge: find after a row: ?1 cursor id, ?2 constant, ?3 limit
+SELECT "id" FROM "jobs" WHERE "id" > ?1 AND "processed_at" IS NOT NULL AND COALESCE("processed_at"
+    <= ?2, false) ORDER BY "id" LIMIT ?3;
 
--- purge: lock: ?1 ids, ?2 now, ?3 queue -> id
-SELECT "id" FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND "processed_at" IS NOT
-    NULL AND "processed_at" <= ?2 AND "queue" = ?3;
+-- purge: lock: ?1 ids, ?2 constant
+SELECT "id", NULL FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND ("processed_at" IS
+    NOT NULL AND COALESCE("processed_at" <= ?2, false)) IS TRUE;
 
--- purge: change: ?1 ids, ?2 now, ?3 queue
+-- purge: change: ?1 ids, ?2 constant
 DELETE FROM "jobs" WHERE "id" IN (SELECT value FROM json_each(?1)) AND ("processed_at" IS NOT NULL
-    AND "processed_at" <= ?2 AND "queue" = ?3) IS TRUE;
+    AND COALESCE("processed_at" <= ?2, false)) IS TRUE;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after", "id")
@@ -674,24 +584,10 @@ INSERT INTO "jobs" ("payload", "queue", "priority", "retry_after", "account") VA
     ?4, ?5) RETURNING "id";
 
 -- stats: ?1 now
-SELECT "queue", count(CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 1 END),
-    count(CASE WHEN "retry_after" > ?1 THEN 1 END), NULL, 0, 0, min(CASE WHEN ("retry_after" IS NULL
-    OR "retry_after" <= ?1) THEN "retry_after" END), NULL FROM "jobs" GROUP BY 1 ORDER BY 1;
-
--- list: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN
-    "retry_after" > ?1 THEN 'delayed' ELSE 'other' END, "attempt", "retry_after", "payload", NULL,
-    NULL, NULL FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT ?2;
-
--- list what is due: ?1 now, ?2 limit
-SELECT "id", "queue", CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN
-    "retry_after" > ?1 THEN 'delayed' ELSE 'other' END, "attempt", "retry_after", "payload", NULL,
-    NULL, NULL FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?2;
-
--- list what is dead: ?1 queue, ?2 limit
-SELECT "id", "queue", 'dead', "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs"
-    WHERE "queue" = ?1 ORDER BY "priority", "retry_after", "id" LIMIT ?2;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT "queue" AS rowq_queue,
+    CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN "retry_after" > ?1 THEN 1
+    ELSE 5 END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY
+    rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_after", "id");
@@ -840,45 +736,36 @@ INSERT INTO "jobs" ("payload", "priority", "retry_after", "headers") VALUES (?1,
     RETURNING "id";
 
 -- stats: ?1 now
-SELECT '', count(CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 1 END), count(CASE
-    WHEN "retry_after" > ?1 THEN 1 END), NULL, 0, 0, min(CASE WHEN ("retry_after" IS NULL OR
-    "retry_after" <= ?1) THEN "retry_after" END), NULL FROM "jobs";
-
--- list: ?1 now, ?2 limit
-SELECT "id", '', CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN
-    "retry_after" > ?1 THEN 'delayed' ELSE 'other' END, "attempt", "retry_after", "payload", NULL,
-    NULL, NULL FROM "jobs" ORDER BY "priority", "retry_after", "id" LIMIT ?2;
-
--- list what is due: ?1 now, ?2 limit
-SELECT "id", '', CASE WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 'due' WHEN
-    "retry_after" > ?1 THEN 'delayed' ELSE 'other' END, "attempt", "retry_after", "payload", NULL,
-    NULL, NULL FROM "jobs" WHERE ("retry_after" IS NULL OR "retry_after" <= ?1) ORDER BY "priority",
-    "retry_after", "id" LIMIT ?2;
-
--- list what is dead: ?1 limit
-SELECT "id", '', 'dead', "attempt", "retry_after", "payload", NULL, NULL, NULL FROM "jobs" ORDER BY
-    "priority", "retry_after", "id" LIMIT ?1;
+SELECT rowq_queue, rowq_state, count(*), min(rowq_due), NULL FROM (SELECT '' AS rowq_queue, CASE
+    WHEN ("retry_after" IS NULL OR "retry_after" <= ?1) THEN 0 WHEN "retry_after" > ?1 THEN 1 ELSE 5
+    END AS rowq_state, "retry_after" AS rowq_due FROM "jobs") AS rowq_jobs GROUP BY rowq_queue,
+    rowq_state;
 
 -- insert two rows: ?1 payload, ?2 payload -> id
 INSERT INTO "jobs" ("payload") VALUES (?1), (?2) RETURNING "id";
 
--- redrive: find: ?1 limit -> id
-SELECT "id" FROM "graveyard" WHERE true ORDER BY "id" LIMIT ?1;
+-- redrive: find: ?1 now, ?2 limit
+SELECT "id" FROM "graveyard" WHERE (false OR true AND ("retry_after" > ?1 OR ("retry_after" IS NULL
+    OR "retry_after" <= ?1))) ORDER BY "id" LIMIT ?2;
 
--- redrive: find after a row: ?1 cursor id, ?2 limit -> id
-SELECT "id" FROM "graveyard" WHERE true AND "id" > ?1 ORDER BY "id" LIMIT ?2;
+-- redrive: find after a row: ?1 cursor id, ?2 now, ?3 limit
+SELECT "id" FROM "graveyard" WHERE "id" > ?1 AND (false OR true AND ("retry_after" > ?2 OR
+    ("retry_after" IS NULL OR "retry_after" <= ?2))) ORDER BY "id" LIMIT ?3;
 
--- redrive: lock: ?1 ids -> id
-SELECT "id" FROM "graveyard" WHERE "id" IN (SELECT value FROM json_each(?1));
+-- redrive: lock: ?1 ids, ?2 now
+SELECT "id", NULL FROM "graveyard" WHERE "id" IN (SELECT value FROM json_each(?1)) AND ((false OR
+    true AND ("retry_after" > ?2 OR ("retry_after" IS NULL OR "retry_after" <= ?2)))) IS TRUE;
 
 -- redrive: change: ?1 now, ?2 ids
 INSERT INTO "jobs" ("id", "queue", "priority", "retry_after", "attempt", "locked_until",
     "processed_at", "account", "cents", "headers", "payload") SELECT "id", "queue", "priority", ?1,
     1, "locked_until", "processed_at", "account", "cents", "headers", "payload" FROM "graveyard"
-    WHERE "id" IN (SELECT value FROM json_each(?2));
+    WHERE "id" IN (SELECT value FROM json_each(?2)) AND ((false OR true AND ("retry_after" > ?1 OR
+    ("retry_after" IS NULL OR "retry_after" <= ?1)))) IS TRUE;
 
--- redrive: change: ?1 ids
-DELETE FROM "graveyard" WHERE "id" IN (SELECT value FROM json_each(?1));
+-- redrive: change: ?1 ids, ?2 now
+DELETE FROM "graveyard" WHERE "id" IN (SELECT value FROM json_each(?1)) AND ((false OR true AND
+    ("retry_after" > ?2 OR ("retry_after" IS NULL OR "retry_after" <= ?2)))) IS TRUE;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "id");
@@ -943,16 +830,8 @@ INSERT INTO "jobs" ("id", "account") VALUES (?1, ?2) RETURNING "id";
 INSERT INTO "jobs" ("id", "account") VALUES (?1, ?2) RETURNING "id";
 
 -- stats
-SELECT '', count(*), 0, NULL, 0, 0, NULL, NULL FROM "jobs";
-
--- list: ?1 limit
-SELECT "id", '', 'due', "attempt", NULL, NULL, NULL, NULL, NULL FROM "jobs" ORDER BY "id" LIMIT ?1;
-
--- list what is due: ?1 limit
-SELECT "id", '', 'due', "attempt", NULL, NULL, NULL, NULL, NULL FROM "jobs" ORDER BY "id" LIMIT ?1;
-
--- list what is dead: ?1 limit
-SELECT "id", '', 'dead', "attempt", NULL, NULL, NULL, NULL, NULL FROM "jobs" ORDER BY "id" LIMIT ?1;
+SELECT rowq_queue, rowq_state, count(*), NULL, NULL FROM (SELECT '' AS rowq_queue, CASE WHEN true
+    THEN 0 ELSE 5 END AS rowq_state FROM "jobs") AS rowq_jobs GROUP BY rowq_queue, rowq_state;
 
 -- the claim index
 CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");

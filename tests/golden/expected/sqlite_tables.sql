@@ -17,6 +17,10 @@ CREATE TABLE IF NOT EXISTS "rowq_jobs" (
 CREATE INDEX IF NOT EXISTS "rowq_jobs_claim_pending" ON "rowq_jobs" ("queue", "priority",
     "retry_after", "id") WHERE "failed_at" IS NULL;
 
+-- init, lease
+CREATE INDEX IF NOT EXISTS "rowq_jobs_dead" ON "rowq_jobs" ("queue", "id") WHERE "failed_at" IS NOT
+    NULL;
+
 -- init, row lock
 CREATE TABLE IF NOT EXISTS "app"."jobs" (
     id INTEGER PRIMARY KEY AUTOINCREMENT,
@@ -35,6 +39,9 @@ CREATE TABLE IF NOT EXISTS "app"."jobs" (
 CREATE INDEX IF NOT EXISTS "app"."jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after",
     "id") WHERE "failed_at" IS NULL;
 
+-- init, row lock
+CREATE INDEX IF NOT EXISTS "app"."jobs_dead" ON "jobs" ("queue", "id") WHERE "failed_at" IS NOT NULL;
+
 -- init, advisory lock
 CREATE TABLE IF NOT EXISTS "rowq_jobs" (
     id INTEGER PRIMARY KEY AUTOINCREMENT,
@@ -52,6 +59,10 @@ CREATE TABLE IF NOT EXISTS "rowq_jobs" (
 -- init, advisory lock
 CREATE INDEX IF NOT EXISTS "rowq_jobs_claim_pending" ON "rowq_jobs" ("queue", "priority",
     "retry_after", "id") WHERE "failed_at" IS NULL;
+
+-- init, advisory lock
+CREATE INDEX IF NOT EXISTS "rowq_jobs_dead" ON "rowq_jobs" ("queue", "id") WHERE "failed_at" IS NOT
+    NULL;
 
 -- the columns of jobs
 SELECT name, type, "notnull" = 0 AND NOT (pk = 1 AND upper(type) = 'INTEGER' AND (SELECT count(*)

@@ -67,11 +67,17 @@ std::vector<Workload> all_workloads() {
          "1 ms. The figure is the mean number of busy workers until the given jobs have started."},
         {"W9", finished_rows,
          "8 workers on a table that keeps finished rows (processed_at, or a status) and has the "
-         "recommended claim index."}};
+         "recommended claim index."},
+        {"W10", monitoring_cost,
+         "8 workers on the table of `rowq init`; every 100th job fails once. On: metrics that are "
+         "scraped every second, heartbeats and error recording. The dashboard makes the queries of "
+         "its start page every 2 s."}};
 }
 
 std::vector<WorkloadCase> selected_cases(const Workload& workload, const Options& options) {
     std::vector<WorkloadCase> cases;
+    const auto wanted = options.only.substr(0, options.only.find('/'));
+    if (!wanted.empty() && wanted != workload.name) return cases; // W1 is a prefix of W10
     for (const Server server : workload.servers) {
         for (const ClaimStrategy strategy : workload.strategies) {
             const auto name = fmt::format("{}/{}", workload.name, case_name(server, strategy));

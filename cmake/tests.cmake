@@ -130,7 +130,7 @@ rowq_unity(rowq_bench 1)
 list(FILTER bench INCLUDE REGEX "/baselines/[^/]*$") # they use the same file-local names
 set_source_files_properties(${bench} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_include_directories(rowq_bench PUBLIC ${PROJECT_SOURCE_DIR}/bench)
-target_link_libraries(rowq_bench PUBLIC rowq_test_support)
+target_link_libraries(rowq_bench PUBLIC rowq_test_support $<TARGET_NAME_IF_EXISTS:rowq::metrics>)
 add_custom_target(benchmarks)
 add_dependencies(benchmarks rowq_process_measured_worker)
 # Each bench/NAME.cpp is a program, with further sources in bench/NAME/.

@@ -1,4 +1,4 @@
-// The workloads W1 to W9. Each function measures one case in interleaved rounds and prints its rows
+// The workloads W1 to W10. Each function measures one case in interleaved rounds and prints its rows
 // of the report. workloads.cpp describes them.
 #pragma once
 
@@ -26,5 +26,6 @@ void open_snapshot(const WorkloadCase& run);      // W6, steady_load.cpp
 void network_delay(const WorkloadCase& run);      // W7, network_delay.cpp
 void slow_handlers(const WorkloadCase& run);      // W8, slow_handlers.cpp
 void finished_rows(const WorkloadCase& run);      // W9, backlog.cpp
+void monitoring_cost(const WorkloadCase& run);    // W10, monitoring.cpp
 
 } // namespace rowq::bench

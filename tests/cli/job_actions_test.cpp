@@ -1,0 +1,88 @@
+// Tests the filters and paging of `rowq ls`, and `rowq retry`, `rowq cancel` and `rowq delete`.
+#include "cli/program_fixture.hpp"
+
+namespace rowq::test { namespace {
+
+// The commands have no SQL of their own, so one database is enough.
+class JobActions : public CliTest {
+protected:
+    // Runs a command, and checks its exit status, its output and a part of its error output.
+    void expect(
+        const std::string& command, int status, const std::string& out,
+        const std::string& err = "") const {
+        const auto ended = run(command);
+        EXPECT_EQ(ended.status, status) << command << ": " << ended.err;
+        EXPECT_EQ(ended.out, out) << command;
+        EXPECT_TRUE(err.empty() ? ended.err.empty() : ended.err.find(err) != std::string::npos)
+            << command << ": " << ended.err;
+    }
+    static std::string ids_of(const std::string& options) {
+        return "rowq ls " + options + " | tail -n +2 | cut -d' ' -f1 | xargs";
+    }
+};
+ROWQ_CASES(JobActions, cases_where([](const Case& c) {
+               return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(JobActions, ls_fills_its_limit_and_names_the_next_page) {
+    expect("seq 25000 | rowq push -q --lines", 0, "");
+    const auto first = run(ids_of("--search 2499 --limit 4"));
+    EXPECT_EQ(first.out, "2499 12499 22499 24990\n");
+    const auto cursor = first.err.substr(first.err.find("--cursor"));
+    expect(
+        ids_of("--search 2499 " + cursor.substr(0, cursor.find('\n'))), 0,
+        "24991 24992 24993 24994 24995 24996 24997 24998 24999\n");
+
+    expect("seq 10000 | rowq push -q --lines", 0, "");
+    expect("rowq stats | grep -c '~35000'", 0, "1\n", "--exact");
+    expect(R"(rowq stats --json | grep -c '"accuracy":{"due":"estimate"}')", 0, "1\n");
+    expect("rowq stats --exact | grep -c ' 35000'", 0, "1\n");
+}
+
+TEST_P(JobActions, filters_select_the_jobs_to_change) {
+    expect("seq 3 | rowq push -q --lines --delay 1h; rowq push -q --queue other x", 0, "");
+    expect("rowq retry --all --dry-run", 0, "3 would be retried\n");
+    expect("rowq retry --search 2", 0, "1 retried\n");
+    expect("rowq retry --queue other", 0, "0 retried\n", "rowq redrive");
+    expect(
+        "rowq cancel --state delayed --dry-run --json", 0, "{\"cancelled\":2,\"dry_run\":true}\n");
+    expect("rowq cancel --state delayed", 0, "2 cancelled\n");
+    expect("rowq redrive", 0, "0 moved\n", "skipped 2 cancelled jobs");
+    expect("rowq redrive 1", 0, "1 moved\n");
+    expect(ids_of("--error 'cancelled by an operator' --state dead"), 0, "3\n");
+    expect("rowq delete --queue default --limit 2", 0, "2 deleted\n");
+    expect("rowq delete --all --json", 0, "{\"deleted\":2}\n");
+}
+
+TEST_P(JobActions, each_id_gets_an_answer) {
+    expect("seq 3 | rowq push -q --lines --delay 1h", 0, "");
+    expect("rowq cancel 1 --dry-run", 0, "job 1 would be cancelled\n");
+    expect("rowq cancel 1 9", 1, "job 1 was cancelled\n", "there is no job 9");
+    expect("rowq cancel 1", 1, "", "job 1 has finished already");
+    expect("rowq retry 1 2", 1, "1 retried\n", "rowq redrive 1");
+    expect("rowq retry 2", 0, "0 retried\n", "due already");
+    expect("rowq delete 1 --json", 0, "{\"id\":\"1\",\"result\":\"deleted\"}\n");
+    expect(ids_of(""), 0, "2 3\n");
+}
+
+TEST_P(JobActions, cancel_stops_a_running_job) {
+    expect("rowq push -q x", 0, "");
+    const auto worker = start("exec " + work("--exec 'sleep 600'"));
+    ASSERT_TRUE(eventually([&] { return run(ids_of("--state running")).out == "1\n"; }));
+    expect("rowq cancel --all", 0, "0 cancelled\n");
+    expect("rowq cancel 1 --wait 60s", 0, "job 1 was cancelled\n");
+    expect(ids_of("--state dead"), 0, "1\n");
+}
+
+TEST_P(JobActions, dead_letters_need_no_destination) {
+    expect("rowq push -q --queue mail x; rowq push -q --queue failed stray", 0, "");
+    ASSERT_EQ(
+        run(work("--queue mail --drain --max-attempts 1 --dead-letter failed --exec false")).status,
+        0);
+    expect(R"(rowq stats --dead-letter failed --json | grep -c '"dead":2')", 0, "1\n");
+    expect("rowq redrive --from failed", 0, "1 moved\n", "--to");
+    expect(ids_of("--queue mail"), 0, "1\n");
+    expect("rowq purge --older-than 0s --state dead --dead-letter failed", 0, "1 deleted\n");
+}
+
+}} // namespace rowq::test

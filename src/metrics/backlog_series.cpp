@@ -46,7 +46,7 @@ void collect_queue(
     if (queue.running) count(JobState::running, *queue.running);
     count(JobState::done, queue.done);
     count(JobState::dead, queue.dead);
-    if (queue.oldest_due || queue.due.value == 0)
+    if (queue.oldest_due || (queue.due.value == 0 && !incomplete))
         families.gauge(
             {"rowq_queue_oldest_due_seconds", "How long the oldest due job has waited."}, labels,
             std::max(

@@ -47,7 +47,7 @@ Program::Program(
     dup2(out, 1);
     dup2(err, 2);
     putenv(const_cast<char*>(path.c_str())); // NOLINT: exec follows
-    unsetenv("TRACEPARENT"); // a traced CI system would add headers to every job
+    unsetenv("TRACEPARENT");                 // a traced CI system would add headers to every job
     for (const auto& variable : environment) putenv(const_cast<char*>(variable.c_str())); // NOLINT
     execl("/bin/bash", "bash", "-c", text.c_str(), nullptr);
     _exit(127);

@@ -169,6 +169,7 @@ TEST(BacklogLabels, are_limited_and_the_rest_is_added_up) {
     text = backlog_text(series, {.queues = {{.queue = "new", .due = {7}}}, .more_queues = true});
     EXPECT_EQ(scraped(text, jobs_series("a", "due")), 0);
     EXPECT_EQ(scraped(text, jobs_series("a", "due", "_inexact")), 1);
+    EXPECT_EQ(scraped(text, queue_series("rowq_queue_oldest_due_seconds", "a")), -1);
     EXPECT_EQ(scraped(text, jobs_series("jobs", "due")), 7);
     EXPECT_EQ(scraped(text, jobs_series("jobs", "due", "_inexact")), 1);
 }

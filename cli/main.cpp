@@ -85,6 +85,7 @@ int run(int argc, char** argv) {
     rowq::cli::add_push(app, globals);
     rowq::cli::add_work(app, globals);
     rowq::cli::add_workers(app, globals);
+    rowq::cli::add_explain(app, globals);
     rowq::cli::add_pause(app, globals);
     rowq::cli::add_resume(app, globals);
     rowq::cli::add_ls(app, globals);

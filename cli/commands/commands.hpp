@@ -18,6 +18,7 @@ void add_adopt(CLI::App& app, const GlobalOptions& globals);
 void add_push(CLI::App& app, const GlobalOptions& globals);
 void add_work(CLI::App& app, const GlobalOptions& globals);
 void add_workers(CLI::App& app, const GlobalOptions& globals);
+void add_explain(CLI::App& app, const GlobalOptions& globals);
 void add_pause(CLI::App& app, const GlobalOptions& globals);
 void add_resume(CLI::App& app, const GlobalOptions& globals);
 void add_ls(CLI::App& app, const GlobalOptions& globals);

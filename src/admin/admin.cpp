@@ -3,6 +3,7 @@
 #include "admin/cancel.hpp"
 #include "admin/doctor/doctor.hpp"
 #include "admin/error_groups.hpp"
+#include "admin/explain/explain.hpp"
 #include "admin/job_list.hpp"
 #include "admin/job_lookup.hpp"
 #include "admin/live_state.hpp"
@@ -102,7 +103,7 @@ CancelResult Admin::remove(const Id& id, std::chrono::milliseconds wait) const {
 
 // Diagnosis of one job.
 
-Explanation Admin::explain(const Id&) const { return {}; }
+Explanation Admin::explain(const Id& id) const { return admin::explain(*source_, id); }
 
 // Diagnosis of the database.
 

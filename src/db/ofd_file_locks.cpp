@@ -63,10 +63,14 @@ bool is_same_file(const struct stat& opened, const std::string& path) noexcept {
            opened.st_ino == named.st_ino;
 }
 
+std::string lock_directory(const std::string& database_path) {
+    return database_path.empty() ? "" : database_path + "-rowq";
+}
+
 } // namespace
 
 OfdFileLocks::OfdFileLocks(const std::string& database_path)
-    : database_(database_path), path_(database_path.empty() ? "" : database_path + "-rowq") {}
+    : database_(database_path), path_(lock_directory(database_path)) {}
 
 OfdFileLocks::~OfdFileLocks() {
     for (const File& file : files_)
@@ -152,6 +156,22 @@ void OfdFileLocks::unlock_byte(std::uint64_t byte) noexcept {
     // Unlocking cannot fail: locked bytes of one file are never adjacent, so the kernel never has
     // to split a range.
     ::fcntl(file, F_OFD_SETLK, &lock);
+}
+
+// A new open file description also conflicts with the locks of this process.
+bool file_lock_is_held(const std::string& database_path, std::uint64_t number) {
+    if (database_path.empty()) return false;
+    const std::uint64_t byte = byte_of(number);
+    const auto path =
+        fmt::format("{}/{}", lock_directory(database_path), byte % OfdFileLocks::file_count);
+    const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    if (file < 0 && errno == ENOENT) return false;
+    if (file < 0) fail(fmt::format("cannot open lock file {}", path), errno);
+    struct flock lock = range(F_WRLCK, byte);
+    const int error = ::fcntl(file, F_OFD_GETLK, &lock) == 0 ? 0 : errno;
+    ::close(file);
+    if (error != 0) fail(fmt::format("cannot query the locks of {}", path), error);
+    return lock.l_type != F_UNLCK;
 }
 
 } // namespace rowq::detail::db

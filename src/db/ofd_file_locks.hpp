@@ -28,6 +28,8 @@ namespace rowq::detail::db {
 // children must not keep a copy.
 class OfdFileLocks final : public FileLocks {
 public:
+    static constexpr std::size_t file_count = 64;
+
     // Files are opened lazily by try_lock(). An empty path means an in-memory database, which needs
     // only in-process locks.
     explicit OfdFileLocks(const std::string& database_path);
@@ -55,9 +57,13 @@ private:
     const std::string path_; // the lock directory; empty for an in-memory database
     std::mutex mutex_;
     int folder_ = -1;
-    std::array<File, 64> files_;
+    std::array<File, file_count> files_;
     std::pmr::unsynchronized_pool_resource entries_; // avoids a heap allocation per job
     std::pmr::unordered_set<std::uint64_t> held_{&entries_};
 };
+
+// Whether any process holds a lock of this database. Takes no lock and creates no file. Always
+// false for an in-memory database. Throws `database` if the lock file is unreadable.
+[[nodiscard]] bool file_lock_is_held(const std::string& database_path, std::uint64_t number);
 
 } // namespace rowq::detail::db

@@ -1,0 +1,704 @@
+#include "admin/explain/reasons.hpp"
+
+#include "base/sanitize_text.hpp"
+#include "base/value_conversions.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <set>
+#include <utility>
+
+namespace rowq::detail::admin {
+
+namespace {
+
+// Returns "45 s", "3 min", "5 h" or "12 days".
+std::string rounded_duration(std::chrono::microseconds duration) {
+    const auto seconds =
+        std::max<std::int64_t>(0, std::chrono::round<std::chrono::seconds>(duration).count());
+    if (seconds < 120) return fmt::format("{} s", seconds);
+    if (seconds < 7'200) return fmt::format("{} min", seconds / 60);
+    if (seconds < 172'800) return fmt::format("{} h", seconds / 3'600);
+    return fmt::format("{} days", seconds / 86'400);
+}
+
+// Returns "2026-11-30 15:04:05Z".
+std::string time_in_seconds(Timestamp time) {
+    const auto text = format_timestamp(time);
+    return text.substr(0, text.find('.')) + "Z";
+}
+
+// Operators paste remedies into a shell, and ids and queue names are untrusted.
+std::string shell_word(std::string_view text) {
+    constexpr std::string_view plain =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.,:/@+";
+    if (!text.empty() && text.find_first_not_of(plain) == std::string_view::npos)
+        return std::string(text);
+    std::string quoted = "'";
+    for (const char c : text) quoted += c == '\'' ? "'\\''" : std::string(1, c);
+    return quoted + "'";
+}
+
+// Leaves out the facts that have no value.
+Evidence known_facts(Evidence facts) {
+    std::erase_if(facts, [](const auto& fact) { return fact.second.empty(); });
+    return facts;
+}
+
+std::string comma_list(const std::set<std::string>& names) {
+    constexpr std::size_t max_bytes = 300;
+    return shortened(fmt::format("{}", fmt::join(names, ", ")), max_bytes);
+}
+
+// Recognizes the messages of rowq's own codecs. Those of custom codecs look like any other failure.
+bool is_decode_error(std::string_view error) {
+    constexpr std::array<std::string_view, 6> prefixes{
+        "[json.exception.",         "the payload is ",   "the column is NULL",
+        "the column's content can", "a column's number", "the custom fetch query returned no row"};
+    return std::ranges::any_of(prefixes, [&](auto prefix) { return error.starts_with(prefix); });
+}
+
+// Returns, for example, "session 4711" or "a transaction, probably that of session 4711,".
+std::string holder_name(const HeldLock& lock) {
+    if (lock.holders.empty()) return "another session";
+    const auto& holder = lock.holders.front();
+    const auto name =
+        holder.session.empty() ? "a prepared transaction" : "session " + holder.session;
+    return holder.certain ? name : "another session, probably " + name;
+}
+
+Evidence holder_evidence(const HeldLock& lock, Evidence facts = {}) {
+    if (lock.holders.empty()) return facts;
+    const auto& holder = lock.holders.front();
+    std::set<std::string> others;
+    for (const auto& other : lock.holders) {
+        if (other.session != holder.session && !other.session.empty()) others.insert(other.session);
+    }
+    facts.insert(
+        facts.end(), {{"pid", holder.session},
+                      {"prepared_transaction", holder.prepared},
+                      {"age", holder.age ? rounded_duration(*holder.age) : ""},
+                      {"user", holder.user},
+                      {"client", holder.client},
+                      {"state", holder.state},
+                      {"query", holder.query},
+                      {"mode", holder.mode},
+                      {"waits_for", holder.blocked_by},
+                      {holder.certain ? "other_holders" : "other_candidates", comma_list(others)}});
+    return known_facts(std::move(facts));
+}
+
+// Appends the statement that ends the holder to `advice`.
+std::string or_terminate(const HeldLock& lock, const std::string& advice) {
+    if (lock.holders.empty() || lock.holders.front().terminate.empty()) return advice + ".";
+    const auto& holder = lock.holders.front();
+    return fmt::format(
+        "{}, or {}end it with `{}`.", advice, holder.certain ? "" : "verify the holder and ",
+        holder.terminate);
+}
+
+// Builds the reasons for one job. Each add_*() method appends its reason only if it applies.
+class ReasonList {
+public:
+    explicit ReasonList(const JobFacts& facts);
+    [[nodiscard]] std::vector<Reason> decide() &&;
+
+private:
+    struct Subscriber {
+        const WorkerInfo* process;
+        const WorkerSubscription* subscription;
+    };
+
+    // Jobs that no worker will take. These return whether they applied.
+    bool add_absent();
+    bool add_finished();
+    bool add_excluded();
+    bool add_in_flight();
+
+    void add_missing();
+    void add_dead(bool moved);
+    void add_recorded_decode_error();
+    void add_cancel_request();
+    void add_lease(Timestamp until, const LiveState::Running* running);
+    void add_delay();
+    void add_pause();
+    void add_table_locks();
+    void add_skipped();
+    void add_row_lock();
+    void add_key_lock();
+    void add_partition_key();
+    void add_fifo_head();
+    void add_no_worker();
+    void add_no_free_worker();
+    void add_worker_filter();
+    void add_jobs_ahead();
+    void add_ready();
+
+    [[nodiscard]] const JobInfo& job() const { return facts_.job.value(); }
+    [[nodiscard]] const LiveState::Running* heartbeat_of(const Id& id) const;
+    [[nodiscard]] bool is_in_dead_letter() const;
+    [[nodiscard]] bool is_claimed() const;
+    [[nodiscard]] std::string queue_phrase() const;
+    [[nodiscard]] std::string queue_option() const;
+    [[nodiscard]] std::string command(std::string_view arguments) const;
+    [[nodiscard]] std::string command(std::string_view verb, const Id& id) const;
+
+    const JobFacts& facts_;
+    std::vector<Subscriber> subscribers_; // of the job's queue, except those that are stopping
+    std::vector<Reason> reasons_;
+};
+
+ReasonList::ReasonList(const JobFacts& facts) : facts_(facts) {
+    for (const auto& worker : facts.live.workers) {
+        for (const auto& subscription : worker.subscriptions) {
+            if (facts.job && !worker.stopping && subscription.serves(facts.job->queue))
+                subscribers_.push_back({&worker, &subscription});
+        }
+    }
+}
+
+std::vector<Reason> ReasonList::decide() && {
+    if (add_absent() || add_finished()) return std::move(reasons_);
+    add_cancel_request();
+    if (add_in_flight() || add_excluded()) {
+        add_table_locks();
+        return std::move(reasons_);
+    }
+    // A head that is merely due waits for the same things as this job, so those come first.
+    const bool head_is_due = facts_.fifo_head && facts_.fifo_head->job.state == JobState::due;
+    add_delay();
+    add_pause();
+    add_table_locks();
+    add_skipped();
+    add_row_lock();
+    add_key_lock();
+    add_partition_key();
+    if (!head_is_due) add_fifo_head();
+    add_no_worker();
+    if (job().state == JobState::due) add_no_free_worker();
+    add_worker_filter();
+    if (head_is_due) add_fifo_head();
+    add_jobs_ahead();
+    if (reasons_.empty()) add_ready();
+    return std::move(reasons_);
+}
+
+bool ReasonList::add_absent() {
+    if (facts_.job) return false;
+    if (facts_.unreadable) {
+        add_table_locks();
+    } else if (facts_.has_invalid_id) {
+        reasons_.push_back(
+            {"undecodable", "The row's id is stored as a value that rowq cannot use as an id.",
+             "Give the row an id of the column's type, or delete it with SQL."});
+    } else if (!facts_.columns.passes_filter) {
+        reasons_.push_back(
+            {"excluded_by_filter",
+             "The row does not meet the `where` of the table's description.",
+             "If the row is a job, correct the row or the condition.",
+             {{"where", facts_.table_filter}}});
+    } else {
+        add_missing();
+    }
+    return true;
+}
+
+void ReasonList::add_missing() {
+    Reason reason{
+        "missing",
+        fmt::format(
+            "{} has no job with this id: {}, or its push has not been committed.", facts_.table,
+            facts_.keeps_done_jobs ? "it was deleted or purged"
+                                   : "it has finished and left the table, was deleted")};
+    for (const auto& worker : facts_.live.workers) {
+        for (const auto& one : worker.subscriptions) {
+            const bool moves_to_table = one.queue.empty() && !one.all_queues;
+            if (!moves_to_table || one.dead_letter.empty() || !facts_.dead_letter.empty()) continue;
+            reason.remedy = fmt::format(
+                "Look in the dead-letter table with {}.",
+                command(fmt::format(
+                    "explain {} --dead-letter {}", shell_word(rowq::to_string(facts_.id)),
+                    shell_word(one.dead_letter))));
+        }
+    }
+    reasons_.push_back(std::move(reason));
+}
+
+bool ReasonList::add_finished() {
+    if (job().state == JobState::done) {
+        const bool cancelled = job().last_error == cancelled_message;
+        reasons_.push_back(
+            {cancelled ? "cancelled" : "done",
+             cancelled ? "An operator cancelled the job." : "The job has finished.", "",
+             known_facts({{"worker", job().worker.value_or("")}})});
+        return true;
+    }
+    const bool moved = is_in_dead_letter();
+    if (job().state != JobState::dead && !moved) return false;
+    add_dead(moved);
+    add_recorded_decode_error();
+    return true;
+}
+
+void ReasonList::add_dead(bool moved) {
+    const auto& dead_letter = job().queue.empty() ? facts_.dead_letter : job().queue;
+    const auto* last = job().errors.empty() ? nullptr : &job().errors.back();
+    auto arguments = "redrive " + shell_word(rowq::to_string(facts_.id));
+    if (moved) arguments += " --from " + shell_word(dead_letter);
+    if (moved && !job().queue.empty() && (last == nullptr || last->queue.empty()))
+        arguments += " --to QUEUE";
+    const auto redrive = command(arguments);
+    if (job().last_error == cancelled_message)
+        return reasons_.push_back(
+            {"cancelled", "An operator cancelled the job.",
+             "To run it after all: " + redrive + "."});
+    const auto attempt = last != nullptr && last->attempt ? last->attempt
+                         : job().state == JobState::dead  ? job().attempt
+                                                          : std::nullopt;
+    constexpr std::size_t max_error_bytes = 200;
+    reasons_.push_back(
+        {"dead",
+         fmt::format(
+             "The job is dead{}{}", moved ? ", in the dead letter " + dead_letter : "",
+             job().last_error ? ": " + on_one_line(shortened(*job().last_error, max_error_bytes))
+                              : "; no error was recorded."),
+         "Fix the cause, then run " + redrive + ".",
+         known_facts(
+             {{"error", job().last_error.value_or("")},
+              {"attempt", attempt ? std::to_string(*attempt) : ""},
+              {"failed_at", last != nullptr ? last->time : ""},
+              {"worker", last != nullptr ? last->worker : ""}})});
+}
+
+void ReasonList::add_recorded_decode_error() {
+    if (!is_decode_error(job().last_error.value_or(""))) return;
+    reasons_.push_back(
+        {"undecodable",
+         "Its last error shows that the job's data does not fit the type that its handler expects.",
+         fmt::format(
+             "Inspect it with {}, and correct the data or the handler.",
+             command("show", facts_.id)),
+         {{"error", job().last_error.value_or("")}}});
+}
+
+void ReasonList::add_cancel_request() {
+    if (std::ranges::count(facts_.live.cancel_requests, facts_.id) == 0) return;
+    reasons_.push_back(
+        {"cancel_requested",
+         "An operator has asked to cancel or delete the job, so it will not start again.",
+         "Wait: a worker completes the request once the job's handler and locks have let go."});
+}
+
+bool ReasonList::add_in_flight() {
+    const auto* running = heartbeat_of(facts_.id);
+    const auto& until = facts_.columns.leased_until;
+    const bool leased = job().state == JobState::running && until && *until > facts_.now;
+    const bool stuck = running != nullptr && running->job.stuck;
+    const bool locked = running != nullptr && job().state == JobState::running &&
+                        facts_.strategy != ClaimStrategy::lease;
+    if (stuck || locked) {
+        const auto age = rounded_duration(facts_.now - running->job.started_at);
+        reasons_.push_back(
+            {stuck ? "stuck" : "running",
+             fmt::format(
+                 "{} has been running the job for {}{}.", running->worker, age,
+                 stuck ? ", and its handler ignores the request to stop" : ""),
+             stuck ? "Restart that process. Make the handler observe its stop token."
+                   : fmt::format("To stop it: {}.", command("cancel", facts_.id)),
+             known_facts(
+                 {{"worker", running->worker},
+                  {"started_at", time_in_seconds(running->job.started_at)},
+                  {"key", facts_.columns.lock_key.value_or("")}})});
+    }
+    if (leased) add_lease(*until, running);
+    if (stuck || locked || leased) return true;
+    if (!is_claimed()) return false;
+    reasons_.push_back(
+        {"running", "A worker holds the job's lock, so the job is running or about to start.",
+         fmt::format("To stop it: {}.", command("cancel", facts_.id)),
+         holder_evidence(facts_.row_lock.value_or(facts_.key_lock.value_or(HeldLock{})))});
+    return true;
+}
+
+void ReasonList::add_lease(Timestamp until, const LiveState::Running* running) {
+    const auto worker = running != nullptr ? running->worker : job().worker.value_or("");
+    // The locked_by column may hold only the process id, or a truncated name.
+    const bool live = std::ranges::any_of(facts_.live.workers, [&](const WorkerInfo& process) {
+        return process.name.starts_with(worker) || process.name.ends_with(":" + worker);
+    });
+    const bool known = facts_.live.available && (!worker.empty() || facts_.live.workers.empty());
+    const bool gone = known && !live;
+    const auto detail =
+        running != nullptr
+            ? "; it has been running for " + rounded_duration(facts_.now - running->job.started_at)
+        : gone ? "; that process sends no heartbeats"
+               : std::string();
+    reasons_.push_back(
+        {"leased",
+         fmt::format(
+             "The job is leased by {} until {}{}.", worker.empty() ? "a worker" : worker,
+             time_in_seconds(until), detail),
+         gone
+             ? fmt::format(
+                   "Wait: if the process has died, the job is due again when the lease expires in {}.",
+                   rounded_duration(until - facts_.now))
+             : fmt::format("To stop it: {}.", command("cancel", facts_.id)),
+         known_facts(
+             {{"worker", worker},
+              {"leased_until", time_in_seconds(until)},
+              {"worker_is_live", known ? (live ? "yes" : "no") : ""}})});
+}
+
+bool ReasonList::add_excluded() {
+    const auto& status = facts_.columns.status;
+    const std::size_t before = reasons_.size();
+    if (job().state == JobState::other)
+        reasons_.push_back(
+            {"excluded_by_status",
+             fmt::format("Workers ignore the row, because its status is {}.", status),
+             "Set the status to the pending value, or name this one in the table's description.",
+             {{"status", status}}});
+    if (job().state == JobState::running && !status.empty() && heartbeat_of(facts_.id) == nullptr)
+        reasons_.push_back(
+            {"excluded_by_status",
+             fmt::format("The status is {}, and the row has no lease that could expire.", status),
+             "Unless another program is running the job, set the status to the pending value.",
+             {{"status", status}}});
+    if (facts_.columns.queue_is_null)
+        reasons_.push_back(
+            {"no_queue", "The row's queue is NULL, so no subscription reads it.",
+             "Set the row's queue, or give the table's description a `null_queue`."});
+    return reasons_.size() > before;
+}
+
+void ReasonList::add_delay() {
+    if (job().state != JobState::delayed) return;
+    const auto due = job().due_at.value_or(facts_.now);
+    const auto when =
+        fmt::format("in {}, at {}", rounded_duration(due - facts_.now), time_in_seconds(due));
+    auto remedy = fmt::format("Wait, or run it now with {}.", command("retry", facts_.id));
+    const auto& attempt = job().attempt;
+    if (attempt ? *attempt <= 1 : !job().last_error)
+        return reasons_.push_back(
+            {"not_due",
+             "The job is due " + when + ".",
+             std::move(remedy),
+             {{"due_at", time_in_seconds(due)}}});
+    reasons_.push_back(
+        {"backing_off",
+         "The job is backing off after a failed attempt, and is due again " + when + ".",
+         std::move(remedy),
+         known_facts(
+             {{"due_at", time_in_seconds(due)},
+              {"next_attempt", attempt ? std::to_string(*attempt) : ""},
+              {"error", job().last_error.value_or("")}})});
+    add_recorded_decode_error();
+}
+
+void ReasonList::add_pause() {
+    // A pause of the table comes first, because a queue cannot be resumed during it.
+    const auto& pauses = facts_.live.pauses;
+    const auto whole = std::ranges::find_if(pauses, [](const Pause& one) { return !one.queue; });
+    const auto* pause = whole != pauses.end() ? &*whole : facts_.live.pause_of(job().queue);
+    if (pause == nullptr) return;
+    reasons_.push_back(
+        {"paused",
+         fmt::format(
+             "{} has been paused for {}.", pause->queue ? "Queue " + *pause->queue : "The table",
+             rounded_duration(facts_.now - pause->since)),
+         fmt::format("Run {}.", command("resume" + (pause->queue ? queue_option() : ""))),
+         {{"since", time_in_seconds(pause->since)}}});
+}
+
+void ReasonList::add_table_locks() {
+    if (const auto& lock = facts_.table_lock) {
+        const auto waits_for = lock->holders.empty() ? "" : lock->holders.front().blocked_by;
+        reasons_.push_back(
+            {"table_locked",
+             waits_for.empty()
+                 ? fmt::format("The whole table is locked by {}.", holder_name(*lock))
+                 : fmt::format(
+                       "Workers queue behind {}, which is waiting for session {} to lock the table.",
+                       holder_name(*lock), waits_for),
+             or_terminate(*lock, "Wait for the migration or transaction that needs the lock"),
+             holder_evidence(*lock)});
+    }
+    if (const auto& lock = facts_.database_lock) {
+        const auto& holder = lock->holders.at(0).session;
+        reasons_.push_back(
+            {"database_locked",
+             fmt::format(
+                 "SQLite's write lock is held by {}, so workers cannot claim or settle jobs.",
+                 holder),
+             "Wait for that transaction, or end its process.",
+             {{"holder", holder}}});
+    }
+}
+
+void ReasonList::add_skipped() {
+    std::set<std::string> names;
+    for (const auto& [process, subscription] : subscribers_) {
+        if (std::ranges::count(subscription->undecodable, facts_.id) > 0)
+            names.insert(process->name);
+    }
+    if (names.empty()) return;
+    reasons_.push_back(
+        {"undecodable",
+         "Workers skip the job, because they could not decode it.",
+         fmt::format(
+             "See their logs and {}. Correct the data or the handler, or run {}.",
+             command("show", facts_.id), command("delete", facts_.id)),
+         {{"workers", comma_list(names)}}});
+}
+
+void ReasonList::add_row_lock() {
+    const auto& lock = facts_.row_lock;
+    if (!lock) return;
+    // Only PostgreSQL tells rowq's sessions from others, and a heartbeat lags behind the claim.
+    const bool may_be_worker =
+        facts_.strategy == ClaimStrategy::row_lock &&
+        (!facts_.live.available || lock->holders.empty() ||
+         lock->holders.front().age.value_or(std::chrono::seconds(0)) < std::chrono::seconds(3));
+    reasons_.push_back(
+        {"row_locked",
+         fmt::format(
+             "Claims skip the row, because it is locked by {}{}.", holder_name(*lock),
+             may_be_worker ? "; that may be a worker that is running it" : ""),
+         or_terminate(*lock, "Wait for that transaction to end"), holder_evidence(*lock)});
+}
+
+void ReasonList::add_key_lock() {
+    const auto& lock = facts_.key_lock;
+    if (!lock) return;
+    const auto key = facts_.columns.lock_key.value_or("");
+    const auto evidence = holder_evidence(*lock, {{"key", key}});
+    const auto& peer = facts_.running_with_lock_key;
+    if (const auto* running = peer ? heartbeat_of(*peer) : nullptr)
+        return reasons_.push_back(
+            {"key_held",
+             fmt::format(
+                 "Its lock key {} is held by {}, which is running job {}.", key, running->worker,
+                 rowq::to_string(*peer)),
+             fmt::format("Wait for that job, or stop it with {}.", command("cancel", *peer)),
+             evidence, peer});
+    reasons_.push_back(
+        {"key_held",
+         fmt::format(
+             "Its lock key {} is held by {}, which may be running this job or another with that key.",
+             key, holder_name(*lock)),
+         or_terminate(*lock, "Wait for the holder to release the key"), evidence});
+}
+
+void ReasonList::add_partition_key() {
+    const auto& peer = facts_.running_with_partition_key;
+    if (!peer || facts_.fifo_head) return;
+    const auto key = as_text(facts_.columns.partition_key).value_or("");
+    reasons_.push_back(
+        {"behind_partition_key",
+         fmt::format(
+             "Job {} is running, and a process runs the jobs of partition key {} one at a time.",
+             rowq::to_string(*peer), key),
+         fmt::format("Wait for that job, or see {}.", command("explain", *peer)),
+         {{"partition_key", key}},
+         peer});
+}
+
+void ReasonList::add_fifo_head() {
+    if (!facts_.fifo_head) return;
+    const auto& [head, group, order] = *facts_.fifo_head;
+    const Id& id = head.id.value();
+    std::string state(to_string(head.state));
+    auto remedy = fmt::format("Wait for that job, or see {}.", command("explain", id));
+    if (head.state == JobState::dead) {
+        remedy = fmt::format(
+            "Run the head again with {}, or continue without it with {}.", command("redrive", id),
+            command("delete", id));
+    } else if (head.state == JobState::delayed) {
+        const bool failed = head.attempt ? *head.attempt > 1 : head.last_error.has_value();
+        state = fmt::format(
+            "{} for another {}", failed ? "backing off" : "delayed",
+            rounded_duration(head.due_at.value_or(facts_.now) - facts_.now));
+        remedy = fmt::format("Wait, or run the head now with {}.", command("retry", id));
+    }
+    reasons_.push_back(
+        {"behind_fifo_head",
+         fmt::format(
+             "FIFO group {} waits for its head, job {}, which is {}.", group, rowq::to_string(id),
+             state),
+         std::move(remedy),
+         known_facts(
+             {{"group", group},
+              {"order", std::string(to_string(order))},
+              {"head_state", std::string(to_string(head.state))},
+              {"head_error", head.last_error.value_or("")}}),
+         id});
+}
+
+void ReasonList::add_no_worker() {
+    if (!facts_.live.available || !subscribers_.empty()) return;
+    std::set<std::string> queues, stopping;
+    for (const auto& worker : facts_.live.workers) {
+        for (const auto& subscription : worker.subscriptions) {
+            if (subscription.serves(job().queue))
+                stopping.insert(worker.name);
+            else if (!subscription.all_queues)
+                queues.insert(subscription.queue);
+        }
+    }
+    reasons_.push_back(
+        {"no_worker", fmt::format("No live worker takes the jobs of {}.", queue_phrase()),
+         fmt::format(
+             "Start its workers, for example with {}.",
+             command("work" + queue_option() + " --exec CMD")),
+         known_facts(
+             {{"queues_with_workers", comma_list(queues)}, {"stopping", comma_list(stopping)}})});
+}
+
+// Applies if every subscription is either failing or busy.
+void ReasonList::add_no_free_worker() {
+    std::size_t workers = 0;
+    std::set<std::string> busy, stuck_jobs;
+    std::optional<Id> first_stuck;
+    Evidence errors;
+    for (const auto& [process, subscription] : subscribers_) {
+        if (!subscription->error.empty()) {
+            errors.emplace_back("error", process->name + ": " + subscription->error);
+            continue;
+        }
+        if (subscription->busy < subscription->workers) return;
+        workers += subscription->workers;
+        busy.insert(process->name);
+        for (const auto& running : subscription->running) {
+            if (!running.stuck) continue;
+            stuck_jobs.insert(rowq::to_string(running.id));
+            if (!first_stuck) first_stuck = running.id;
+        }
+    }
+    constexpr std::size_t max_errors = 5;
+    errors.resize(std::min(errors.size(), max_errors));
+    if (!errors.empty())
+        reasons_.push_back(
+            {"claims_failing",
+             fmt::format(
+                 "{} of {} fail to claim jobs.", busy.empty() ? "The workers" : "Some workers",
+                 queue_phrase()),
+             fmt::format("Fix their error. {} may show its cause.", command("doctor")),
+             std::move(errors)});
+    if (busy.empty()) return;
+    reasons_.push_back(
+        {"workers_busy",
+         fmt::format(
+             "{} of {} {} busy{}.",
+             workers == 1 ? "The only worker" : fmt::format("All {} workers", workers),
+             queue_phrase(), workers == 1 ? "is" : "are",
+             first_stuck ? fmt::format(", {} with a stuck job", stuck_jobs.size()) : ""),
+         fmt::format(
+             "{}; see {}.",
+             first_stuck ? "Restart the processes with stuck jobs" : "Wait, or add workers",
+             command("workers")),
+         known_facts({{"processes", comma_list(busy)}, {"stuck_jobs", comma_list(stuck_jobs)}}),
+         first_stuck});
+}
+
+// A heartbeat's filter is SQL from another process, so rowq quotes it but never runs it.
+void ReasonList::add_worker_filter() {
+    std::set<std::string> filters;
+    for (const auto& subscriber : subscribers_) {
+        const auto& filter = subscriber.subscription->filter;
+        if (filter.empty()) return;
+        filters.insert(filter);
+    }
+    if (filters.empty()) return;
+    Reason reason{
+        "worker_filter",
+        fmt::format("Every worker of {} has a filter, which may exclude the job.", queue_phrase()),
+        fmt::format("Compare the filter with the columns in {}.", command("show", facts_.id))};
+    for (const auto& filter : filters) reason.evidence.emplace_back("filter", filter);
+    reasons_.push_back(std::move(reason));
+}
+
+void ReasonList::add_jobs_ahead() {
+    const auto& ahead = facts_.ahead;
+    // Saying that a FIFO group's head is ahead would add nothing.
+    if (job().state != JobState::due || ahead.value <= (facts_.fifo_head ? 1 : 0)) return;
+    reasons_.push_back(
+        {"jobs_ahead",
+         fmt::format(
+             "{}{} {} ahead of it in {}.",
+             ahead.accuracy == Count::Accuracy::exact ? "" : "At least ", ahead.value,
+             ahead.value == 1 ? "job is" : "jobs are",
+             facts_.fifo_head ? "its FIFO group" : queue_phrase()),
+         fmt::format("Wait. {} shows whether the backlog shrinks.", command("stats --watch")),
+         {{"ahead", to_string(ahead)}}});
+}
+
+void ReasonList::add_ready() {
+    if (facts_.live.available)
+        return reasons_.push_back(
+            {"ready",
+             "Nothing is in the way: the job is due and a worker is free, so it is about to run.",
+             fmt::format(
+                 "If it does not start within the poll interval, run {}.", command("doctor"))});
+    reasons_.push_back(
+        {"ready", "The job is due, and nothing in the table holds it back.",
+         fmt::format("Check that a worker of {} is running.", queue_phrase())});
+}
+
+const LiveState::Running* ReasonList::heartbeat_of(const Id& id) const {
+    const auto found = facts_.live.running.find(id);
+    return found == facts_.live.running.end() ? nullptr : &found->second;
+}
+
+// Without AdminOptions::dead_letter, the heartbeats or the job's history can reveal a dead-letter
+// queue. If a worker consumes that queue, its jobs are explained like any others.
+bool ReasonList::is_in_dead_letter() const {
+    const auto& queue = job().queue;
+    if (job().state == JobState::dead)
+        return facts_.in_dead_letter_table || (!queue.empty() && queue == facts_.dead_letter);
+    const bool waits = job().state == JobState::due || job().state == JobState::delayed;
+    if (!waits || queue.empty() || !subscribers_.empty()) return false;
+    for (const auto& worker : facts_.live.workers) {
+        if (std::ranges::count(worker.subscriptions, queue, &WorkerSubscription::dead_letter) > 0)
+            return true;
+    }
+    if (job().errors.empty()) return false;
+    const auto& left = job().errors.back().queue;
+    return !left.empty() && left != queue && job().attempt > 1; // a redrive resets the attempt
+}
+
+// Whether a lock shows that a worker has claimed the job, although no heartbeat says so yet.
+bool ReasonList::is_claimed() const {
+    const auto by_rowq = [](const std::optional<HeldLock>& lock) {
+        return lock && !lock->holders.empty() && lock->holders.front().is_rowq();
+    };
+    if (facts_.strategy == ClaimStrategy::row_lock)
+        return facts_.claim_lock || by_rowq(facts_.row_lock);
+    // A lock without holders is a file lock, which only rowq takes.
+    const auto& key = facts_.key_lock;
+    return facts_.key_is_per_job && key && (key->holders.empty() || by_rowq(key));
+}
+
+std::string ReasonList::queue_phrase() const {
+    return job().queue.empty() ? "table " + facts_.table : "queue " + job().queue;
+}
+
+std::string ReasonList::queue_option() const {
+    return job().queue.empty() ? "" : " --queue " + shell_word(job().queue);
+}
+
+std::string ReasonList::command(std::string_view arguments) const {
+    const auto table = facts_.table == "rowq_jobs" ? "" : " --table " + shell_word(facts_.table);
+    return fmt::format("`rowq{} {}`", table, arguments);
+}
+
+std::string ReasonList::command(std::string_view verb, const Id& id) const {
+    return command(fmt::format("{} {}", verb, shell_word(rowq::to_string(id))));
+}
+
+} // namespace
+
+std::vector<Reason> decide_reasons(const JobFacts& facts) { return ReasonList(facts).decide(); }
+
+} // namespace rowq::detail::admin

@@ -4,7 +4,8 @@ MAKEFLAGS += --no-print-directory
 .NOTPARALLEL:
 .PHONY: build setup demo test test-all test-rest test-slow torture fuzz matrix bench bench-long \
 	bench-counts bench-build check check-static check-files check-asan check-tsan \
-	check-asan-slow check-tsan-slow test-frameworks test-monitoring test-opentelemetry docs format clean help
+	check-asan-slow check-tsan-slow test-frameworks test-monitoring test-opentelemetry test-browser \
+	demo-ui docs format clean help
 
 # Runs the tier $(2) of the preset $(1) against private servers. ONLY=regex narrows it.
 export ONLY
@@ -21,6 +22,11 @@ demo:  ## build what is needed, then run the main job on SQLite and show the res
 	@tools/setup build
 	@$(MAKE) build
 	@tools/demo
+
+demo-ui:  ## show the dashboard with live traffic on SQLite, until Ctrl-C
+	@tools/setup build
+	@$(MAKE) build
+	@tools/demo-ui
 
 test:  ## build, start the servers and run the fast tests on all databases
 	@tools/setup test
@@ -57,6 +63,11 @@ test-opentelemetry:  ## test the OpenTelemetry adapter against the real SDK; nee
 	@tools/setup test
 	@tools/build dev rowq_test_support
 	@tests/opentelemetry/run
+
+test-browser:  ## test the dashboard in headless Chromium
+	@tools/setup browser
+	@tools/build dev rowq_cli
+	@tests/browser/run
 
 torture:  ## kill and pause workers in every cell; SECONDS=600 sets the length of each test
 	@tools/setup test

@@ -27,6 +27,26 @@ target_include_directories(rowq_cli_core PUBLIC ${PROJECT_SOURCE_DIR}/cli)
 target_link_libraries(rowq_cli_core PUBLIC rowq_internal tomlplusplus::tomlplusplus rowq::metrics)
 target_link_libraries(rowq_cli_core PUBLIC rowq_http)
 
+# The dashboard's files are compiled into the program.
+find_file(ROWQ_CHART_JS chart.min.js PATHS /usr/share/javascript/chart.js DOC "Chart.js 3.9")
+if(NOT ROWQ_CHART_JS)
+    message(FATAL_ERROR "Chart.js was not found. Install the Debian package libjs-chart.js, "
+        "or set ROWQ_CHART_JS to the chart.min.js of Chart.js 3.9.")
+endif()
+set(rowq_web ${PROJECT_SOURCE_DIR}/cli/dashboard/web)
+file(GLOB_RECURSE rowq_assets CONFIGURE_DEPENDS
+    ${rowq_web}/*.html ${rowq_web}/*.css ${rowq_web}/*.js ${rowq_web}/*.svg)
+list(APPEND rowq_assets ${PROJECT_SOURCE_DIR}/cli/dashboard/openapi.json ${ROWQ_CHART_JS})
+set(rowq_assets_source ${PROJECT_BINARY_DIR}/dashboard_assets.cpp)
+add_custom_command(OUTPUT ${rowq_assets_source}
+    COMMAND ${CMAKE_COMMAND} -DOUTPUT=${rowq_assets_source} -DROOT=${rowq_web}
+        "-DFILES=${rowq_assets}" -P ${PROJECT_SOURCE_DIR}/cmake/embed.cmake
+    DEPENDS ${rowq_assets} ${PROJECT_SOURCE_DIR}/cmake/embed.cmake
+    VERBATIM)
+set_source_files_properties(${rowq_assets_source} PROPERTIES
+    SKIP_UNITY_BUILD_INCLUSION ON COMPILE_OPTIONS -Wno-overlength-strings)
+target_sources(rowq_cli_core PRIVATE ${rowq_assets_source})
+
 add_executable(rowq_cli ${PROJECT_SOURCE_DIR}/cli/main.cpp)
 rowq_target(rowq_cli)
 rowq_define_drivers(rowq_cli)

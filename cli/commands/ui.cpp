@@ -1,0 +1,145 @@
+// rowq ui: serves the dashboard and its JSON API.
+#include "base/event_fd.hpp"
+#include "base/sanitize_text.hpp"
+#include "commands/commands.hpp"
+#include "dashboard/dashboard.hpp"
+
+#include <rowq/error.hpp>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+#include <unistd.h>
+
+#include <csignal>
+#include <cstdlib>
+#include <fstream>
+#include <memory>
+
+namespace rowq::cli {
+
+namespace {
+
+struct UiCommand {
+    std::string listen = "127.0.0.1:8642";
+    std::optional<std::string> token_file;
+    dashboard::DashboardOptions dashboard;
+    AdminOptions admin;
+};
+
+http::Endpoint ui_endpoint(const std::string& listen) try {
+    return http::Endpoint::resolve(listen);
+} catch (const std::invalid_argument& error) {
+    throw UsageError(fmt::format("--listen: {}", error.what()));
+}
+
+// There is no option for the token itself, because other users can read command lines.
+std::string read_ui_token(const std::optional<std::string>& file) {
+    constexpr std::size_t min_length = 16; // nothing limits the rate of guesses
+    std::string token;
+    if (file) {
+        std::ifstream in(*file);
+        if (!in) throw UsageError(fmt::format("--token-file: cannot read {}", *file));
+        std::getline(in, token);
+        if (token.ends_with('\r')) token.pop_back();
+    } else if (const char* variable = std::getenv("ROWQ_UI_TOKEN")) {
+        token = variable;
+    } else {
+        return {};
+    }
+    if (token.size() < min_length)
+        throw UsageError(fmt::format(
+            "{}: the token needs at least {} characters; make one with \"openssl rand -hex 16\"",
+            file ? "--token-file" : "ROWQ_UI_TOKEN", min_length));
+    return token;
+}
+
+std::string checked_path_prefix(std::string prefix) {
+    constexpr const char* allowed =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~/";
+    if (prefix.ends_with('/')) prefix.pop_back();
+    if (prefix.empty()) return prefix;
+    if (!prefix.starts_with('/') || prefix.find_first_not_of(allowed) != std::string::npos ||
+        (prefix + "/").find("//") != std::string::npos || prefix.find("/.") != std::string::npos)
+        throw UsageError("--path-prefix: expected a path such as /admin/rowq");
+    return prefix;
+}
+
+// Fails early for a wrong file or table, but not for a server that is down.
+void open_if_reachable(dashboard::LazyAdmin& admin) try {
+    static_cast<void>(admin.get());
+} catch (const Error& error) {
+    const bool is_outage =
+        error.code() == ErrorCode::connect || error.connection_lost() || error.retryable();
+    if (!is_outage || error.cause() == ErrorCause::file_not_found) throw;
+    print_error(fmt::format("rowq: {}; starting anyway\n", detail::on_one_line(error.what())));
+}
+
+// Returns an event that SIGINT and SIGTERM set.
+const detail::EventFd& catch_stop_signals() {
+    static detail::EventFd event;
+    for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, [](int) { event.set(); });
+    return event;
+}
+
+void run_ui(const GlobalOptions& globals, const UiCommand& command) {
+    const auto endpoint = ui_endpoint(command.listen);
+    auto options = command.dashboard;
+    options.path_prefix = checked_path_prefix(options.path_prefix);
+    options.logs_changes = !globals.quiet;
+    options.access.token = read_ui_token(command.token_file);
+    if (options.access.token.empty() && !endpoint.is_loopback())
+        throw UsageError(fmt::format(
+            "--listen: {} is not a loopback address, so anyone who can reach it could read and "
+            "delete jobs; set ROWQ_UI_TOKEN or pass --token-file",
+            endpoint.address));
+
+    dashboard::LazyAdmin admin(globals, command.admin);
+    open_if_reachable(admin);
+    const auto& stop_requested = catch_stop_signals();
+    dashboard::Dashboard site(admin, options);
+    const http::Server server(
+        endpoint, [&site](const http::Request& request) { return site.handle(request); });
+    const auto url =
+        fmt::format("http://{}{}/", server.endpoint().to_string(), options.path_prefix);
+    if (globals.json)
+        print_json({{"url", url}});
+    else if (!globals.quiet)
+        print_line(fmt::format("The dashboard is at {} (Ctrl-C stops it)", url));
+    flush_output();
+
+    stop_requested.wait();
+    // The server waits for requests in progress. One that is blocked in the database may be
+    // abandoned, because the database rolls back its transaction.
+    static_cast<void>(std::signal(SIGALRM, [](int) { _exit(0); }));
+    alarm(3);
+}
+
+} // namespace
+
+void add_ui(CLI::App& app, const GlobalOptions& globals) {
+    const auto command = std::make_shared<UiCommand>();
+    auto& access = command->dashboard.access;
+    auto* ui = app.add_subcommand("ui", "Serve the dashboard and its JSON API, until stopped");
+    ui->footer("Example:\n  rowq ui\n"
+               "  rowq ui --listen :8642 --token-file /etc/rowq/token --read-only");
+    ui->add_option(
+        "--listen", command->listen,
+        "HOST:PORT. Any host but loopback needs a token. Default: " + command->listen);
+    ui->add_option(
+        "--token-file", command->token_file,
+        "A file with the token that clients must send. Default: ROWQ_UI_TOKEN, or none");
+    ui->add_flag("--read-only", access.read_only, "Refuse every change");
+    ui->add_option(
+          "--allow-host", access.allowed_hosts,
+          "A host name by which browsers reach the dashboard; may be repeated")
+        ->allow_extra_args(false);
+    ui->add_option(
+        "--path-prefix", command->dashboard.path_prefix,
+        "Serve below this path, such as /rowq, for a reverse proxy");
+    ui->add_option(
+        "--dead-letter", command->admin.dead_letter,
+        "The workers' dead-letter queue or table, whose jobs count as dead");
+    ui->callback([&globals, command] { run_ui(globals, *command); });
+}
+
+} // namespace rowq::cli

@@ -1,0 +1,22 @@
+// Decides which requests the dashboard serves. docs/dashboard.md explains the threats.
+#pragma once
+
+#include "http/server.hpp"
+
+#include <string>
+#include <vector>
+
+namespace rowq::cli::dashboard {
+
+struct AccessPolicy {
+    std::string token = {};                      // empty: no authentication
+    std::vector<std::string> allowed_hosts = {}; // besides localhost and IP addresses
+    bool read_only = false;
+
+    // Throws Refusal if the request has a foreign Host or lacks the token.
+    void check_client(const http::Request& request) const;
+    // Throws Refusal if a page of another site sent the request, or if it is a forbidden change.
+    void check_api_call(const http::Request& request) const;
+};
+
+} // namespace rowq::cli::dashboard

@@ -1,0 +1,33 @@
+#include "dashboard/lazy_admin.hpp"
+
+#include "connection_options.hpp"
+#include "table_lookup.hpp"
+
+#include <utility>
+
+namespace rowq::cli::dashboard {
+
+LazyAdmin::LazyAdmin(const GlobalOptions& globals, AdminOptions options)
+    : broker_(
+          without_file_creation(globals.db),
+          broker_options(globals).pool_size(4).connect_timeout(std::chrono::seconds(5))),
+      options_(std::move(options)),
+      globals_(globals) {}
+
+Admin LazyAdmin::get() {
+    const auto asked_at = std::chrono::steady_clock::now();
+    const std::lock_guard lock(mutex_);
+    if (admin_) return *admin_;
+    // Callers that waited for a failed attempt share its error instead of timing out in turn.
+    if (failure_ && asked_at < failed_at_) std::rethrow_exception(failure_);
+    try {
+        return admin_.emplace(
+            broker_, detail::Access::make<Table<void>>(describe(globals_)), options_);
+    } catch (...) {
+        failure_ = std::current_exception();
+        failed_at_ = std::chrono::steady_clock::now();
+        throw;
+    }
+}
+
+} // namespace rowq::cli::dashboard

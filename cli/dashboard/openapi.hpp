@@ -1,0 +1,40 @@
+// Routes and validates requests by the OpenAPI document, so that the two cannot disagree.
+#pragma once
+
+#include "http/server.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <string>
+
+namespace rowq::cli::dashboard {
+
+// Understands only the parts of OpenAPI that openapi.json uses for requests. Thread safe.
+class OpenApi {
+public:
+    struct Call {
+        std::string operation;    // the `operationId`
+        nlohmann::json arguments; // an object: the query parameters or the body
+    };
+
+    OpenApi();
+
+    // `path` is the part after "/api". Throws Refusal unless the document allows the request.
+    // Unknown arguments are refused, because a misspelt filter would select too many jobs.
+    [[nodiscard]] Call parse(const std::string& path, const http::Request& request) const;
+
+private:
+    [[nodiscard]] const nlohmann::json& resolve(const nlohmann::json& node) const;
+    [[nodiscard]] nlohmann::json read_query(
+        const nlohmann::json& operation, const http::Request& request) const;
+    [[nodiscard]] nlohmann::json read_body(
+        const nlohmann::json& operation, const http::Request& request) const;
+    void validate(
+        const nlohmann::json& value, const nlohmann::json& schema, const std::string& name) const;
+    void validate_object(
+        const nlohmann::json& object, const nlohmann::json& schema, const std::string& name) const;
+
+    const nlohmann::json document_;
+};
+
+} // namespace rowq::cli::dashboard

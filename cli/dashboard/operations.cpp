@@ -1,0 +1,183 @@
+#include "dashboard/operations.hpp"
+
+#include "admin_json.hpp"
+#include "base/sanitize_text.hpp"
+#include "base/value_conversions.hpp"
+#include "dashboard/refusal.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <stdexcept>
+#include <utility>
+
+namespace rowq::cli::dashboard {
+
+namespace {
+
+using nlohmann::json;
+
+// These keep responses small, whatever a row holds.
+constexpr std::size_t max_preview_bytes = 256;
+constexpr std::size_t max_value_bytes = 64 * 1024;
+
+json to_api(const auto& result) { return AdminJson(AdminJson::Integers::as_strings).of(result); }
+
+json to_api_array(const auto& results) {
+    json array = json::array();
+    for (const auto& result : results) array.push_back(to_api(result));
+    return array;
+}
+
+std::optional<std::string> text_of(const json& arguments, const char* name) {
+    if (!arguments.contains(name)) return std::nullopt;
+    return arguments.at(name).get<std::string>();
+}
+
+Id id_of(const json& arguments) { return arguments.at("id").get<std::string>(); }
+
+JobFilter filter_of(const json& arguments) {
+    JobFilter filter{
+        .state = parse_job_state(text_of(arguments, "state").value_or("")),
+        .queue = text_of(arguments, "queue"),
+        .error = text_of(arguments, "error"),
+        .search = text_of(arguments, "search")};
+    if (arguments.contains("ids")) {
+        for (const auto& id : arguments.at("ids")) filter.ids.emplace_back(id.get<std::string>());
+    }
+    return filter;
+}
+
+BulkOptions bulk_options_of(const json& arguments) {
+    BulkOptions options{.dry_run = arguments.value("dry_run", false)};
+    if (arguments.contains("limit")) options.limit = arguments.at("limit").get<std::int64_t>();
+    return options;
+}
+
+void shorten_errors(JobInfo& job, std::size_t max_bytes) {
+    if (job.last_error) job.last_error = detail::shortened(*job.last_error, max_bytes);
+    for (auto& failure : job.errors)
+        failure.message = detail::shortened(failure.message, max_bytes);
+}
+
+// Like value_text(), but cuts a long value before converting it.
+std::string bounded_text(std::string_view bytes) {
+    return value_text(detail::shortened(bytes, max_value_bytes));
+}
+
+json get_info(const Admin& admin, const json&) { return to_api(admin.info()); }
+
+json list_queues(const Admin& admin, const json&) {
+    const auto stats = admin.stats();
+    json queues = json::array();
+    for (const auto& queue : stats.queues) queues.push_back(AdminJson::of(queue, stats.now));
+    return {
+        {"now", time_text(stats.now)},
+        {"paused", stats.paused},
+        {"more_queues", stats.more_queues},
+        {"queues", std::move(queues)}};
+}
+
+json get_activity(const Admin& admin, const json& arguments) {
+    const std::chrono::minutes period(arguments.value("minutes", 60));
+    return {{"minutes", to_api_array(admin.activity(text_of(arguments, "queue"), period))}};
+}
+
+json list_jobs(const Admin& admin, const json& arguments) {
+    auto page = admin.list(
+        {.filter = filter_of(arguments),
+         .limit = static_cast<std::size_t>(arguments.value("limit", 20)),
+         .cursor = text_of(arguments, "cursor").value_or(""),
+         .payload_bytes = max_preview_bytes});
+    for (auto& job : page.jobs) shorten_errors(job, max_preview_bytes);
+    json result{{"now", time_text(page.now)}, {"jobs", to_api_array(page.jobs)}};
+    if (!page.next_cursor.empty()) result["next_cursor"] = page.next_cursor;
+    return result;
+}
+
+json get_job(const Admin& admin, const json& arguments) {
+    auto details = admin.find(id_of(arguments));
+    if (!details) throw Refusal(404, "not_found", "there is no job with this id");
+    auto& job = details->job;
+    if (job.payload) {
+        if (job.payload->size() > max_value_bytes) job.payload_truncated = true;
+        job.payload = bounded_text(*job.payload);
+    }
+    shorten_errors(job, max_value_bytes);
+    for (auto& column : details->columns) {
+        if (const auto* text = std::get_if<std::string>(&column.second))
+            column.second = bounded_text(*text);
+        else if (const auto* bytes = std::get_if<Bytes>(&column.second))
+            column.second = bounded_text(detail::as_chars(*bytes));
+    }
+    return to_api(*details);
+}
+
+json explain_job(const Admin& admin, const json& arguments) {
+    auto explanation = admin.explain(id_of(arguments));
+    explanation.job.reset(); // get_job() returns it, with bounded sizes
+    return to_api(explanation);
+}
+
+json list_errors(const Admin& admin, const json& arguments) {
+    return {{"groups", to_api_array(admin.dead_by_error(text_of(arguments, "queue")))}};
+}
+
+json list_workers(const Admin& admin, const json&) {
+    return {{"workers", to_api_array(admin.workers())}};
+}
+
+json run_doctor(const Admin& admin, const json&) { return to_api(admin.doctor()); }
+
+json pause_queue(const Admin& admin, const json& arguments) {
+    return {{"changed", admin.pause(text_of(arguments, "queue"))}};
+}
+
+json resume_queue(const Admin& admin, const json& arguments) {
+    return {{"changed", admin.resume(text_of(arguments, "queue"))}};
+}
+
+json cancel_job(const Admin& admin, const json& arguments) {
+    return {{"result", to_string(admin.cancel(id_of(arguments)))}};
+}
+
+json delete_job(const Admin& admin, const json& arguments) {
+    return {{"result", to_string(admin.remove(id_of(arguments)))}};
+}
+
+json retry_jobs(const Admin& admin, const json& arguments) {
+    const auto filter = filter_of(arguments.at("filter"));
+    return {{"count", admin.retry_now(filter, bulk_options_of(arguments))}};
+}
+
+json redrive_jobs(const Admin& admin, const json& arguments) {
+    const auto filter = filter_of(arguments.at("filter"));
+    return {{"count", admin.redrive(filter, bulk_options_of(arguments), text_of(arguments, "to"))}};
+}
+
+json cancel_jobs(const Admin& admin, const json& arguments) {
+    const auto filter = filter_of(arguments.at("filter"));
+    return {{"count", admin.cancel_all(filter, bulk_options_of(arguments))}};
+}
+
+json delete_jobs(const Admin& admin, const json& arguments) {
+    const auto filter = filter_of(arguments.at("filter"));
+    return {{"count", admin.remove_all(filter, bulk_options_of(arguments))}};
+}
+
+} // namespace
+
+Operation find_operation(std::string_view id) {
+    static constexpr std::pair<std::string_view, Operation> operations[] = {
+        {"getInfo", get_info},       {"listQueues", list_queues},   {"getActivity", get_activity},
+        {"listJobs", list_jobs},     {"getJob", get_job},           {"explainJob", explain_job},
+        {"listErrors", list_errors}, {"listWorkers", list_workers}, {"runDoctor", run_doctor},
+        {"pause", pause_queue},      {"resume", resume_queue},      {"cancelJob", cancel_job},
+        {"deleteJob", delete_job},   {"retryJobs", retry_jobs},     {"redriveJobs", redrive_jobs},
+        {"cancelJobs", cancel_jobs}, {"deleteJobs", delete_jobs}};
+    for (const auto& operation : operations) {
+        if (operation.first == id) return operation.second;
+    }
+    throw std::logic_error("the API has no operation " + std::string(id));
+}
+
+} // namespace rowq::cli::dashboard

@@ -1,0 +1,122 @@
+// The buttons that change something. In read-only mode they are left out.
+import { post } from './api.js';
+import { button, facts, queueName } from './components.js';
+import { confirm, toast } from './dialogs.js';
+import { h } from './dom.js';
+import { plural } from './format.js';
+import { navigate, reload } from './navigation.js';
+
+const pendingButtons = new WeakSet();
+
+// Runs `action` once at a time, reports its failure and then reloads the page's data.
+function actionButton(info, label, action, options) {
+    const onclick = async ({ currentTarget }) => {
+        if (pendingButtons.has(currentTarget)) return;
+        pendingButtons.add(currentTarget);
+        currentTarget.setAttribute('aria-busy', 'true');
+        try {
+            await action();
+        } catch (error) {
+            toast(error.message, 'bad');
+        }
+        pendingButtons.delete(currentTarget);
+        currentTarget.removeAttribute('aria-busy');
+        reload();
+    };
+    return !info.read_only && button(label, onclick, options);
+}
+
+/** Pauses or resumes a queue, or the whole table if `queue` is null. */
+export function pauseButton(info, queue, isPaused) {
+    const isTable = queue === null;
+    const subject = isTable ? 'all queues' : queueName(queue, info);
+    const verb = isPaused ? 'Resume' : 'Pause';
+    const effect = isPaused
+        ? 'This also ends the pauses of single queues.'
+        : 'No worker starts a job until you resume. Running jobs finish.';
+    const action = async () => {
+        if (isTable && !(await confirm(`${verb} all queues?`, h('p', effect), verb, 'primary'))) {
+            return;
+        }
+        await post(verb.toLowerCase(), { queue });
+        toast(`${verb}d ${subject}. Workers follow within 2 s.`);
+    };
+    return info.has_control_tables &&
+        actionButton(info, isTable ? `${verb} all` : verb, action, {
+            name: `${verb} ${subject}`,
+            kind: isPaused ? 'primary' : undefined,
+        });
+}
+
+const operations = {
+    retry: { verb: 'Retry', past: 'Retried', effect: 'They become due now.', kind: 'primary' },
+    redrive: {
+        verb: 'Redrive',
+        past: 'Redrove',
+        effect: 'They become due now, at attempt 1, and keep their error history.',
+        kind: 'primary',
+    },
+    cancel: { verb: 'Cancel', past: 'Cancelled', effect: 'They will not run.', kind: 'danger' },
+    delete: { verb: 'Delete', past: 'Deleted', effect: 'This cannot be undone.', kind: 'danger' },
+};
+
+const nothingChanged = 'No job was changed. Jobs that are running or locked are skipped.';
+
+/** Counts the matching jobs with a dry run, asks, and then changes at most that many. */
+export function bulkButton(info, operation, filter, label, name) {
+    const { verb, past, effect, kind } = operations[operation];
+    const action = async () => {
+        const { count: limit } = await post(`jobs/${operation}`, { filter, dry_run: true });
+        const skipsCancelled = operation === 'redrive' && typeof filter.error !== 'string';
+        const exception = skipsCancelled ? ' Cancelled jobs stay dead.' : '';
+        if (limit === 0) return toast(nothingChanged + exception, 'warning');
+        const conditions = Object.entries(filter)
+            .filter(([, value]) => value !== null)
+            .map(([field, value]) => [field, h('span.mono.clamp', value || '(none)')]);
+        const question = `${verb} ${plural(limit, 'job')}`;
+        const content = [facts(conditions), h('p', effect, exception)];
+        if (!(await confirm(`${question}?`, content, question, kind))) return;
+        const { count } = await post(`jobs/${operation}`, { filter, limit });
+        toast(`${past} ${plural(count, 'job')}.`);
+    };
+    return actionButton(info, label, action, { name, kind: kind === 'danger' ? kind : undefined });
+}
+
+const stopMessages = {
+    cancelled: ['The job was cancelled.'],
+    deleted: ['The job was deleted.'],
+    requested: ['The job is still in flight. It was asked to stop and will not start again.'],
+    finished: ['The job had already finished.', 'warning'],
+    not_found: ['The job no longer exists.', 'warning'],
+};
+
+/** The actions that the job's state allows. */
+export function jobButtons(info, { id, state }) {
+    const makeDue = (operation) => async () => {
+        const { count } = await post(`jobs/${operation}`, { filter: { ids: [id] } });
+        if (count === 0) toast(nothingChanged, 'warning');
+        else toast('The job is due now.');
+    };
+    const stop = (operation, effect) => async () => {
+        const label = `${operations[operation].verb} job`;
+        const content = [
+            facts([['id', h('span.mono', id)]]),
+            h('p', state === 'running' && 'Its handler is asked to stop. ', effect),
+        ];
+        if (!(await confirm(`${label}?`, content, label, 'danger'))) return;
+        const { result } = await post(`job/${operation}`, { id });
+        toast(...stopMessages[result]);
+        if (result === 'deleted') navigate('jobs');
+    };
+    const cancelEffect = info.has_dead_state
+        ? 'It becomes dead, and you can redrive it later.'
+        : 'It will not run again. This cannot be undone.';
+    const primary = { kind: 'primary' };
+    return [
+        state === 'delayed' && actionButton(info, 'Retry now', makeDue('retry'), primary),
+        state === 'dead' && actionButton(info, 'Redrive', makeDue('redrive'), primary),
+        ['due', 'delayed', 'running'].includes(state) &&
+            actionButton(info, 'Cancel', stop('cancel', cancelEffect)),
+        actionButton(info, 'Delete', stop('delete', operations.delete.effect), { kind: 'danger' }),
+    ];
+}

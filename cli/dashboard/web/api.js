@@ -1,0 +1,45 @@
+// The client of the JSON API, which api/openapi.json describes.
+
+/** `code` is the API's error code, or 'unreachable' if rowq ui did not answer. */
+export class ApiError extends Error {
+    constructor(code, message) {
+        super(message);
+        this.code = code;
+    }
+}
+
+/** Returns a relative URL. Parameters that are null or undefined are left out. */
+export function url(path, parameters = {}) {
+    const given = Object.entries(parameters).filter(([, value]) => (value ?? null) !== null);
+    return given.length > 0 ? `${path}?${new URLSearchParams(given)}` : path;
+}
+
+async function request(path, options) {
+    // Unlike the document's URL, this base never holds a password, which fetch() would refuse.
+    const base = location.origin + location.pathname;
+    let response;
+    let body;
+    try {
+        response = await fetch(new URL(`api/${path}`, base), options);
+        body = await response.json();
+    } catch {
+        const status = response ? ` The response had status ${response.status}.` : '';
+        throw new ApiError('unreachable', `Check that rowq ui is still running.${status}`);
+    }
+    if (!response.ok) throw new ApiError(body.code, body.message);
+    return body;
+}
+
+/** Unless `fresh` is set, the server may answer with a recent result that it shares. */
+export function get(path, parameters, fresh) {
+    const headers = fresh ? { 'Cache-Control': 'no-cache' } : {};
+    return request(url(path, parameters), { headers, signal: AbortSignal.timeout(60_000) });
+}
+
+export function post(path, body) {
+    return request(path, {
+        method: 'POST',
+        headers: { 'Content-Type': 'application/json' },
+        body: JSON.stringify(body, (_, value) => value ?? undefined),
+    });
+}

@@ -1,0 +1,159 @@
+// Charts of the workers' activity, drawn by Chart.js.
+import { h } from './dom.js';
+import { duration, number, parseTime } from './format.js';
+
+const maxPoints = 72;
+
+// A value between two gaps has no line, so it needs a point.
+const isIsolated = (values, at) => (values[at - 1] ?? values[at + 1] ?? null) === null;
+
+// <rowq-chart> draws its `chartData`: {type, summary, labels, series: [{label, tone, values}],
+// format(value)}. It keeps its canvas across live updates.
+class ChartElement extends HTMLElement {
+    #chart;
+    #data;
+    #redraw = () => this.#draw();
+
+    get chartData() {
+        return this.#data;
+    }
+
+    set chartData(data) {
+        const hasChanged = JSON.stringify(data) !== JSON.stringify(this.#data);
+        this.#data = data;
+        if (this.#chart && hasChanged) this.#draw();
+    }
+
+    connectedCallback() {
+        this.replaceChildren(h('canvas', { role: 'img' }));
+        this.#chart = new Chart(this.firstChild, { type: this.#data.type });
+        this.#draw();
+        addEventListener('themechange', this.#redraw);
+    }
+
+    disconnectedCallback() {
+        removeEventListener('themechange', this.#redraw);
+        this.#chart.destroy();
+        this.#chart = null;
+    }
+
+    #draw() {
+        const { type, summary, labels, series, format, isWhole } = this.#data;
+        const style = getComputedStyle(this);
+        const color = (name) => style.getPropertyValue(`--${name}`).trim();
+        const ticks = { color: color('muted'), font: { family: style.fontFamily, size: 11 } };
+        const stacked = type === 'bar';
+        this.firstChild.setAttribute('aria-label', summary);
+        this.#chart.data = {
+            labels,
+            datasets: series.map(({ label, tone, values }, index) => ({
+                label,
+                data: values,
+                borderColor: color(`chart-${tone}`),
+                backgroundColor: color(`chart-${tone}`) + (stacked ? '' : '22'),
+                borderWidth: stacked ? 0 : 1.5,
+                fill: index === 0,
+                categoryPercentage: 1,
+                barPercentage: 0.75,
+                cubicInterpolationMode: 'monotone',
+                pointRadius: values.map((_, at) => (isIsolated(values, at) ? 2 : 0)),
+            })),
+        };
+        this.#chart.options = {
+            animation: false,
+            maintainAspectRatio: false,
+            interaction: { mode: 'index', intersect: false },
+            plugins: {
+                legend: { display: false },
+                tooltip: {
+                    callbacks: {
+                        label: ({ dataset, raw }) =>
+                            `${dataset.label}: ${raw === null ? 'no jobs' : format(raw)}`,
+                    },
+                },
+            },
+            scales: {
+                x: {
+                    stacked,
+                    grid: { display: false, borderColor: color('border') },
+                    ticks: { ...ticks, maxRotation: 0, maxTicksLimit: 5 },
+                },
+                y: {
+                    stacked,
+                    beginAtZero: true,
+                    grid: { color: color('border'), drawBorder: false, tickLength: 0 },
+                    ticks: {
+                        ...ticks,
+                        padding: 6,
+                        maxTicksLimit: 5,
+                        precision: isWhole ? 0 : undefined,
+                        callback: (value) => format(value),
+                    },
+                },
+            },
+        };
+        this.#chart.update();
+    }
+}
+customElements.define('rowq-chart', ChartElement);
+
+const sum = (minutes, name) => minutes.reduce((total, minute) => total + minute[name], 0);
+
+function meanWait(minutes) {
+    const timed = minutes.filter((minute) => minute.started > 0 && 'mean_wait_seconds' in minute);
+    const waited = timed.reduce((total, one) => total + one.mean_wait_seconds * one.started, 0);
+    return timed.length > 0 ? waited / sum(timed, 'started') : null;
+}
+
+function maxWait(minutes) {
+    const waits = minutes.flatMap((minute) => minute.max_wait_seconds ?? []);
+    return waits.length > 0 ? Math.max(...waits) : null;
+}
+
+function chartCard(title, headline, data) {
+    return h('section.card.padded.chart', { 'data-key': title },
+        h('div.chart-header',
+            h('div', h('h2', title), h('p.muted', headline)),
+            h('ul.legend', data.series.map(({ label, tone }) =>
+                h('li', { 'data-series': tone }, label)))),
+        h('rowq-chart', { chartData: { ...data, summary: `${title}: ${headline}` } }));
+}
+
+/** Returns the throughput, failure and wait charts for the entries of api/activity. */
+export function activityCharts(minutes, info) {
+    const size = Math.ceil(minutes.length / maxPoints);
+    const buckets = [];
+    for (let at = 0; at < minutes.length; at += size) buckets.push(minutes.slice(at, at + size));
+    const labels = buckets.map(([{ minute }]) =>
+        new Date(parseTime(minute)).toLocaleTimeString('en-GB', { timeStyle: 'short' }));
+    const perMinute = (label, tone, name) => ({
+        label,
+        tone,
+        values: buckets.map((bucket) => sum(bucket, name) / bucket.length),
+    });
+    const total = (name) => number(sum(minutes, name));
+    const counts = { type: 'bar', labels, format: number, isWhole: size === 1 };
+    const mean = meanWait(minutes);
+    const waitHeadline = mean === null
+        ? 'No job started'
+        : `${duration(mean)} mean, ${duration(maxWait(minutes))} max`;
+
+    return h('div.charts', { 'data-key': 'charts' },
+        chartCard('Throughput per minute', `${total('succeeded')} succeeded`, {
+            ...counts,
+            series: [perMinute('Succeeded', 'good', 'succeeded')],
+        }),
+        chartCard('Failures per minute', `${total('retried')} retried, ${total('dead')} died`, {
+            ...counts,
+            series: [perMinute('Retried', 'warning', 'retried'), perMinute('Died', 'bad', 'dead')],
+        }),
+        info.has_due_times && chartCard('Wait from due to start', waitHeadline, {
+            type: 'line',
+            labels,
+            format: duration,
+            series: [
+                { label: 'Mean', tone: 'accent', values: buckets.map(meanWait) },
+                { label: 'Max', tone: 'neutral', values: buckets.map(maxWait) },
+            ],
+        }));
+}

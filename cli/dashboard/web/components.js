@@ -1,0 +1,104 @@
+// Elements that several pages use.
+import { url } from './api.js';
+import { h } from './dom.js';
+import { countText, relativeTime } from './format.js';
+
+export const none = () => h('span.muted', '–');
+
+/** `tone` is a job state, or 'good', 'warning', 'bad' or 'neutral'. */
+export const badge = (text, tone) => h('span.badge', { 'data-tone': tone }, text);
+
+export const stateBadge = (state) => badge(state, state);
+
+export const time = (text) => h('span.nowrap', { title: text }, relativeTime(text));
+
+export const jobLink = (id) =>
+    id === null ? h('span.muted', 'undecodable id') : h('a.id', { href: url('job', { id }) }, id);
+
+/** A table without a queue column is one queue, which goes by the table's name. */
+export const queueName = (name, info) => name || (info.has_queues ? '(unnamed)' : info.table);
+
+export const queueLink = (queue, info) =>
+    h('a.name', { href: url('./', { queue: info.has_queues ? queue : null }) },
+        queueName(queue, info));
+
+/** Shows a result of total(). */
+export function count(value) {
+    if (!value) return none();
+    const title = { at_least: 'At least this many', estimate: 'An estimate' }[value.accuracy];
+    return h('span', { title }, countText(value));
+}
+
+/** Explains the marks of inexact counts, if any of the API objects has one. */
+export const inexactNote = (objects) =>
+    objects.some((object) => object.accuracy) &&
+    h('p.note', 'Large counts are inexact: + means at least, and ~ marks an estimate. ',
+        h('code', 'rowq stats --exact'), ' counts every row.');
+
+export const pageHeader = (title, ...actions) =>
+    h('div.page-header', { 'data-key': 'header' }, h('h1', title), h('div.actions', actions));
+
+export const card = (title, ...content) =>
+    h('section.card.padded', { 'data-key': title }, h('h2', title), content);
+
+export const emptyState = (title, ...text) =>
+    h('div.card.empty', { 'data-key': title }, h('h2', title), h('p', text));
+
+export const needsControlTables = (what) =>
+    emptyState(`${what} need the control tables`, 'Create them with ', h('code', 'rowq migrate'),
+        '. It does not change the job table.');
+
+export const notice = (tone, ...content) =>
+    h('div.notice', { 'data-tone': tone, 'data-key': tone }, content);
+
+/** `kind` is 'primary', 'danger' or undefined. */
+export const button = (label, onclick, { kind, name } = {}) =>
+    h('button', { type: 'button', class: kind, 'aria-label': name, onclick }, label);
+
+/** Links of which one is current. Each choice is {label, href, current}. */
+export const tabs = (name, choices) =>
+    h('nav.tabs', { 'aria-label': name },
+        choices.map(({ label, href, current }) =>
+            h('a', { href, 'aria-current': current && 'true', 'data-key': href }, label)));
+
+/** A list of [name, value] pairs. Pairs without a value are left out. */
+export const facts = (pairs) =>
+    h('dl.facts', pairs
+        .filter(([, value]) => value !== undefined && value !== false)
+        .map(([name, value]) => [h('dt', name), h('dd', value)]));
+
+export const evidence = (list) =>
+    list.length > 0 && facts(list.map(({ name, value }) => [name, h('span.mono', value)]));
+
+/** Preformatted text. It can take the focus, so that the keyboard can scroll it. */
+export const textBlock = (...content) => h('pre', { tabindex: 0 }, content);
+
+/**
+ * Each column is {title, cell(row), kind}, or false to leave it out. `kind` is a CSS class. On a
+ * phone, each row becomes a block in which the cells carry their titles.
+ */
+export function table(name, rows, keyOf, allColumns) {
+    const columns = allColumns.filter(Boolean);
+    const head = ({ title, kind }) =>
+        h('th', { scope: 'col', class: kind },
+            kind === 'row-actions' ? h('span.visually-hidden', title) : title);
+    const cells = (row) =>
+        columns.map(({ title, cell, kind }) =>
+            h('td', { class: kind, 'data-label': title }, cell(row)));
+    return h('div.card.table', { 'data-key': name },
+        h('table', { 'aria-label': name },
+            h('thead', h('tr', columns.map(head))),
+            h('tbody', rows.map((row) => h('tr', { 'data-key': keyOf(row) }, cells(row))))));
+}
+
+/** Calls `onchoose` with a queue's name, or with null for all queues. */
+export function queueSelect(info, queues, selected, onchoose) {
+    if (!info.has_queues) return null;
+    const names = [...new Set([...queues.map(({ queue }) => queue), selected ?? []].flat())];
+    const onchange = ({ target }) => onchoose(names[target.selectedIndex - 1] ?? null);
+    return h('select', { 'aria-label': 'Queue', 'data-key': JSON.stringify(selected), onchange },
+        h('option', 'All queues'),
+        names.map((name) =>
+            h('option', { 'data-key': `=${name}`, selected: name === selected },
+                queueName(name, info))));
+}

@@ -1,0 +1,53 @@
+// Formats numbers, counts and times.
+
+let clockSkew = 0;
+
+/** Parses the API's "2026-11-30 15:04:05.123456Z". Returns NaN for other text. */
+export const parseTime = (text) => Date.parse(text.replace(' ', 'T').replace(/(\.\d{3})\d+/, '$1'));
+
+/** Makes relative times follow the database's clock instead of the browser's. */
+export function setDatabaseTime(text) {
+    clockSkew = parseTime(text) - Date.now();
+}
+
+export const secondsSince = (text) => (Date.now() + clockSkew - parseTime(text)) / 1000;
+
+export const number = (value) => value.toLocaleString('en-US', { maximumFractionDigits: 1 });
+
+export const plural = (value, noun) => `${number(value)} ${noun}${value === 1 ? '' : 's'}`;
+
+export function duration(seconds) {
+    if (seconds <= 0) return '0 s';
+    if (seconds < 1) return `${Math.round(seconds * 1000)} ms`;
+    if (seconds < 10) return `${number(seconds)} s`;
+    if (seconds < 120) return `${Math.round(seconds)} s`;
+    if (seconds < 2 * 3600) return `${Math.round(seconds / 60)} min`;
+    if (seconds < 2 * 86400) return `${Math.round(seconds / 3600)} h`;
+    return `${Math.round(seconds / 86400)} d`;
+}
+
+export function relativeTime(text) {
+    const seconds = Math.trunc(secondsSince(text));
+    if (Number.isNaN(seconds)) return text;
+    if (seconds === 0) return 'now';
+    return seconds > 0 ? `${duration(seconds)} ago` : `in ${duration(-seconds)}`;
+}
+
+/**
+ * Sums a count over API objects. Returns {value, accuracy}, where `accuracy` is 'at_least',
+ * 'estimate' or undefined, or null if one of the objects lacks the count.
+ */
+export function total(objects, name) {
+    if (objects.some((object) => !(name in object))) return null;
+    const accuracies = objects.map((object) => object.accuracy?.[name]);
+    return {
+        value: objects.reduce((sum, object) => sum + object[name], 0),
+        accuracy: ['estimate', 'at_least'].find((kind) => accuracies.includes(kind)),
+    };
+}
+
+/** Returns "12", "10,000+" or "~2,500,000". */
+export function countText({ value, accuracy }) {
+    const [before, after] = { at_least: ['', '+'], estimate: ['~', ''] }[accuracy] ?? ['', ''];
+    return before + number(value) + after;
+}

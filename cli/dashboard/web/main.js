@@ -1,0 +1,150 @@
+// Shows the page that the URL names, and keeps it up to date.
+//
+// A page is a module with load(context), which fetches its data, and render(data, context), which
+// returns its content. The context has `query` (URLSearchParams), `info` (from api/info) and
+// get(path, parameters). A page that exports `isLive = false` is not polled, and one that exports
+// `needsInfo = false` is shown even if the table cannot be described.
+import * as api from './api.js';
+import { badge, notice } from './components.js';
+import { h, patchChildren } from './dom.js';
+import { setDatabaseTime } from './format.js';
+import { listenForShortcuts } from './keyboard.js';
+import { currentPage, interceptLinks, navigate } from './navigation.js';
+import * as dead from './pages/dead.js';
+import * as doctor from './pages/doctor.js';
+import * as job from './pages/job.js';
+import * as jobs from './pages/jobs.js';
+import * as queues from './pages/queues.js';
+import * as workers from './pages/workers.js';
+
+const pages = { '': queues, jobs, job, dead, workers, doctor };
+const pollInterval = 2000;
+const infoLifetime = 30_000;
+
+const [main, content, outage, liveButton] = ['page', 'content', 'outage', 'live'].map((id) =>
+    document.getElementById(id));
+
+let info;
+let infoExpires = 0;
+let shownUrl = null; // the URL to which `content` belongs
+let latestUpdate = 0;
+let pollTimer;
+let isLive = true;
+
+async function refreshInfo() {
+    if (Date.now() < infoExpires) return;
+    info = await api.get('info', {}, true);
+    infoExpires = Date.now() + infoLifetime;
+    setDatabaseTime(info.now);
+    const database = info.database.replace(/[?&]mode=rw$/, ''); // rowq adds this option itself
+    patchChildren(document.getElementById('source'),
+        h('span', info.read_only && badge('read-only', 'neutral'), h('strong', info.table),
+            ` in ${database} · ${info.server} · ${info.claim} claims`));
+}
+
+function hasSelection() {
+    const selection = getSelection();
+    return !selection.isCollapsed && selection.containsNode(content, true);
+}
+
+function show(children) {
+    const isFirst = shownUrl === null;
+    const isOtherPage = shownUrl?.pathname !== location.pathname;
+    const hasMoved = shownUrl?.href !== location.href;
+    const focused = content.contains(document.activeElement) && document.activeElement;
+    if (isOtherPage) content.replaceChildren();
+    patchChildren(content, h('div', children));
+    shownUrl = new URL(location.href);
+    const heading = content.querySelector('h1')?.firstChild?.textContent;
+    document.title = [heading, info?.table, 'rowq'].filter(Boolean).join(' · ');
+    if (hasMoved && !isFirst) scrollTo(0, 0);
+    if (focused && !focused.isConnected) {
+        const select = focused.matches('select') && content.querySelector('select');
+        (select || main).focus({ preventScroll: true });
+    } else if (isOtherPage && !isFirst) {
+        main.focus({ preventScroll: true });
+    }
+}
+
+function showOutage(error, willRetry) {
+    const hasData = shownUrl?.href === location.href && content.hasChildNodes();
+    if (!hasData) show([]);
+    const title = {
+        unreachable: 'The dashboard server does not answer',
+        unavailable: 'The database is unavailable',
+    }[error.code] ?? 'This page could not be loaded';
+    patchChildren(outage, h('div', notice('bad', h('div',
+        h(hasData ? 'strong' : 'h1', title),
+        h('p.mono', error.message),
+        h('p', hasData && 'The data below is out of date. ',
+            isLive && willRetry && 'The dashboard keeps trying and recovers by itself.')))));
+}
+
+// Polls accept a result that the server shares among its clients. Other updates get a fresh one.
+async function update({ isPoll = false } = {}) {
+    const thisUpdate = ++latestUpdate;
+    const page = pages[currentPage()];
+    let failed = false;
+    let repeats = page.isLive !== false;
+    clearTimeout(pollTimer);
+    main.classList.toggle('loading', !isPoll);
+    try {
+        if (page.needsInfo === false) refreshInfo().catch(() => {});
+        else await refreshInfo();
+        const context = {
+            info,
+            query: new URLSearchParams(location.search),
+            get: (path, parameters) => api.get(path, parameters, !isPoll),
+        };
+        const data = await page.load(context);
+        if (thisUpdate !== latestUpdate) return;
+        if (!isPoll || !hasSelection()) show(page.render(data, context));
+        outage.replaceChildren();
+    } catch (error) {
+        if (thisUpdate !== latestUpdate) return;
+        if (!(error instanceof api.ApiError)) console.error(error);
+        failed = true;
+        repeats = error.code !== 'invalid_request';
+        infoExpires = 0;
+        showOutage(error, repeats);
+    }
+    main.classList.remove('loading');
+    showStatus(failed);
+    if (repeats) pollTimer = setTimeout(poll, pollInterval);
+}
+
+function poll() {
+    if (isLive && !document.hidden) update({ isPoll: true });
+    else pollTimer = setTimeout(poll, pollInterval);
+}
+
+function showStatus(failed) {
+    const whileLive = failed ? ['Offline', 'bad'] : ['Live', 'good'];
+    const [label, tone] = isLive ? whileLive : ['Frozen', 'neutral'];
+    liveButton.textContent = label;
+    liveButton.dataset.tone = tone;
+}
+
+function openPage() {
+    const section = { '': './', job: 'jobs' }[currentPage()] ?? currentPage();
+    for (const link of document.querySelectorAll('.top-bar nav a')) {
+        link.setAttribute('aria-current', link.getAttribute('href') === section && 'page');
+    }
+    update();
+}
+
+liveButton.addEventListener('click', () => {
+    isLive = !isLive;
+    showStatus(false);
+    if (isLive) update();
+});
+document.getElementById('open-job').addEventListener('submit', (event) => {
+    event.preventDefault();
+    navigate(api.url('job', { id: new FormData(event.target).get('id').trim() }));
+    event.target.reset();
+});
+addEventListener('pagechange', openPage);
+addEventListener('datachange', () => update());
+interceptLinks();
+listenForShortcuts();
+openPage();

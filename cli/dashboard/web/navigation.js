@@ -1,0 +1,33 @@
+// Keeps the whole state of a page in its URL, so that every view can be linked to.
+
+const pageNames = ['', 'jobs', 'job', 'dead', 'workers', 'doctor'];
+const folderOf = (path) => path.slice(0, path.lastIndexOf('/') + 1);
+const nameOf = (path) => path.slice(path.lastIndexOf('/') + 1);
+
+export const currentPage = () => nameOf(location.pathname);
+
+export function navigate(href) {
+    const isSame = new URL(href, location.href).href === location.href;
+    history[isSame ? 'replaceState' : 'pushState'](null, '', href);
+    dispatchEvent(new Event('pagechange'));
+}
+
+/** Asks for the current page's data again. */
+export const reload = () => dispatchEvent(new Event('datachange'));
+
+/** Makes links to other pages, and the back button, work without loading a document. */
+export function interceptLinks() {
+    addEventListener('popstate', () => dispatchEvent(new Event('pagechange')));
+    addEventListener('click', (event) => {
+        const link = event.target.closest?.('a[href]');
+        if (!link || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
+        const isPage =
+            link.origin === location.origin &&
+            folderOf(link.pathname) === folderOf(location.pathname) &&
+            pageNames.includes(nameOf(link.pathname));
+        if (!isPage) return;
+        event.preventDefault();
+        if (link.hash) document.querySelector(link.hash).focus();
+        else navigate(link.getAttribute('href'));
+    });
+}

@@ -1,0 +1,99 @@
+// One job: why it is not running, its payload, its failures and its row.
+import { jobButtons } from '../actions.js';
+import {
+    card, emptyState, evidence, facts, jobLink, pageHeader, queueLink, stateBadge, textBlock, time,
+} from '../components.js';
+import { h } from '../dom.js';
+import { prettyJson } from '../json_text.js';
+
+export async function load({ get, query }) {
+    const parameters = { id: query.get('id') ?? '' };
+    const nullIfMissing = (error) => {
+        if (error.code !== 'not_found') throw error;
+        return null;
+    };
+    const [job, explanation] = await Promise.all([
+        get('job', parameters).catch(nullIfMissing),
+        // The rest of the page is still useful if only the explanation fails.
+        get('job/explanation', parameters).catch((error) => ({
+            reasons: [],
+            notes: [`There is no explanation: ${error.message}`],
+        })),
+    ]);
+    return { job, explanation };
+}
+
+function explanationCard(job, { reasons, notes }) {
+    const reasonItem = (reason) =>
+        h('li', { 'data-key': reason.code },
+            h('p.message', reason.message),
+            reason.remedy && h('p.remedy', reason.remedy),
+            reason.blocking_job && h('p', 'It waits for job ', jobLink(reason.blocking_job), '.'),
+            evidence(reason.evidence));
+    const isWaiting = !['running', 'done'].includes(job.state);
+    return card(isWaiting ? 'Why is this job not running?' : 'Status',
+        h('ul.entries', reasons.map(reasonItem)),
+        notes.map((note) => h('p.note', note)));
+}
+
+const payloadCard = (job) =>
+    job.payload !== undefined && card('Payload',
+        job.payload === '' ? h('p.muted', 'Empty.') : textBlock(prettyJson(job.payload)),
+        job.payload_truncated &&
+            h('p.note', 'This is only the first 64 KiB.'));
+
+function errorCard(job, info) {
+    const failures = job.errors.length === 0 && job.last_error
+        ? [{ message: job.last_error }]
+        : [...job.errors].reverse();
+    const failureItem = ({ attempt, time: failedAt, worker, queue, message }) =>
+        h('li', { 'data-key': `${attempt} ${failedAt}` },
+            h('p.byline',
+                h('strong', attempt ? `Attempt ${attempt}` : 'Failure'),
+                failedAt ? time(failedAt) : null,
+                worker ? h('span', `on ${worker}`) : null,
+                queue && h('span', `in queue ${queue}`)),
+            h('pre.error-text', { tabindex: 0 }, message));
+    const nothing = info.records_errors ? 'No attempt has failed.' : 'The table records no errors.';
+    return card('Error history',
+        failures.length > 0 ? h('ul.entries', failures.map(failureItem)) : h('p.muted', nothing));
+}
+
+const detailsCard = (job, info) =>
+    card('Details', facts([
+        ['Queue', info.has_queues && queueLink(job.queue, info)],
+        ['Attempt', job.attempt],
+        ['Due', job.due && time(job.due)],
+        ['Worker', job.worker],
+        ['Table', info.table],
+    ]));
+
+function rowCard({ columns = {} }) {
+    const cell = (value) => {
+        if (value === null) return h('span.muted', 'NULL');
+        const text = String(value);
+        if (text.length <= 80) return h('span.mono', text);
+        return h('details', h('summary.mono.one-line', text.slice(0, 80)), textBlock(text));
+    };
+    return card('Row', facts(Object.entries(columns).map(([name, value]) => [name, cell(value)])));
+}
+
+export function render({ job, explanation }, { query, info }) {
+    const title = h('span.name', `Job ${query.get('id') ?? ''}`);
+    if (!job) {
+        return [
+            pageHeader(title),
+            emptyState('There is no such job',
+                info.keeps_done_jobs
+                    ? 'It was deleted or purged, or it never existed. '
+                    : 'This table deletes finished jobs, so it may have succeeded. ',
+                h('a', { href: 'jobs' }, 'List all jobs')),
+        ];
+    }
+    return [
+        pageHeader([title, stateBadge(job.state)], jobButtons(info, job)),
+        h('div.columns', { 'data-key': `job ${job.id}` },
+            h('div', explanationCard(job, explanation), payloadCard(job), errorCard(job, info)),
+            h('div', detailsCard(job, info), rowCard(job))),
+    ];
+}

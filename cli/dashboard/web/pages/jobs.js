@@ -1,0 +1,120 @@
+// The list of jobs, with filters, paging and bulk actions.
+import { bulkButton } from '../actions.js';
+import { url } from '../api.js';
+import {
+    count, emptyState, inexactNote, jobLink, none, notice, pageHeader, queueLink, queueSelect,
+    stateBadge, table, tabs, time,
+} from '../components.js';
+import { h } from '../dom.js';
+import { plural, total } from '../format.js';
+import { navigate } from '../navigation.js';
+import { statesOf } from './queues.js';
+
+const pageSize = 25;
+
+// An empty queue name or error is a condition too.
+const filterOf = (query) => ({
+    state: query.get('state') || null,
+    queue: query.get('queue'),
+    search: query.get('search') || null,
+    error: query.get('error'),
+});
+
+export async function load({ get, query }) {
+    const [page, stats] = await Promise.all([
+        get('jobs', { ...filterOf(query), cursor: query.get('cursor'), limit: pageSize }),
+        get('queues'),
+    ]);
+    return { page, stats };
+}
+
+function filterBar(filter, stats, queues, info) {
+    const withFilter = (change) => url('jobs', { ...filter, ...change });
+    const hasCounts = filter.search === null && filter.error === null;
+    const onsubmit = (event) => {
+        event.preventDefault();
+        navigate(withFilter({ search: new FormData(event.target).get('search') || null }));
+    };
+    const search = h('input', {
+        type: 'search',
+        name: 'search',
+        value: filter.search,
+        placeholder: 'Search payloads and errors',
+        'aria-label': 'Search payloads and errors',
+        'data-key': filter.search,
+    });
+    return h('div.filters', { 'data-key': 'filters' },
+        tabs('State', [[null, 'All'], ...statesOf(info)].map(([state, title]) => ({
+            label: [title, state && hasCounts && h('span.tab-count', count(total(queues, state)))],
+            href: withFilter({ state }),
+            current: state === filter.state,
+        }))),
+        queueSelect(info, stats.queues, filter.queue, (queue) => navigate(withFilter({ queue }))),
+        h('form', { role: 'search', 'aria-label': 'Jobs', onsubmit },
+            search, h('button', 'Search')));
+}
+
+function bulkButtons(filter, info) {
+    const bulk = (operation, label) => bulkButton(info, operation, filter, label);
+    return [
+        filter.state === 'delayed' && bulk('retry', 'Retry all now…'),
+        filter.state === 'dead' && bulk('redrive', 'Redrive all…'),
+        ['due', 'delayed'].includes(filter.state) && bulk('cancel', 'Cancel all…'),
+        ['dead', 'done'].includes(filter.state) && bulk('delete', 'Delete all…'),
+    ];
+}
+
+const summary = (job) => [
+    job.payload === undefined
+        ? none()
+        : h('div.mono.one-line', job.payload, job.payload_truncated && '…'),
+    job.last_error && h('div.error-text.one-line', job.last_error),
+];
+
+const jobTable = (jobs, info) =>
+    table('Jobs', jobs, (job) => job.id, [
+        { title: 'Id', kind: 'lead', cell: (job) => jobLink(job.id) },
+        { title: 'State', cell: (job) => stateBadge(job.state) },
+        info.has_queues && { title: 'Queue', cell: (job) => queueLink(job.queue, info) },
+        { title: 'Attempt', kind: 'number', cell: (job) => job.attempt ?? none() },
+        jobs.some((job) => job.due) && {
+            title: 'Due',
+            cell: (job) => (job.due ? time(job.due) : none()),
+        },
+        { title: 'Payload and last error', kind: 'wide', cell: summary },
+    ]);
+
+function noJobs(filter, page, query) {
+    if (page.next_cursor) {
+        return emptyState('No match so far', 'One request examines a limited number of rows. ',
+            'Go to the next page to continue.');
+    }
+    if (query.has('cursor')) return emptyState('No more jobs', 'This is the end of the list.');
+    if (Object.values(filter).every((value) => value === null)) {
+        return emptyState('No jobs', 'Add one with ', h('code', "rowq push 'hello'"), '.');
+    }
+    return emptyState('No job matches', h('a', { href: 'jobs' }, 'Clear the filters'));
+}
+
+const pager = (filter, page, query) =>
+    h('nav.pager', { 'aria-label': 'Paging', 'data-key': 'pager' },
+        h('span.muted', page.jobs.length > 0 && `${plural(page.jobs.length, 'job')} on this page`),
+        query.has('cursor') && h('a.button', { href: url('jobs', filter) }, 'First page'),
+        page.next_cursor && h('a.button',
+            { href: url('jobs', { ...filter, cursor: page.next_cursor }), 'data-key': 'next' },
+            'Next page'));
+
+export function render({ page, stats }, { query, info }) {
+    const filter = filterOf(query);
+    const queues = stats.queues.filter(({ queue }) => (filter.queue ?? queue) === queue);
+    return [
+        pageHeader('Jobs', page.jobs.length > 0 && bulkButtons(filter, info)),
+        filterBar(filter, stats, queues, info),
+        filter.error !== null && notice('neutral',
+            h('span.clamp', 'Last error: ', h('span.mono', filter.error || '(none recorded)')),
+            h('a.nowrap', { href: url('jobs', { ...filter, error: null }) }, 'Remove filter')),
+        page.jobs.length > 0 ? jobTable(page.jobs, info) : noJobs(filter, page, query),
+        pager(filter, page, query),
+        inexactNote(queues),
+    ];
+}

@@ -1,0 +1,113 @@
+// The overview of all queues, or of the one that `queue` names.
+import { pauseButton } from '../actions.js';
+import { url } from '../api.js';
+import { activityCharts } from '../charts.js';
+import {
+    badge, count, emptyState, inexactNote, needsControlTables, none, notice, pageHeader, queueLink,
+    queueName, table, tabs,
+} from '../components.js';
+import { h } from '../dom.js';
+import { duration, number, total } from '../format.js';
+
+const periods = [['15 min', 15], ['1 h', 60], ['6 h', 360], ['24 h', 1440]];
+const defaultMinutes = 60;
+
+const minutesOf = (query) => Number(query.get('minutes') ?? defaultMinutes);
+
+export async function load({ get, query, info }) {
+    const [stats, activity] = await Promise.all([
+        get('queues'),
+        info.has_control_tables &&
+            get('activity', { queue: query.get('queue'), minutes: minutesOf(query) }),
+    ]);
+    return { stats, activity };
+}
+
+/** The states in which this table can have jobs, as [state, title]. */
+export const statesOf = (info) => [
+    ['due', 'Due'],
+    ['running', 'Running'],
+    ['delayed', 'Delayed'],
+    (info.has_dead_state || info.dead_letter) && ['dead', 'Dead'],
+    info.keeps_done_jobs && ['done', 'Done'],
+].filter(Boolean);
+
+const jobsUrl = (state, queue) => url('jobs', { state, queue });
+
+function tiles(queues, queue, info) {
+    const ages = queues.flatMap((one) => one.oldest_due_seconds ?? []);
+    const tile = (title, tone, href, value) =>
+        h('a.card.tile', { href, 'data-tone': tone }, h('span.dot', title), h('strong', value));
+    return h('div.tiles', { 'data-key': 'tiles' },
+        statesOf(info).map(([state, title]) =>
+            tile(title, state, state === 'dead' ? url('dead', { queue }) : jobsUrl(state, queue),
+                count(total(queues, state)))),
+        info.has_due_times && tile('Oldest due', 'neutral', jobsUrl('due', queue),
+            ages.length > 0 ? duration(Math.max(...ages)) : none()));
+}
+
+function status(queue) {
+    if (queue.paused) return badge('paused', 'warning');
+    if (queue.workers === 0) return badge('no worker', queue.due > 0 ? 'bad' : 'neutral');
+    return queue.running > 0 || queue.due > 0 ? badge('active', 'good') : badge('idle', 'neutral');
+}
+
+function queueTable(stats, queues, info) {
+    const nameOf = ({ queue }) => (info.has_queues ? queue : null);
+    const countColumn = ([state, title]) => ({
+        title,
+        kind: 'number',
+        cell: (queue) => queue[state] > 0
+            ? h('a.plain', { href: jobsUrl(state, nameOf(queue)) }, count(total([queue], state)))
+            : h('span.muted', count(total([queue], state))),
+    });
+    return table('Queues', queues, ({ queue }) => queue, [
+        { title: 'Queue', kind: 'lead', cell: ({ queue }) => queueLink(queue, info) },
+        info.has_control_tables && { title: 'Status', cell: status },
+        ...statesOf(info).map(countColumn),
+        info.has_due_times && {
+            title: 'Oldest due',
+            kind: 'number',
+            cell: ({ oldest_due_seconds: age }) => (age === undefined ? none() : duration(age)),
+        },
+        info.has_control_tables && {
+            title: 'Workers',
+            kind: 'number',
+            cell: ({ workers }) => number(workers ?? 0),
+        },
+        info.has_control_tables && info.has_queues && !info.read_only && !stats.paused && {
+            title: 'Actions',
+            kind: 'row-actions',
+            cell: ({ queue, paused }) => pauseButton(info, queue, paused),
+        },
+    ]);
+}
+
+export function render({ stats, activity }, { query, info }) {
+    const queue = query.get('queue');
+    const queues = stats.queues.filter((one) => queue === null || one.queue === queue);
+    const periodTabs = tabs('Period', periods.map(([label, minutes]) => ({
+        label,
+        href: url('./', { queue, minutes: minutes === defaultMinutes ? null : minutes }),
+        current: minutes === minutesOf(query),
+    })));
+    return [
+        pageHeader(
+            queue === null ? 'Queues' : h('span.name', `Queue ${queueName(queue, info)}`),
+            activity && periodTabs,
+            queue === null
+                ? pauseButton(info, null, stats.paused)
+                : h('a.button', { href: './' }, 'All queues')),
+        stats.paused && notice('warning', 'The whole table is paused. No worker starts a job.'),
+        tiles(queues, queue, info),
+        activity
+            ? activityCharts(activity.minutes, info)
+            : needsControlTables('Charts, workers and pausing'),
+        queues.length > 0
+            ? queueTable(stats, queues, info)
+            : emptyState('No jobs yet', 'Add one with ', h('code', "rowq push 'hello'"),
+                ' and run it with ', h('code', 'rowq work --exec cat'), '.'),
+        stats.more_queues && h('p.note', 'The table has more queues than are listed and counted.'),
+        inexactNote(queues),
+    ];
+}

@@ -1,0 +1,71 @@
+// The live worker processes and their subscriptions.
+import {
+    badge, emptyState, jobLink, needsControlTables, none, pageHeader, queueLink, table, time,
+} from '../components.js';
+import { h } from '../dom.js';
+import { duration, number, secondsSince } from '../format.js';
+
+const maxJobs = 6;
+
+export const load = ({ get, info }) => (info.has_control_tables ? get('workers') : {});
+
+function status({ process, subscription }) {
+    if (process.stopping) return badge('stopping', 'warning');
+    if (subscription.error) return badge('failing', 'bad');
+    if (subscription.running.some((job) => job.stuck)) return badge('stuck', 'bad');
+    if (subscription.paused) return badge('paused', 'warning');
+    return subscription.busy > 0 ? badge('working', 'good') : badge('idle', 'neutral');
+}
+
+function usage({ subscription: { busy, workers } }) {
+    const text = `${number(busy)} of ${number(workers)}`;
+    return h('span.usage', h('progress', { max: workers, value: busy, 'aria-label': text }), text);
+}
+
+function runningJobs({ subscription: { running, error } }) {
+    const jobItem = ({ id, started_at: startedAt, stuck }) =>
+        h('span.nowrap', { 'data-key': id }, jobLink(id), ' ',
+            h(stuck ? 'span.error-text' : 'span.muted', stuck && 'stuck, ',
+                duration(Math.round(secondsSince(startedAt)))));
+    const more = running.length - maxJobs;
+    return [
+        error && h('div.error-text.clamp', error),
+        h('div.links', running.length === 0 && none(), running.slice(0, maxJobs).map(jobItem),
+            more > 0 && h('span.muted', `and ${number(more)} more`)),
+    ];
+}
+
+function workerTable(workers, info) {
+    const rows = workers.flatMap((process) =>
+        process.subscriptions.map((subscription) => ({ process, subscription })));
+    return table('Workers', rows, (row) => `${row.process.id} ${row.subscription.queue}`, [
+        {
+            title: 'Process',
+            kind: 'lead',
+            cell: ({ process }) => [
+                h('b.name', process.name),
+                h('div.note.nowrap', `rowq ${process.version}, started `, time(process.started_at)),
+            ],
+        },
+        info.has_queues && {
+            title: 'Queue',
+            cell: ({ subscription }) =>
+                subscription.all_queues ? 'all queues' : queueLink(subscription.queue, info),
+        },
+        { title: 'Status', cell: status },
+        { title: 'Busy', cell: usage },
+        { title: 'Heartbeat', cell: ({ process }) => time(process.heartbeat_at) },
+        { title: 'Running jobs', kind: 'wide', cell: runningJobs },
+    ]);
+}
+
+export function render({ workers }, { info }) {
+    if (!workers) return [pageHeader('Workers'), needsControlTables('Heartbeats')];
+    return [
+        pageHeader('Workers'),
+        workers.length > 0
+            ? workerTable(workers, info)
+            : emptyState('No live worker', 'No process has sent a heartbeat in the last 15 s. ',
+                'Start one with ', h('code', 'rowq work --exec COMMAND'), '.'),
+    ];
+}

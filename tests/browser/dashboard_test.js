@@ -1,0 +1,183 @@
+// Tests the dashboard as an operator uses it. The tests share one page and run in order.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import {
+    audit, openPage, rowq, run, startBrowser, startDashboard, startRowq, stopChildren, writeFile,
+} from './support.js';
+
+const markup = '<img src=x onerror="window.injected=1"></td><script>window.injected=1</script>';
+const token = 'correct-horse-battery-staple';
+
+// Jobs 1 to 4 die with their payload as the error, and job 5 runs until the tests end.
+rowq(['init']);
+rowq(['push', '--queue', 'mail', '--lines'], 'mailbox full\nmailbox full\nmailbox full\n');
+rowq(['push', '--queue', markup, markup]);
+for (const queue of ['mail', markup]) {
+    rowq(['work', '--queue', queue, '--drain', '--max-attempts', '1', '--exec', 'cat >&2; exit 1']);
+}
+rowq(['push', '--queue', 'reports', '{"account": 9007199254740993, "pages": [1, 2], "x": {}}']);
+rowq(['push', '--queue', 'later', '--delay', '1h', '--lines'],
+    Array.from({ length: 30 }, (_, index) => `reminder ${index}\n`).join(''));
+startRowq(['work', '--queue', 'reports', '--workers', '2', '--grace', '0s', '--exec', 'sleep 600']);
+
+const browser = await startBrowser();
+const page = await openPage(browser, { username: 'anyone', password: token });
+const home = await startDashboard(['--path-prefix', '/ops/rowq'], { ROWQ_UI_TOKEN: token });
+
+const link = (name) => page.getByRole('link', { name, exact: true });
+const button = (name) => page.getByRole('button', { name, exact: true });
+const see = (text) => page.getByText(text).filter({ visible: true }).first().waitFor();
+const heading = (name) => page.getByRole('heading', { name, exact: true }).waitFor();
+const jobs = (...args) =>
+    rowq(['ls', '--json', ...args]).split('\n').filter(Boolean).map(JSON.parse);
+
+async function openSection(name) {
+    await page.getByRole('navigation', { name: 'Pages' }).getByText(name, { exact: true }).click();
+    await heading(name);
+}
+
+async function openJob(id) {
+    await page.getByLabel('Job id').fill(id);
+    await page.keyboard.press('Enter');
+    await page.locator('h1', { hasText: `Job ${id}` }).waitFor();
+}
+
+const scenarios = {
+    async 'every page is accessible and shows markup as text'() {
+        await page.goto(home);
+        await heading('Queues');
+        assert.equal(await page.locator('canvas').count(), 3);
+        const check = async (name, text) => {
+            await see(text);
+            assert.equal(await page.locator('main img, main script').count(), 0);
+            await audit(page, name);
+        };
+        await check('queues', markup);
+        await openSection('Jobs');
+        await page.locator('.tabs a', { hasText: 'Dead' }).click();
+        await button('Redrive all…').waitFor();
+        await check('jobs', markup);
+        await openJob('4');
+        await check('job', markup);
+        await openSection('Dead jobs');
+        await check('dead', markup);
+        await page.getByRole('button', { name: /^Delete the jobs .*<img/ }).click();
+        await check('dialog', 'Delete 1 job?');
+        await page.keyboard.press('Escape');
+        await openSection('Workers');
+        await check('workers', '1 of 2');
+        rowq(['pause', '--queue', markup]);
+        await openSection('Doctor');
+        await check('doctor', markup);
+        rowq(['resume']);
+        assert.equal(await page.evaluate('window.injected'), undefined);
+        assert.equal(jobs('--state', 'dead').length, 4);
+    },
+
+    async 'an operator finds a dead job, reads its error and redrives it'() {
+        await openSection('Dead jobs');
+        await link('exit status 1: mailbox full').click();
+        await see('3 jobs on this page');
+        await link('2').click();
+        const section = (title) => page.locator('section', { hasText: title });
+        await section('Error history').getByText('mailbox full').waitFor();
+        await section('Why is this job not running?').getByRole('listitem').first().waitFor();
+        await button('Redrive').click();
+        await page.locator('h1 .badge', { hasText: 'due' }).waitFor();
+        assert.deepEqual(jobs('--state', 'due', '--queue', 'mail').map(({ id }) => id), [2]);
+
+        await openSection('Dead jobs');
+        await page.getByRole('button', { name: /^Redrive the jobs .*mailbox full/ }).click();
+        await button('Redrive 2 jobs').click();
+        await see('Redrove 2 jobs');
+        assert.deepEqual(jobs('--state', 'dead').map(({ id }) => id), [4]);
+    },
+
+    async 'the keyboard pauses and resumes a queue'() {
+        const isPaused = () => /"paused":true/.test(rowq(['stats', '--json']));
+        await page.keyboard.type('gq');
+        await button('Pause mail').press('Enter');
+        await button('Resume mail').waitFor();
+        assert.ok(isPaused());
+        await page.keyboard.press('Enter'); // the button has kept the focus
+        await button('Pause mail').waitFor();
+        assert.ok(!isPaused());
+    },
+
+    async 'filters and pages have URLs, and live updates keep typed text'() {
+        await page.goto(`${home}jobs?state=delayed&queue=later`);
+        await link('Next page').click();
+        await see('5 jobs on this page');
+        await page.keyboard.type('/reminder');
+        rowq(['push', '--queue', 'later', '--delay', '2h', 'reminder 299']);
+        await see('6 jobs on this page');
+        await page.keyboard.type(' 29\n');
+        await see('2 jobs on this page');
+        assert.equal(page.url(), `${home}jobs?state=delayed&queue=later&search=reminder+29`);
+        await page.goBack();
+        await see('6 jobs on this page');
+    },
+
+    async 'a running job keeps its large numbers, and can be cancelled'() {
+        await openJob('5');
+        await page.locator('pre', { hasText: '"account": 9007199254740993,' }).first().waitFor();
+        await button('Cancel').click();
+        await button('Cancel job').click();
+        await page.locator('h1 .badge', { hasText: 'dead' }).waitFor();
+    },
+
+    async 'an outage is shown and ends by itself, on a read-only table without control tables'() {
+        const sql = (statement) => run('sqlite3', ['plain.db', statement]);
+        sql('CREATE TABLE rowq_jobs (id INTEGER PRIMARY KEY, queue TEXT, priority INTEGER, ' +
+            'retry_after TEXT, attempt INTEGER, headers TEXT, payload TEXT)');
+        // Connecting fails until the table `gate` exists.
+        await page.goto(await startDashboard(
+            ['--db', 'sqlite:plain.db', '--read-only', '--on-connect', 'SELECT * FROM gate']));
+        await heading('The database is unavailable');
+        await audit(page, 'outage');
+        sql('CREATE TABLE gate (open INTEGER)');
+        await heading('No jobs yet');
+        await see('need the control tables');
+        await audit(page, 'empty');
+        page.problems = page.problems.filter((text) => !text.includes('status of 503'));
+
+        rowq(['push', '--db', 'sqlite:plain.db', 'hello']);
+        await openJob('1');
+        assert.equal(await page.locator('main button').count(), 0);
+    },
+
+    async 'a table with text ids and no queue column works too'() {
+        const id = '../a/b?c#d &<i>';
+        run('sqlite3', ['tasks.db', 'CREATE TABLE tasks (id TEXT PRIMARY KEY, body TEXT)']);
+        run('sqlite3', ['tasks.db', `INSERT INTO tasks VALUES ('${id}', 'x')`]);
+        const config = writeFile('tasks.toml', '[[table]]\nname = "tasks"\nid = "id"\n');
+        const options = ['--db', 'sqlite:tasks.db', '--table', 'tasks', '--config', config];
+        rowq(['migrate', ...options]);
+        await page.goto(await startDashboard(options));
+        await button('Pause all queues').click();
+        await button('Pause').click();
+        await see('The whole table is paused');
+        await openSection('Dead jobs');
+        await heading('This table has no dead state');
+        await openSection('Jobs');
+        await link(id).click();
+        await button('Delete').click();
+        await button('Delete job').click();
+        await heading('No jobs');
+    },
+};
+
+await test('dashboard', async (suite) => {
+    try {
+        for (const [name, scenario] of Object.entries(scenarios)) {
+            await suite.test(name, async () => {
+                await scenario();
+                assert.deepEqual(page.problems.splice(0), []);
+            });
+        }
+    } finally {
+        await browser.close();
+        stopChildren();
+    }
+});

@@ -1,0 +1,285 @@
+// Tests `rowq ui` over HTTP: its API against the OpenAPI document, and who may use it.
+#include "cli/http_client.hpp"
+#include "cli/program_fixture.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <set>
+
+namespace rowq::test { namespace {
+
+class Ui : public CliTest {
+protected:
+    using Json = nlohmann::json;
+
+    void shell(const std::string& command) const {
+        const auto ended = run(command);
+        ASSERT_EQ(ended.status, 0) << command << ": " << ended.err;
+    }
+
+    void serve(const std::string& options = "", const std::string& variables = "") {
+        folder.write("url", "");
+        ui = start(variables + " exec rowq ui --listen 127.0.0.1:0 --json " + options + " >url");
+        ASSERT_TRUE(eventually_says("url", 1));
+        const auto url = lines("url").at(0);
+        port = static_cast<std::uint16_t>(std::stoi(url.substr(url.rfind(':') + 1)));
+    }
+
+    // `request` is like "GET /jobs". Each of `headers` ends with CRLF.
+    [[nodiscard]] HttpReply send(
+        const std::string& request, const std::string& headers = "", const std::string& body = "",
+        const std::string& host = "localhost:1") const {
+        return http_round_trip(
+            port, request + " HTTP/1.1\r\nHost: " + host + "\r\n" + headers +
+                      "Content-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body);
+    }
+
+    // These expect the status, and a response that matches the OpenAPI document.
+    Json get(const std::string& target, int status = 200) {
+        return checked(target, send("GET /api" + target, "Cache-Control: no-cache\r\n"), status);
+    }
+    Json post(const std::string& path, const std::string& body, int status = 200) {
+        return checked(path, send("POST /api" + path, json_type, body), status);
+    }
+
+    const std::string json_type = "Content-Type: application/json\r\n";
+    std::unique_ptr<Program> ui;
+    std::uint16_t port = 0;
+    Json document;
+    std::set<std::string> succeeded; // paths
+
+private:
+    Json checked(const std::string& target, const HttpReply& reply, int status) {
+        EXPECT_EQ(reply.status, status) << target << ": " << reply.body;
+        if (document.is_null()) document = Json::parse(send("GET /api/openapi.json").body);
+        const auto path = target.substr(0, target.find('?'));
+        if (reply.status == 200) succeeded.insert(path);
+        const auto& responses = document.at("paths").at(path).front().at("responses");
+        const auto& response = resolved(responses.at(reply.status == 200 ? "200" : "default"));
+        auto body = Json::parse(reply.body);
+        expect_match(
+            body, response.at("content").at(reply.header("Content-Type")).at("schema"), path);
+        return body;
+    }
+
+    [[nodiscard]] const Json& resolved(const Json& node) const {
+        if (!node.contains("$ref")) return node;
+        return document.at(Json::json_pointer(node.at("$ref").get<std::string>().substr(1)));
+    }
+
+    // Stricter than JSON Schema: every field must be documented.
+    void expect_match(const Json& value, const Json& reference, const std::string& where) const {
+        const auto& schema = resolved(reference);
+        const auto allows = [](const Json& choices, const Json& one) {
+            return std::find(choices.begin(), choices.end(), one) != choices.end();
+        };
+        EXPECT_TRUE(
+            allows(schema.at("type"), value.type_name()) ||
+            (value.is_number_integer() && schema.at("type") == "integer"))
+            << where;
+        EXPECT_TRUE(!schema.contains("enum") || allows(schema.at("enum"), value)) << where;
+        for (const auto& name : schema.value("required", Json::array()))
+            EXPECT_TRUE(value.contains(name.get<std::string>())) << where << " lacks " << name;
+        if (value.is_array()) {
+            for (const auto& item : value) expect_match(item, schema.at("items"), where + "[]");
+        }
+        if (!value.is_object()) return;
+        for (auto field = value.begin(); field != value.end(); ++field) {
+            const auto& rules = schema.contains("properties")
+                                    ? schema.at("properties").at(field.key())
+                                    : schema.at("additionalProperties");
+            expect_match(field.value(), rules, where + "." + field.key());
+        }
+    }
+};
+ROWQ_CASES(Ui, cases_of(ClaimStrategy::lease));
+
+// For what does not depend on the database.
+class UiAccess : public Ui {};
+ROWQ_CASES(UiAccess, cases_where([](const Case& c) {
+               return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(Ui, every_operation_works_as_documented) {
+    shell("printf 'a\\nb\\nc\\n' | rowq push --lines --queue 'a/b &'");
+    shell(work("--queue 'a/b &' --drain --max-attempts 1 --exec 'echo full >&2; exit 1'"));
+    shell("printf 'd\\ne\\nf\\n' | rowq push --lines --delay 1h; rowq push --queue slow g");
+    const auto worker = start("exec " + work("--queue slow --grace 0s --exec 'sleep 600'"));
+    serve();
+
+    EXPECT_EQ(get("/info").at("read_only"), false);
+    EXPECT_EQ(get("/queues").at("queues").size(), 3U);
+    EXPECT_EQ(get("/activity?minutes=5").at("minutes").size(), 5U);
+    EXPECT_FALSE(get("/doctor").at("checks").empty());
+    EXPECT_TRUE(eventually(
+        [&] { return get("/workers").dump().find(R"("id":"7")") != std::string::npos; }));
+    const std::string dead = "/jobs?state=dead&queue=a%2Fb+%26&limit=2";
+    const auto cursor = get(dead).at("next_cursor").get<std::string>();
+    EXPECT_EQ(get(dead + "&cursor=" + cursor).at("jobs").size(), 1U);
+    EXPECT_EQ(get("/job?id=1").at("errors").at(0).at("message"), "exit status 1: full");
+    EXPECT_EQ(get("/job?id=a%2F..", 404).at("code"), "not_found");
+    EXPECT_FALSE(get("/job/explanation?id=4").at("reasons").empty());
+    EXPECT_EQ(get("/errors").at("groups").at(0).at("count"), 3);
+
+    EXPECT_EQ(post("/pause", R"({"queue": "a/b &"})").at("changed"), true);
+    EXPECT_EQ(post("/resume", "{}").at("changed"), true);
+    const std::string filter = R"({"filter": {"error": "exit status 1: full"}, )";
+    EXPECT_EQ(post("/jobs/redrive", filter + R"("dry_run": true})").at("count"), 3);
+    EXPECT_EQ(post("/jobs/redrive", filter + R"("limit": 2, "to": "again"})").at("count"), 2);
+    EXPECT_EQ(post("/jobs/cancel", R"({"filter": {"queue": "again"}})").at("count"), 2);
+    EXPECT_EQ(post("/jobs/delete", R"({"filter": {"state": "dead"}})").at("count"), 3);
+    EXPECT_EQ(post("/jobs/retry", R"({"filter": {"ids": ["4"]}})").at("count"), 1);
+    EXPECT_EQ(post("/job/cancel", R"({"id": "5"})").at("result"), "cancelled");
+    EXPECT_EQ(post("/job/delete", R"({"id": "6"})").at("result"), "deleted");
+    EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 3);
+    EXPECT_EQ(succeeded.size(), document.at("paths").size());
+
+    ui->signal(SIGTERM);
+    const auto ended = ui->wait();
+    EXPECT_EQ(ended.status, 0);
+    EXPECT_NE(ended.err.find(R"(deleteJob {"id":"6"}: {"result":"deleted"})"), std::string::npos);
+}
+
+TEST_P(Ui, starts_during_an_outage_and_recovers) {
+    serve("--on-connect 'SELECT count(*) FROM gate'");
+    EXPECT_EQ(send("GET /").status, 200);
+    EXPECT_EQ(get("/queues", 503).at("code"), "unavailable");
+    session().run("CREATE TABLE gate (id INTEGER)");
+    EXPECT_TRUE(eventually([&] { return send("GET /api/queues").status == 200; }));
+    session().run("DROP TABLE rowq_jobs");
+    EXPECT_EQ(get("/queues", 409).at("code"), "schema");
+}
+
+TEST_P(UiAccess, invalid_arguments_change_nothing) {
+    shell("rowq push x");
+    serve();
+    for (const auto* target :
+         {"/jobs?state=lost", "/jobs?limit=0", "/jobs?limit=x", "/jobs?limit=501", "/jobs?queu=a",
+          "/jobs?cursor=%21", "/jobs?queue=%ff", "/jobs?search=%00", "/job",
+          "/activity?minutes=-1"})
+        EXPECT_EQ(get(target, 400).at("code"), "invalid_request");
+    for (const auto* body :
+         {"", "{", "[]", "{}", R"({"filter": {}})", R"({"filter": {"ids": []}})",
+          R"({"filter": {"ids": [1]}})", R"({"filter": {"queu": "a"}})",
+          R"({"filter": {"queue": null}})", R"({"filter": {"search": ""}})",
+          R"({"filter": {"state": "due"}, "dryrun": true})",
+          R"({"filter": {"state": "due"}, "limit": 18446744073709551615})"})
+        EXPECT_EQ(post("/jobs/delete", body, 400).at("code"), "invalid_request");
+    post("/jobs/delete?dry_run=true", R"({"filter": {"state": "due"}})", 400);
+    post(
+        "/pause", R"({"queue": )" + std::string(100'000, '[') + std::string(100'000, ']') + "}",
+        400);
+    post("/pause", std::string(300'000, ' '), 413);
+    get("/pause", 405);
+    EXPECT_EQ(send("GET /api/nothing").status, 404);
+    EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 1);
+}
+
+TEST_P(UiAccess, large_ids_and_payloads_are_safe_for_a_browser) {
+    session().run(
+        "INSERT INTO rowq_jobs (id, payload) VALUES (9007199254740993, hex(zeroblob(1000000))), "
+        "(2, x'ff00')");
+    serve();
+    const auto job = get("/job?id=9007199254740993");
+    EXPECT_EQ(job.at("id"), "9007199254740993");
+    EXPECT_EQ(job.at("payload_truncated"), true);
+    EXPECT_LT(job.dump().size(), 200'000U);
+    EXPECT_LT(get("/jobs").dump().size(), 2'000U);
+    EXPECT_EQ(get("/job?id=2").at("payload"), "\\xff00");
+}
+
+TEST_P(UiAccess, clients_share_results_until_a_change) {
+    shell("rowq push x");
+    serve();
+    // Results that are computed separately differ in their time.
+    const auto queues = [&] { return send("GET /api/queues").body; };
+    EXPECT_TRUE(eventually([&] { return queues() == queues(); }));
+    post("/pause", "{}");
+    EXPECT_EQ(Json::parse(queues()).at("paused"), true);
+    shell("rowq resume");
+    EXPECT_TRUE(eventually([&] { return Json::parse(queues()).at("paused") == false; }));
+}
+
+TEST_P(UiAccess, other_sites_can_neither_read_nor_write) {
+    serve("--allow-host Ops.example");
+    for (const auto* host : {"127.0.0.1:80", "[::1]:80", "LOCALHOST", "ops.example:443"})
+        EXPECT_EQ(send("GET /", "", "", host).status, 200) << host;
+    for (const auto* host :
+         {"evil.example", "localhost.evil.example", "127.0.0.1.evil.example", ""})
+        EXPECT_EQ(send("GET /api/info", "", "", host).status, 403) << host;
+
+    const auto pause = [&](const std::string& headers) {
+        return send("POST /api/pause", headers, "{}").status;
+    };
+    EXPECT_EQ(pause(""), 415);
+    EXPECT_EQ(pause("Content-Type: text/plain; application/json\r\n"), 415);
+    for (const auto* header :
+         {"Origin: https://evil.example", "Origin: null", "Origin: http://localhost:2",
+          "Sec-Fetch-Site: cross-site", "Sec-Fetch-Site: same-site"})
+        EXPECT_EQ(pause(json_type + header + "\r\n"), 403) << header;
+    EXPECT_EQ(send("GET /api/doctor", "Sec-Fetch-Site: cross-site\r\n").status, 403);
+    EXPECT_EQ(send("OPTIONS /api/pause").status, 405);
+    EXPECT_EQ(get("/queues").at("paused"), false);
+    for (const auto* header :
+         {"Origin: http://localhost:1", "Origin: https://ops.example",
+          "Sec-Fetch-Site: same-origin"})
+        EXPECT_EQ(pause(json_type + header + "\r\n"), 200) << header;
+
+    const auto page = send("GET /jobs", "Sec-Fetch-Site: cross-site\r\n");
+    EXPECT_EQ(page.status, 200) << "links from other sites work";
+    EXPECT_EQ(page.header("X-Content-Type-Options"), "nosniff");
+    const auto policy = page.header("Content-Security-Policy");
+    EXPECT_NE(policy.find("frame-ancestors 'none'"), std::string::npos);
+    EXPECT_EQ(policy.find("unsafe"), std::string::npos);
+}
+
+TEST_P(UiAccess, a_token_protects_everything) {
+    for (const std::string command :
+         {"rowq ui --listen :0", "rowq ui --listen '[::]:0'", "ROWQ_UI_TOKEN= rowq ui",
+          "ROWQ_UI_TOKEN=short rowq ui", "rowq ui --token-file missing"}) {
+        const auto ended = run(command);
+        EXPECT_EQ(ended.status, 2) << command;
+        EXPECT_NE(ended.err.find("token"), std::string::npos) << ended.err;
+    }
+    folder.write("token", "0123456789:abcdef\n");
+    for (const bool from_file : {true, false}) {
+        serve(from_file ? "--token-file token" : "", from_file ? "" : "ROWQ_UI_TOKEN=$(<token)");
+        const auto status = [&](const std::string& credential) {
+            return send("GET /api/info", "Authorization: " + credential + "\r\n").status;
+        };
+        for (const auto* target : {"GET /", "GET /assets/main.js", "POST /api/pause"})
+            EXPECT_TRUE(send(target).header("WWW-Authenticate").starts_with("Basic")) << target;
+        for (const auto* wrong :
+             {"Bearer", "Bearer 0123456789:abcde", "Bearer 0123456789:abcdeF", "Basic ?",
+              "Basic Og==", "Bearer 0123456789:abcdef0123456789:abcdef", "Other 0123456789:abcdef"})
+            EXPECT_EQ(status(wrong), 401) << wrong;
+        EXPECT_EQ(status("Bearer 0123456789:abcdef"), 200);
+        EXPECT_EQ(status("basic YTowMTIzNDU2Nzg5OmFiY2RlZg=="), 200);
+    }
+}
+
+TEST_P(UiAccess, read_only_refuses_every_change) {
+    serve("--read-only");
+    EXPECT_EQ(get("/info").at("read_only"), true);
+    for (auto path = document.at("paths").begin(); path != document.at("paths").end(); ++path) {
+        if (!path.value().contains("post")) continue;
+        EXPECT_EQ(post(path.key(), "{}", 403).at("code"), "read_only");
+    }
+}
+
+TEST_P(UiAccess, serves_below_a_path_prefix) {
+    for (const auto* options : {"--path-prefix ops", "--path-prefix //evil", "--listen 80"})
+        EXPECT_EQ(run(std::string("rowq ui ") + options).status, 2) << options;
+    for (const auto* options : {"--table missing", "--db sqlite:missing.db", "--db nonsense"})
+        EXPECT_EQ(run(std::string("rowq ui ") + options).status, 1) << options;
+    serve("--path-prefix /ops/rowq/");
+    EXPECT_EQ(send("GET /ops/rowq").header("Location"), "/ops/rowq/");
+    for (const std::string path : {"", "job?id=1", "assets/chart.min.js", "api/info"})
+        EXPECT_EQ(send("GET /ops/rowq/" + path).status, 200) << path;
+    for (const std::string path : {"/api/info", "/ops/rowqx/", "/ops/rowq/assets/../../etc/passwd"})
+        EXPECT_EQ(send("GET " + path).status, 404) << path;
+    const std::string script = "GET /ops/rowq/assets/main.js";
+    EXPECT_EQ(send(script, "If-None-Match: " + send(script).header("ETag") + "\r\n").status, 304);
+}
+
+}} // namespace rowq::test

@@ -4,6 +4,8 @@
 #include "base/sanitize_text.hpp"
 #include "commands/commands.hpp"
 
+#include <rowq/error.hpp>
+
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -65,6 +67,13 @@ void print_workers(const std::vector<WorkerInfo>& workers, Timestamp now) {
         print_line(detail::printable(detail::on_one_line(failure)));
 }
 
+// Falls back on the latest heartbeat, because info() fails while a migration locks the job table.
+Timestamp time_for_ages(const Admin& admin, const std::vector<WorkerInfo>& workers) try {
+    return admin.info().now;
+} catch (const Error&) {
+    return std::ranges::max(workers, {}, &WorkerInfo::heartbeat_at).heartbeat_at;
+}
+
 void run_workers(const GlobalOptions& globals) {
     const AdminSession session(globals);
     const auto workers = session.admin.workers();
@@ -76,7 +85,7 @@ void run_workers(const GlobalOptions& globals) {
             "Start one with \"rowq work --exec CMD\".",
             detail::printable(globals.table)));
     } else {
-        print_workers(workers, session.admin.info().now);
+        print_workers(workers, time_for_ages(session.admin, workers));
     }
     flush_output();
 }

@@ -4,11 +4,14 @@
 #include <rowq/admin.hpp>
 #include <rowq/control.hpp>
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <functional>
 #include <future>
-#include <stdexcept>
+#include <memory>
 #include <string>
+#include <vector>
 
 namespace rowq::test { namespace {
 
@@ -305,6 +308,21 @@ TEST_P(ExplainServerLocks, names_the_transaction_that_locks_the_row) {
     EXPECT_EQ(reason_codes(explain(1)), "ready");
 }
 
+TEST_P(ExplainServerLocks, does_not_lock_a_row_that_could_be_overtaken) {
+    table = jobs({.partition_key = true});
+    add({.id = 1});
+    const auto other = database().connect();
+    other->run("BEGIN");
+    other->run("DELETE FROM jobs WHERE id = 1");
+    // Only PostgreSQL and MySQL's performance schema show the lock without a probe.
+    const bool visible = postgres() || (GetParam().server == Server::mysql &&
+                                        session().number("SELECT @@performance_schema") == 1);
+    explain_until(1, [&](const Explanation& explanation) {
+        return visible ? reason_codes(explanation) == "row_locked"
+                       : explanation_mentions(explanation_notes(explanation), "could reorder");
+    });
+}
+
 TEST_P(ExplainServerLocks, names_the_session_that_holds_the_key) {
     add({.id = 1, .account = "ada"});
     const auto other = database().connect();
@@ -405,10 +423,10 @@ TEST_P(ExplainOnPostgres, follows_a_job_from_paused_to_ready) {
     admin().pause("q");
     EXPECT_EQ(reason_codes(explain(1)), "not_due paused no_worker");
     admin().resume();
-    subscribe_blocked().poll_interval(1h);
+    // A worker that never takes the job keeps it in the state that normally lasts only a moment.
+    subscribe_blocked().sql({.claim = "SELECT id FROM {due_jobs} j WHERE false LIMIT {limit}"});
     workers->start();
     await_reasons(1, "not_due");
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle));
     update(1, "retry_after = now()");
     await_reasons(1, "ready");
 }

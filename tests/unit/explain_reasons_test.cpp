@@ -122,6 +122,13 @@ TEST_F(ExplainReasons, matches_a_lease_holder_by_name_or_process_id) {
     EXPECT_EQ(is_live("web:2"), "no");
 }
 
+TEST_F(ExplainReasons, a_job_can_run_past_its_lease) {
+    job().state = JobState::running;
+    facts.columns.leased_until = facts.now - 1s;
+    facts.live.running[7] = {{7, "q", facts.now - 40s}, "web:1"};
+    EXPECT_EQ(first().message, "web:1 has been running the job for 40 s.");
+}
+
 TEST_F(ExplainReasons, never_advises_to_end_an_uncertain_holder_unchecked) {
     facts.row_lock = HeldLock{{{.session = "12", .terminate = "KILL 12", .certain = false}}};
     EXPECT_EQ(

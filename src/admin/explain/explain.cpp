@@ -1,5 +1,6 @@
 #include "admin/explain/explain.hpp"
 
+#include "admin/explain/fetch.hpp"
 #include "admin/explain/lock_inspector.hpp"
 #include "admin/explain/queue_position.hpp"
 #include "admin/explain/reasons.hpp"
@@ -90,7 +91,7 @@ void FactGatherer::describe_table(const Target& target) {
 void FactGatherer::read_row(const JobTables& tables) {
     const Target& target = tables.target();
     facts_.job = find_job_summary(tables, facts_.id);
-    const auto row = query::fetch(
+    const auto row = fetch_unless_locked(
         target.database, sql::select_claim_columns(target.table_sql()), {.id = facts_.id});
     if (row.rows() == 0) {
         facts_.in_dead_letter_table = facts_.job && tables.views().back().is_dead_letter_table;
@@ -111,7 +112,7 @@ void FactGatherer::look_for_invalid_id(const Target& target) {
     const auto statement = sql::select_mistyped_id(target.table_sql());
     if (!statement) return;
     const auto row =
-        query::fetch(target.database, *statement, {.lock = rowq::to_string(facts_.id)});
+        fetch_unless_locked(target.database, *statement, {.lock = rowq::to_string(facts_.id)});
     facts_.has_invalid_id = row.rows() > 0 && !query::decode_id(*statement, row.at(0, 0));
 }
 

@@ -1,5 +1,6 @@
 #include "admin/explain/queue_position.hpp"
 
+#include "admin/explain/fetch.hpp"
 #include "base/value_conversions.hpp"
 #include "sql/explain.hpp"
 
@@ -42,8 +43,8 @@ bool QueuePosition::can_scan() const {
     const auto t = table_sql();
     const auto [index, skips_finished] = t.claim_index();
     if (index != nullptr && (skips_finished || table_.finish_markers().empty())) return true;
-    const auto rows =
-        query::fetch(target_.database, sql::count_rows_up_to_limit(t), {.limit = max_rows_to_sort});
+    const auto rows = fetch_unless_locked(
+        target_.database, sql::count_rows_up_to_limit(t), {.limit = max_rows_to_sort});
     return as_integer(rows.at(0, 0)) < max_rows_to_sort;
 }
 
@@ -59,7 +60,7 @@ QueuePosition::Scan QueuePosition::scan() const {
     values.cursor = &cursor;
     for (int round = 0; round < max_position_scans; ++round) {
         const auto statement = sql::select_front_of_queue(t, round > 0);
-        const auto rows = query::fetch(target_.database, statement, values);
+        const auto rows = fetch_unless_locked(target_.database, statement, values);
         bool due = true;
         for (std::size_t row = 0; row < rows.rows(); ++row) {
             const auto id = query::decode_id(statement, rows.at(row, 0));
@@ -98,7 +99,7 @@ QueuePosition::Peers QueuePosition::running_peers() const {
     }
     if (ids.empty()) return {};
     const auto statement = sql::select_keys(target_.table_sql(), ids);
-    const auto rows = query::fetch(target_.database, statement, {});
+    const auto rows = fetch_unless_locked(target_.database, statement, {});
     Peers peers;
     for (std::size_t row = 0; row < rows.rows(); ++row) {
         const auto id = query::decode_id(statement, rows.at(row, 0));
@@ -126,7 +127,7 @@ query::Inputs QueuePosition::inputs() const {
 }
 
 std::optional<Id> QueuePosition::select_id(const sql::Statement& statement) const {
-    const auto rows = query::fetch(target_.database, statement, inputs());
+    const auto rows = fetch_unless_locked(target_.database, statement, inputs());
     return rows.rows() == 0 ? std::nullopt : query::decode_id(statement, rows.at(0, 0));
 }
 

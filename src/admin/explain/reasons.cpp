@@ -296,9 +296,8 @@ bool ReasonList::add_in_flight() {
     const auto& until = facts_.columns.leased_until;
     const bool leased = job().state == JobState::running && until && *until > facts_.now;
     const bool stuck = running != nullptr && running->job.stuck;
-    const bool locked = running != nullptr && job().state == JobState::running &&
-                        facts_.strategy != ClaimStrategy::lease;
-    if (stuck || locked) {
+    const bool unleased = running != nullptr && job().state == JobState::running && !leased;
+    if (stuck || unleased) {
         const auto age = rounded_duration(facts_.now - running->job.started_at);
         reasons_.push_back(
             {stuck ? "stuck" : "running",
@@ -313,7 +312,7 @@ bool ReasonList::add_in_flight() {
                   {"key", facts_.columns.lock_key.value_or("")}})});
     }
     if (leased) add_lease(*until, running);
-    if (stuck || locked || leased) return true;
+    if (stuck || unleased || leased) return true;
     if (!is_claimed()) return false;
     reasons_.push_back(
         {"running", "A worker holds the job's lock, so the job is running or about to start.",

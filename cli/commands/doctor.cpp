@@ -82,6 +82,16 @@ std::vector<GlobalOptions> tables_to_examine(const GlobalOptions& globals) {
     return tables;
 }
 
+// --dead-letter, or else the dead letter of one of the table's configured subscriptions.
+AdminOptions admin_options(const GlobalOptions& globals, const DoctorCommand& command) {
+    if (!command.dead_letter.empty() || globals.config.empty()) return {command.dead_letter};
+    for (const auto& [table, route, options] : load_config(globals).subscriptions) {
+        const bool applies = !route && table == globals.table && options.sql.dead_letter.empty();
+        if (applies && !options.dead_letter.empty()) return {options.dead_letter};
+    }
+    return {};
+}
+
 // describe() throws if it cannot tell the table's layout. Admin::doctor() finds out why even
 // without a layout, unless the table merely has an unknown one.
 DoctorReport examine_undescribed(const GlobalOptions& globals, const Error& error) {
@@ -168,13 +178,13 @@ void print_statements(GlobalOptions globals, const AdminOptions& admin) {
 }
 
 void run_doctor(const GlobalOptions& globals, const DoctorCommand& command) {
-    const AdminOptions admin{.dead_letter = command.dead_letter};
     const DoctorOptions options{
         parse_duration("--max-transaction-age", command.max_transaction_age),
         parse_duration("--max-lock-wait", command.max_lock_wait),
         parse_duration("--max-due-age", command.max_due_age)};
     bool healthy = true;
     for (const auto& table : tables_to_examine(globals)) {
+        const auto admin = admin_options(table, command);
         if (command.sql) {
             print_statements(table, admin);
             continue;

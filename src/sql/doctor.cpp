@@ -17,6 +17,27 @@ const DoctorSql& doctor_sql(db::Kind kind) {
     return kind == db::Kind::mysql ? mysql_doctor_sql() : mariadb_doctor_sql();
 }
 
+// On PostgreSQL, FOR UPDATE needs the privilege to update any one column. MariaDB requires none.
+std::vector<std::string> write_privilege_tests(db::Kind kind, const TableSql& t) {
+    return {
+        kind == db::Kind::postgres
+            ? "EXPLAIN SELECT 1 FROM " + t.name + " WHERE false FOR UPDATE"
+            : "EXPLAIN UPDATE " + t.name + " SET " + t.id + " = " + t.id + " WHERE false",
+        "EXPLAIN DELETE FROM " + t.name + " WHERE false"};
+}
+
+std::vector<std::string> control_privilege_tests(db::Kind kind, const ControlSql& control) {
+    std::vector<std::string> tests;
+    if (kind == db::Kind::sqlite) return tests;
+    for (const auto table : {workers_table, counters_table}) {
+        const auto name = control.qualified(table);
+        tests.push_back("EXPLAIN INSERT INTO " + name + " SELECT * FROM " + name + " WHERE false");
+        tests.push_back("EXPLAIN UPDATE " + name + " SET table_name = table_name WHERE false");
+        tests.push_back("EXPLAIN DELETE FROM " + name + " WHERE false");
+    }
+    return tests;
+}
+
 const Statement& head_query(const QueuePlan& plan) {
     if (const auto* rows = std::get_if<RowLockPlan>(&plan.claim)) return rows->claim.from_head;
     if (const auto* files = std::get_if<FileLockPlan>(&plan.claim))

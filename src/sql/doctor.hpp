@@ -2,6 +2,7 @@
 #pragma once
 
 #include "db/query.hpp"
+#include "sql/control_tables.hpp"
 #include "sql/table_sql.hpp"
 
 #include <rowq/diagnosis.hpp>
@@ -99,8 +100,8 @@ public:
         return {};
     }
 
-    // Statements without effect that wait for a table lock, as a claim would. The first one needs
-    // the privileges to lock rows, and the last one only those to read.
+    // Statements without effect that wait for a table lock, as a claim would.
+    // A user or server may refuse some of them.
     [[nodiscard]] virtual std::vector<std::string> table_lock_tests(const TableSql& t) const = 0;
     // Describes a lock that those statements have hit. May return no row.
     [[nodiscard]] virtual Probe table_lock(const TableSql& t) const = 0;
@@ -130,6 +131,13 @@ public:
 [[nodiscard]] const DoctorSql& mysql_doctor_sql();
 [[nodiscard]] const DoctorSql& mariadb_doctor_sql();
 [[nodiscard]] const DoctorSql& sqlite_doctor_sql();
+
+// Statements without effect that all fail if the user may neither update nor delete jobs.
+[[nodiscard]] std::vector<std::string> write_privilege_tests(db::Kind kind, const TableSql& t);
+
+// Statements without effect that fail unless the user may write heartbeats and counters.
+[[nodiscard]] std::vector<std::string> control_privilege_tests(
+    db::Kind kind, const ControlSql& control);
 
 // The statement with which a claim finds its jobs, starting at the head of the queue.
 [[nodiscard]] const Statement& head_query(const QueuePlan& plan);

@@ -33,7 +33,4 @@ void check_fifo_groups(Examination& exam);
 // failed for a reason other than the table's definition.
 void add_startup_findings(Examination& exam, const char* code, const preflight::Findings& findings);
 
-// Reports privileges that workers need and the user lacks.
-void add_missing_privileges(Examination& exam, std::string message, std::string grants);
-
 } // namespace rowq::detail::admin

@@ -1,6 +1,7 @@
 #include "admin/doctor/examination.hpp"
 
 #include "admin/doctor/read_only_database.hpp"
+#include "admin/queue_stats.hpp"
 #include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
 
@@ -62,6 +63,22 @@ bool Examination::add(const sql::Probe& probe) {
     return result.rows() > 0;
 }
 
+// Monitoring should use a read-only user, and must not be told on every run that this is wrong.
+void Examination::add_missing_privileges(
+    Severity severity, std::string message, const std::string& grants) {
+    require_table();
+    const auto tests = sql::write_privilege_tests(database_->kind(), described());
+    if (std::ranges::none_of(tests, [&](const auto& test) { return is_permitted(test); }))
+        add(
+            {"read_only_user",
+             Severity::info,
+             std::move(message),
+             {},
+             "nothing, unless workers connect as this user: " + grants});
+    else
+        add({"missing_privileges", severity, std::move(message), {}, grants});
+}
+
 void Examination::skip(std::string reason, std::string fix) {
     if (std::ranges::count(report_.skipped, check_, &SkippedCheck::check) == 0)
         report_.skipped.push_back({check_, std::move(reason), std::move(fix)});
@@ -74,6 +91,14 @@ const sql::DoctorSql& Examination::queries() const {
 db::Result Examination::read(const std::string& text) const {
     const db::Query query(text);
     return std::move(database_->read(std::array{db::Call{&query, {}}}).back());
+}
+
+bool Examination::is_permitted(const std::string& text) const try {
+    static_cast<void>(read(text));
+    return true;
+} catch (const Error& error) {
+    if (error.cause() != ErrorCause::permission_denied) throw;
+    return false;
 }
 
 sql::TableSql Examination::described() const {
@@ -106,7 +131,7 @@ ModelSubscription& Examination::subscription() {
 }
 
 const TableStats& Examination::stats() {
-    return cached(stats_, [&] { return TableStats{}; });
+    return cached(stats_, [&] { return table_stats(JobTables(target()), {}); });
 }
 
 const LiveState& Examination::live() {
@@ -116,7 +141,7 @@ const LiveState& Examination::live() {
 std::optional<std::string> Examination::largest_queue() try {
     const auto& queues = stats().queues;
     const auto largest = std::ranges::max_element(
-        queues, {}, [](const rowq::QueueStats& queue) { return queue.due.value; });
+        queues, {}, [](const QueueStats& queue) { return queue.due.value; });
     return largest == queues.end() ? std::nullopt : std::optional(largest->queue);
 } catch (const Error&) {
     return std::nullopt;

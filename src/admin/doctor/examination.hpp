@@ -31,6 +31,8 @@ public:
     void add(Finding finding);
     // Adds a finding for each row that the probe selects, and returns whether there was one.
     bool add(const sql::Probe& probe);
+    // Reports privileges that workers need and the user lacks.
+    void add_missing_privileges(Severity severity, std::string message, const std::string& grants);
     // Records that the running check is incomplete.
     void skip(std::string reason, std::string fix = {});
 
@@ -38,6 +40,8 @@ public:
     [[nodiscard]] db::Database& database() const noexcept { return *database_; }
     [[nodiscard]] const sql::DoctorSql& queries() const;
     [[nodiscard]] db::Result read(const std::string& text) const;
+    // Runs a statement, and returns false if the user lacks a privilege for it.
+    [[nodiscard]] bool is_permitted(const std::string& text) const;
     // The table as described, which need not exist.
     [[nodiscard]] sql::TableSql described() const;
 
@@ -54,10 +58,6 @@ public:
     // The queue with the most due jobs. Empty if there is none, or if stats() fails.
     [[nodiscard]] std::optional<std::string> largest_queue();
 
-    // Whether the user may lock no row, so that it cannot be the workers' user.
-    [[nodiscard]] bool read_only_user() const noexcept { return read_only_user_; }
-    void note_read_only_user() noexcept { read_only_user_ = true; }
-
 private:
     template <class T>
     struct Cached {
@@ -71,7 +71,6 @@ private:
     std::shared_ptr<db::Database> database_;
     Source source_;
     std::string table_problem_;
-    bool read_only_user_ = false;
     Cached<Target> target_;
     Cached<ModelSubscription> subscription_;
     Cached<TableStats> stats_;

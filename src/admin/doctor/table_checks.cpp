@@ -22,14 +22,12 @@ bool is_lock_timeout(const Error& error) { return error.cause() == ErrorCause::l
 
 // A missing table or privilege is left to the checks that follow.
 bool waits_for_table_lock(Examination& exam) {
-    const auto tests = exam.queries().table_lock_tests(exam.described());
-    for (const auto& test : tests) {
+    for (const auto& test : exam.queries().table_lock_tests(exam.described())) {
         try {
             static_cast<void>(exam.read(test));
         } catch (const Error& error) {
             if (is_lock_timeout(error)) return true;
             const bool denied = error.cause() == ErrorCause::permission_denied;
-            if (denied && &test == &tests.front()) exam.note_read_only_user();
             if (!denied && error.cause() != ErrorCause::read_only &&
                 error.code() != ErrorCode::schema)
                 throw;
@@ -41,7 +39,7 @@ bool waits_for_table_lock(Examination& exam) {
 // The queues whose due jobs could hide `threshold::locked_rows` locked ones, the largest first.
 std::vector<std::string> long_queues(const TableStats& stats) {
     auto queues = stats.queues;
-    const auto length = [](const rowq::QueueStats& queue) { return queue.due.value; };
+    const auto length = [](const QueueStats& queue) { return queue.due.value; };
     std::ranges::sort(queues, std::greater(), length);
     std::vector<std::string> names;
     for (const auto& queue : queues) {
@@ -66,7 +64,8 @@ void add_startup_findings(
         const Error error(finding.code, finding.message, finding.details);
         if (error.retryable()) throw Error(error);
         if (finding.message == preflight::lacks_privileges) {
-            add_missing_privileges(exam, "the database user cannot run workers", finding.hint);
+            exam.add_missing_privileges(
+                Severity::error, "the database user cannot run workers", finding.hint);
             continue;
         }
         const bool is_error = finding.severity == preflight::Severity::error;
@@ -77,20 +76,6 @@ void add_startup_findings(
              {},
              finding.hint});
     }
-}
-
-// Monitoring should use a read-only user, and must not be told on every run that this is wrong.
-void add_missing_privileges(Examination& exam, std::string message, std::string grants) {
-    if (exam.read_only_user())
-        exam.add(
-            {"read_only_user",
-             Severity::info,
-             std::move(message),
-             {},
-             "nothing, unless workers connect as this user: " + grants});
-    else
-        exam.add(
-            {"missing_privileges", Severity::error, std::move(message), {}, std::move(grants)});
 }
 
 void check_table_lock(Examination& exam) {

@@ -1,6 +1,8 @@
 // Checks the control tables, and what they say about queues and workers.
 #include "admin/doctor/checks.hpp"
+#include "control/registration.hpp"
 #include "control/registration_check.hpp"
+#include "control/schema.hpp"
 #include "query/bind.hpp"
 #include "sql/strict_fifo.hpp"
 
@@ -43,6 +45,19 @@ const LiveState& require_live_state(Examination& exam) {
     if (!live.available)
         throw std::runtime_error("the control tables are missing, outdated or not readable");
     return live;
+}
+
+bool may_send_heartbeats(const Examination& exam, const control::Schema& schema) {
+    const auto tests = sql::control_privilege_tests(exam.database().kind(), schema.statements());
+    return std::ranges::all_of(tests, [&](const auto& test) { return exam.is_permitted(test); });
+}
+
+// Jobs in a dead-letter queue look due, but no worker is meant to run them.
+bool is_dead_letter(const LiveState& live, const std::string& queue) {
+    return !queue.empty() && std::ranges::any_of(live.workers, [&](const WorkerInfo& worker) {
+        return std::ranges::count(worker.subscriptions, queue, &WorkerSubscription::dead_letter) >
+               0;
+    });
 }
 
 void check_subscription(
@@ -99,7 +114,28 @@ bool is_strict_by_key(const LiveState& live, const std::string& queue) {
 
 } // namespace
 
-void check_control_tables(Examination& exam) { static_cast<void>(exam); }
+// Workers run without the control tables, so their absence is no warning.
+void check_control_tables(Examination& exam) {
+    const std::string table = exam.described().table.name();
+    control::Schema schema(exam.database(), table);
+    const auto access = schema.locate(schema.statements().migrations().back().table);
+    if (access == control::TableAccess::missing) {
+        const bool none = schema.locate(sql::migrations_table) == control::TableAccess::missing;
+        exam.add(
+            {"control_tables",
+             Severity::info,
+             fmt::format(
+                 "the control tables are {}, so workers cannot be listed or paused",
+                 none ? "missing or hidden from this user" : "outdated"),
+             {},
+             control::command_for("migrate", table)});
+    } else if (access == control::TableAccess::denied || !may_send_heartbeats(exam, schema)) {
+        exam.add_missing_privileges(
+            Severity::warning,
+            "the database user may not write the control tables, so its workers would not be listed",
+            schema.statements().grant_shared_state());
+    }
+}
 
 void check_registration(Examination& exam) {
     control::RegistrationCheck registration(exam.database());
@@ -121,7 +157,9 @@ void check_workers(Examination& exam) {
     if (stats.more_queues) exam.skip("the table has more queues than can be examined quickly");
     int reported = 0;
     for (const auto& queue : stats.queues) {
-        if (queue.due.value == 0 || queue.paused || queue.workers != 0U) continue;
+        if (queue.due.value == 0 || queue.paused || queue.workers != 0U ||
+            is_dead_letter(live, queue.queue))
+            continue;
         auto evidence = about_queue(queue.queue, {{"due jobs", rowq::to_string(queue.due)}});
         if (queue.oldest_due) {
             const auto age = stats.now - *queue.oldest_due;
@@ -141,7 +179,7 @@ void check_pauses(Examination& exam) {
     for (const auto& pause : require_live_state(exam).pauses) {
         const auto name = pause.queue.value_or("");
         const bool delays_jobs =
-            std::ranges::any_of(exam.stats().queues, [&](const rowq::QueueStats& queue) {
+            std::ranges::any_of(exam.stats().queues, [&](const QueueStats& queue) {
                 return queue.due.value > 0 && (!pause.queue || queue.queue == name);
             });
         exam.add(

@@ -12,6 +12,8 @@ namespace {
 constexpr const char* grant_process = "GRANT PROCESS ON *.* TO this user";
 
 // InnoDB's transactions `t` with their sessions `s`. A detached XA transaction has no session.
+// Conditions must keep this an outer join. If the server began with the sessions, it could find none
+// and never report that the user lacks the privilege to see transactions.
 constexpr const char* innodb_sessions =
     "information_schema.innodb_trx t"
     " LEFT JOIN information_schema.processlist s ON s.id = t.trx_mysql_thread_id";
@@ -107,11 +109,12 @@ Probe mysql_row_lock_wait(const TableSql& t, const DoctorOptions& options, bool 
              {"query", query_start("p.info")}},
             "blocker "),
         .fix = fmt::format(
-            "COALESCE({}, 'end the transaction that holds the lock; see SHOW ENGINE INNODB STATUS')",
+            "COALESCE({}, 'end the transaction that holds the lock; MySQL names it only if"
+            " performance_schema is on')",
             kill_session),
         .from = fmt::format(
             "information_schema.innodb_trx w"
-            " JOIN information_schema.processlist p ON p.id = w.trx_mysql_thread_id"
+            " STRAIGHT_JOIN information_schema.processlist p ON p.id = w.trx_mysql_thread_id"
             " LEFT JOIN ({}) ON t.trx_id = ({}) WHERE w.trx_state = 'LOCK WAIT' AND {} AND {}"
             " ORDER BY w.trx_wait_started",
             innodb_sessions, blocker, session_uses_table(t, "p"),
@@ -148,7 +151,8 @@ Probe mysql_old_transaction(const TableSql& t, const DoctorOptions& options) {
         .facts = with_transaction({}, ""),
         .fix = fmt::format("CONCAT({}, '; if it is a long handler, use leases')", kill_session),
         .from = fmt::format(
-            "{} WHERE s.id <> CONNECTION_ID() AND {} ORDER BY s.db <=> {} DESC, t.trx_started",
+            "{} WHERE t.trx_mysql_thread_id NOT IN (0, CONNECTION_ID()) AND {}"
+            " ORDER BY s.db <=> {} DESC, t.trx_started",
             innodb_sessions, lasts(seconds_since("t.trx_started"), options.max_transaction_age),
             schema_of(t)),
         .grant = grant_process};
@@ -276,7 +280,7 @@ public:
             .facts = with_transaction({{"locked rows", "t.trx_rows_locked"}}, ""),
             .fix = kill_session,
             .from = fmt::format(
-                "{} WHERE s.db = {} AND t.trx_rows_locked >= {} AND {}", innodb_sessions,
+                "{} WHERE s.db <=> {} AND t.trx_rows_locked >= {} AND {}", innodb_sessions,
                 schema_of(t), threshold::locked_rows + in_flight,
                 lasts(seconds_since("t.trx_started"), options.max_lock_wait)),
             .grant = grant_process};

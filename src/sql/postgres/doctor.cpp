@@ -342,9 +342,7 @@ public:
     // Planning takes the statement's table lock. A standby accepts EXPLAIN for any statement.
     std::vector<std::string> table_lock_tests(const TableSql& t) const override {
         const std::string no_rows = " FROM " + t.name + " WHERE false";
-        return {
-            "EXPLAIN SELECT 1" + no_rows + " FOR UPDATE", "EXPLAIN DELETE" + no_rows,
-            "SELECT 1" + no_rows};
+        return {"EXPLAIN DELETE" + no_rows, "SELECT 1" + no_rows};
     }
 
     // A strong lock that is not granted yet also blocks everyone who asks after it.

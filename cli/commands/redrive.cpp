@@ -19,14 +19,15 @@ struct RedriveCommand {
     BulkRun bulk;
 };
 
-void check_source_and_destination(const RedriveCommand& command, const TableInfo& table) {
+void check_source_and_destination(const RedriveCommand& command, const detail::Table& table) {
     const std::string& from = command.jobs.dead_letter;
-    if (from.empty() && !table.has_dead_state)
+    const bool has_queues = table.has(detail::Role::queue);
+    if (from.empty() && !table.has_dead_state())
         throw UsageError("--from is required: the table has no failed_at column or dead status, "
                          "so name its dead-letter queue or table");
-    if (!table.has_queues && command.to)
+    if (!has_queues && command.to)
         throw UsageError("--to: the table has no queue column; leave --to out");
-    if (!from.empty() && from == command.to)
+    if (!from.empty() && from == (has_queues ? command.to : table.name()))
         throw UsageError(fmt::format(
             "--from: {} is also the destination; name the dead-letter queue or table", from));
 }
@@ -61,11 +62,11 @@ void report_skipped_jobs(
 void run(const GlobalOptions& globals, const RedriveCommand& command) {
     JobSelection jobs = command.jobs;
     jobs.ids.insert(jobs.ids.end(), command.id_options.begin(), command.id_options.end());
-    static_cast<void>(resolve_queue(describe(globals), jobs.queue));
+    const auto description = describe(globals);
+    static_cast<void>(resolve_queue(description, jobs.queue));
+    check_source_and_destination(command, detail::Table(description));
     const AdminSession session(globals, {jobs.dead_letter});
-    TableInfo table;
-    blame_arguments([&] { table = session.admin.info(); });
-    check_source_and_destination(command, table);
+    const auto table = session.admin.info();
     auto filter = jobs.filter();
     if (!jobs.dead_letter.empty() && table.has_queues) filter.queue = jobs.dead_letter;
     const auto moved = command.bulk.run(globals, "moved", [&](const BulkOptions& options) {

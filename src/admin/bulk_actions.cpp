@@ -26,6 +26,7 @@ BulkActions::BulkActions(const Source& source, const JobFilter& filter, const Bu
 
 std::int64_t BulkActions::retry_now() {
     require_state("retried (a redrive revives dead ones)", {JobState::delayed});
+    filter_.state = JobState::delayed;
     if (!tables_.target().table.has(Role::retry_after))
         throw tables_.invalid("the table has no retry_after column, so no job is ever delayed");
     return run([&](const sql::JobView& view) { return sql::retry_statements(view, filter_); });
@@ -49,6 +50,7 @@ std::int64_t BulkActions::remove() {
 
 std::int64_t BulkActions::redrive(const std::optional<std::string>& to) try {
     require_state("redriven", {JobState::dead});
+    filter_.state = JobState::dead;
     require_dead_jobs();
     const sql::JobView& home = tables_.views().front();
     if (to && !home.t.has(Role::queue))
@@ -119,7 +121,8 @@ void BulkActions::require_dead_jobs() const {
 
 std::int64_t BulkActions::run(BulkChange::Statements statements) try {
     if (!ids_) return 0;
-    return BulkChange(source_, tables_, options_, std::move(statements), inputs_).run(*ids_);
+    return BulkChange(source_, tables_, options_, std::move(statements), inputs_)
+        .run(*ids_, filter_);
 } catch (const Error& error) {
     throw error.at(tables_.target().table.name(), "");
 }

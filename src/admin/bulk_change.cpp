@@ -1,6 +1,7 @@
 #include "admin/bulk_change.hpp"
 
 #include "admin/checked_table.hpp"
+#include "admin/scan_walker.hpp"
 #include "base/value_conversions.hpp"
 #include "db/conflict_retry.hpp"
 
@@ -8,11 +9,13 @@
 #include <array>
 #include <limits>
 #include <map>
+#include <set>
 
 namespace rowq::detail::admin {
 
 namespace {
 
+constexpr std::int64_t bulk_indexed_rows = 50'000;
 constexpr std::int64_t bulk_ids_per_page = 100'000;
 constexpr std::int64_t bulk_rows_per_transaction = 1'000;
 constexpr std::chrono::milliseconds bulk_heartbeat_age{500};
@@ -30,13 +33,38 @@ BulkChange::BulkChange(
       inputs_(std::move(inputs)),
       live_(tables.live()) {}
 
-std::int64_t BulkChange::run(const std::vector<Id>& ids) {
-    for (const auto& view : tables_.views()) change_table(view, ids);
+std::int64_t BulkChange::run(const std::vector<Id>& ids, const JobFilter& filter) {
+    for (const auto& view : tables_.views()) {
+        if (const auto listed = ids.empty() ? find_by_index(view, filter) : ids)
+            change_listed(view, *listed);
+        else
+            change_table(view);
+    }
     return changed_;
 }
 
-void BulkChange::change_table(const sql::JobView& view, const std::vector<Id>& ids) {
-    if (!ids.empty()) return change_listed(view, ids);
+// Returns the sorted ids of the jobs that meet the filter, if indexes find them quickly. That spares
+// an action on a few jobs from reading a large table.
+std::optional<std::vector<Id>> BulkChange::find_by_index(
+    const sql::JobView& view, const JobFilter& filter) const {
+    std::set<Id> ids;
+    std::int64_t rows = 0;
+    for (const auto& scan : sql::choose_scans(view, filter.state, filter.queue)) {
+        if (scan.index == nullptr) return std::nullopt;
+        ScanWalker walker(tables_, view, scan, sql::matches_filter(view, filter), filter.state, {});
+        while (!walker.finished()) {
+            if (rows + walker.rows_read() > bulk_indexed_rows) return std::nullopt;
+            for (auto& match : walker.next(bulk_rows_per_transaction)) {
+                if (match.id) ids.insert(std::move(*match.id));
+            }
+        }
+        rows += walker.rows_read();
+    }
+    return std::vector(ids.begin(), ids.end());
+}
+
+// Reads the table in id order, so a job that is changed and matches again is not met twice.
+void BulkChange::change_table(const sql::JobView& view) {
     const auto statements = statements_(view);
     query::Inputs inputs = inputs_;
     query::Position last;

@@ -21,10 +21,13 @@ public:
         Statements statements, query::Inputs inputs);
 
     // Changes the matching jobs among `ids`, or all if that is empty. Returns how many it changed.
-    std::int64_t run(const std::vector<Id>& ids);
+    // Every matching job must meet `filter`.
+    std::int64_t run(const std::vector<Id>& ids, const JobFilter& filter);
 
 private:
-    void change_table(const sql::JobView& view, const std::vector<Id>& ids);
+    [[nodiscard]] std::optional<std::vector<Id>> find_by_index(
+        const sql::JobView& view, const JobFilter& filter) const;
+    void change_table(const sql::JobView& view);
     void change_listed(const sql::JobView& view, std::span<const Id> ids);
     [[nodiscard]] sql::JobView view_of_batch(const sql::JobView& view, std::span<const Id> ids);
     std::int64_t count_batch(const sql::BulkStatements& statements, std::span<const Id> ids);

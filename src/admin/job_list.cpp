@@ -4,7 +4,6 @@
 
 #include "admin/job_lookup.hpp"
 #include "admin/scan_walker.hpp"
-#include "base/uuid.hpp"
 #include "base/value_conversions.hpp"
 
 #include <fmt/format.h>
@@ -125,8 +124,7 @@ private:
             auto matches = walker.next(wanted());
             passed_rows_ += walker.rows_read() - before - std::ssize(matches);
             ++queries_;
-            for (auto& [key, state] : matches) {
-                auto id = decode_id(*step.view, key.back());
+            for (auto& [key, id, state] : matches) {
                 if (id && std::ranges::binary_search(step.ids, *id)) continue;
                 found_.push_back({{position.step, std::move(key)}, std::move(id), state});
             }
@@ -153,12 +151,6 @@ private:
         passed_rows_ += std::ssize(some.ids) - std::ssize(jobs);
         position = after(some.ids.back());
         return last == step.ids.end();
-    }
-
-    static std::optional<Id> decode_id(const sql::JobView& view, const Value& value) {
-        if (!view.t.table.has_binary_ids()) return as_id(value);
-        const auto* bytes = std::get_if<Bytes>(&value);
-        return bytes != nullptr ? std::optional<Id>(format_uuid(as_chars(*bytes))) : std::nullopt;
     }
 
     // Leaves out the jobs that no longer match.

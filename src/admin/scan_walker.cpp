@@ -3,6 +3,7 @@
 #include "admin/scan_walker.hpp"
 
 #include "base/value_conversions.hpp"
+#include "query/bind.hpp"
 #include "sql/job_queries.hpp"
 
 #include <algorithm>
@@ -49,7 +50,8 @@ std::vector<ScanWalker::Match> ScanWalker::next(std::int64_t wanted) {
     window_ = std::clamp(std::max(window_, wanted), min_window, max_window);
     const sql::KeyRange range = std::move(ranges_.front());
     ranges_.pop_front();
-    const auto rows = tables_.read(sql::select_job_keys(view_, scan_, range, condition_, window_));
+    const auto statement = sql::select_job_keys(view_, scan_, range, condition_, window_);
+    const auto rows = tables_.read(statement);
     const auto count = static_cast<std::int64_t>(rows.rows());
     rows_read_ += count;
 
@@ -58,6 +60,7 @@ std::vector<ScanWalker::Match> ScanWalker::next(std::int64_t wanted) {
         if (is_null_value(rows.at(i, walked_match))) continue;
         matches.push_back(
             {walked_key_of(rows, i, scan_.key.size()),
+             query::decode_id(statement, rows.row(i).back()),
              read_job_state(rows.at(i, walked_state)).value_or(JobState::other)});
     }
     if (count == window_) {

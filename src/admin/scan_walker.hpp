@@ -14,6 +14,7 @@ class ScanWalker {
 public:
     struct Match {
         std::vector<Value> key; // ends with the id
+        std::optional<Id> id;   // empty if it is undecodable
         JobState state;
     };
 

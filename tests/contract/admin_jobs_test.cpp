@@ -366,6 +366,9 @@ TEST_P(AdminJobs, large_counts_are_labelled_and_small_ones_stay_exact) {
     EXPECT_EQ(grouped(jobs), "=8 in big");
     EXPECT_EQ(all_pages(jobs, {JobState::due}, 1'000).size(), 597U);
     EXPECT_EQ(listed(jobs, {JobState::running}), "1 2 3");
+    EXPECT_EQ(jobs.retry_now({.queue = "small"}), 39);
+    EXPECT_EQ(jobs.redrive({}, {.limit = 7}), 7);
+    EXPECT_EQ(listed(jobs, {JobState::dead}), "36234");
 }
 
 class AdminOfLockedTable : public AdminJobs {};

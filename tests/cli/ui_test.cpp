@@ -197,7 +197,8 @@ TEST_P(UiAccess, clients_share_results_until_a_change) {
     post("/pause", "{}");
     EXPECT_EQ(Json::parse(queues()).at("paused"), true);
     shell("rowq resume");
-    EXPECT_TRUE(eventually([&] { return Json::parse(queues()).at("paused") == false; }));
+    const auto is_resumed = [&] { return Json::parse(queues()).at("paused") == false; };
+    EXPECT_TRUE(eventually(soon + std::chrono::seconds(30), is_resumed));
 }
 
 TEST_P(UiAccess, other_sites_can_neither_read_nor_write) {

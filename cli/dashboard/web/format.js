@@ -19,11 +19,10 @@ export const plural = (value, noun) => `${number(value)} ${noun}${value === 1 ? 
 export function duration(seconds) {
     if (seconds <= 0) return '0 s';
     if (seconds < 1) return `${Math.round(seconds * 1000)} ms`;
-    if (seconds < 10) return `${number(seconds)} s`;
-    if (seconds < 120) return `${Math.round(seconds)} s`;
-    if (seconds < 2 * 3600) return `${Math.round(seconds / 60)} min`;
-    if (seconds < 2 * 86400) return `${Math.round(seconds / 3600)} h`;
-    return `${Math.round(seconds / 86400)} d`;
+    const units = [['d', 86400], ['h', 3600], ['min', 60]];
+    const [unit, length] = units.find(([, size]) => seconds >= 2 * size) ?? ['s', 1];
+    const value = seconds / length;
+    return `${number(value < 10 ? value : Math.round(value))} ${unit}`;
 }
 
 export function relativeTime(text) {

@@ -23,17 +23,20 @@ export async function load({ get, query }) {
     return { job, explanation };
 }
 
+// Remedies and notes put commands in backticks.
+const withCode = (text) => text.split('`').map((part, at) => (at % 2 ? h('code', part) : part));
+
 function explanationCard(job, { reasons, notes }) {
     const reasonItem = (reason) =>
         h('li', { 'data-key': reason.code },
             h('p.message', reason.message),
-            reason.remedy && h('p.remedy', reason.remedy),
+            reason.remedy && h('p.remedy', withCode(reason.remedy)),
             reason.blocking_job && h('p', 'It waits for job ', jobLink(reason.blocking_job), '.'),
             evidence(reason.evidence));
     const isWaiting = !['running', 'done'].includes(job.state);
     return card(isWaiting ? 'Why is this job not running?' : 'Status',
         h('ul.entries', reasons.map(reasonItem)),
-        notes.map((note) => h('p.note', note)));
+        notes.map((note) => h('p.note', withCode(note))));
 }
 
 const payloadCard = (job) =>

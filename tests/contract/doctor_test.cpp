@@ -122,6 +122,15 @@ protected:
         return diagnosis;
     }
 
+    static void expect_plans_of_all_queries(const Admin& admin) {
+        const auto statements = admin.statements();
+        EXPECT_GT(std::ranges::count(statements, "claim", &StatementPlan::name), 0);
+        for (const auto& [name, sql, plan] : statements) {
+            const bool is_query = !sql.starts_with("SET ") && !sql.starts_with("DO ");
+            EXPECT_EQ(plan.starts_with("no plan"), !is_query) << sql << "\n" << plan;
+        }
+    }
+
     void add_control_tables() {
         Broker own = broker();
         migrate(own, {.table = "jobs"});
@@ -203,12 +212,37 @@ TEST_P(Doctor, finds_nothing_in_new_tables_and_explains_their_statements) {
         const auto diagnosis = examine(Admin(own, table));
         EXPECT_EQ(diagnosis.own_problems(), "");
         EXPECT_FALSE(diagnosis.has("skipped"));
-        const auto statements = admin.statements();
-        EXPECT_GT(std::ranges::count(statements, "claim", &StatementPlan::name), 0);
-        for (const auto& [name, sql, plan] : statements) {
-            const bool is_query = !sql.starts_with("SET ") && !sql.starts_with("DO ");
-            EXPECT_EQ(plan.starts_with("no plan"), !is_query) << sql << "\n" << plan;
+        expect_plans_of_all_queries(admin);
+    }
+}
+
+TEST_P(Doctor, finds_nothing_in_adopted_tables_that_have_the_recommended_index) {
+    add_control_tables();
+    session().run("CREATE TABLE tasks (code varchar(36) PRIMARY KEY, state varchar(10) NOT NULL,"
+                  " kind varchar(10) NOT NULL, run_at bigint, until bigint, payload text)");
+    session().run(
+        "INSERT INTO tasks (code, state, kind, run_at) WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL"
+        " SELECT i + 1 FROM n WHERE i < 1500) SELECT i, 'new', 'mail', 4000000000 + i FROM n");
+    auto tasks = rowq::table("tasks")
+                     .id("code")
+                     .payload("payload")
+                     .status("state", {.pending = "new", .done = "ok", .dead = "failed"})
+                     .retry_after(epoch_seconds("run_at"))
+                     .where("kind = 'mail'");
+    if (lease()) tasks = tasks.locked_until(epoch_seconds("until"));
+    if (advisory()) tasks = tasks.lock_key("{code}");
+    const Roles bare{.queue = false, .priority = false, .retry_after = false, .attempt = false};
+    for (const rowq::Table<void>& table : {tasks, jobs(bare), jobs({.partition_key = true})}) {
+        Broker own = broker();
+        const Admin admin(own, table);
+        auto diagnosis = examine(admin);
+        if (diagnosis.has("warning missing_claim_index")) {
+            session().run(diagnosis.fix_of("missing_claim_index"));
+            diagnosis = examine(admin);
         }
+        EXPECT_EQ(diagnosis.own_problems(), "");
+        EXPECT_FALSE(diagnosis.has("skipped"));
+        expect_plans_of_all_queries(admin);
     }
 }
 

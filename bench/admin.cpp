@@ -27,8 +27,8 @@ using rowq::JobState;
 
 namespace {
 
-// SQL in terms of the row's number i, and of p, its position in the table from 0 to 99. In every
-// shape, a few more jobs are due, delayed, running, done and dead.
+// SQL in terms of p, a row's position in the table from 0 to 99, and of run, which numbers groups of
+// 100 rows. In every shape, a few more jobs are due, delayed, running, done and dead.
 struct Shape {
     std::string_view name;
     std::string_view queue = "'default'";
@@ -41,10 +41,10 @@ constexpr std::array shapes{
     Shape{.name = "delayed", .delayed = "p < 99"},
     Shape{.name = "done", .done = "p < 99"},
     Shape{.name = "dead", .dead = "p < 99"},
-    Shape{.name = "queues", .queue = "'tenant-' || (i % 3000)"},
+    Shape{.name = "queues", .queue = "'tenant-' || (run % 3000)"},
     Shape{
         .name = "mixed",
-        .queue = "CASE WHEN p BETWEEN 30 AND 39 THEN 'tenant-' || (i % 3000) ELSE 'default' END",
+        .queue = "CASE WHEN p BETWEEN 30 AND 39 THEN 'tenant-' || (run % 3000) ELSE 'default' END",
         .delayed = "p BETWEEN 40 AND 69",
         .done = "p < 20",
         .dead = "p BETWEEN 20 AND 29"}};
@@ -73,7 +73,8 @@ void fill(TestDatabase& database, const Shape& shape, long long rows) {
         " CASE WHEN {delayed} THEN {future} ELSE {past} END, CASE WHEN i < 8 THEN {future} END,"
         " CASE WHEN {done} THEN {past} END, CASE WHEN {dead} THEN {past} END,"
         " CASE WHEN {dead} THEN {errors} END, 'payload ' || i"
-        " FROM (SELECT a.k * 1000 + b.k AS i, (a.k * 1000 + b.k) {div} {percent} AS p"
+        " FROM (SELECT a.k * 1000 + b.k AS i, a.k * 10 + b.k {div} 100 AS run,"
+        " (a.k * 1000 + b.k) {div} {percent} AS p"
         " FROM numbers AS a {join} numbers AS b WHERE a.k * 1000 < {rows} AND b.k < 1000) AS jobs"
         " WHERE i < {rows}",
         fmt::arg("queue", shape.queue), fmt::arg("rows", rows),
@@ -142,7 +143,7 @@ void measure(Server server, const Shape& shape, const std::string& name, const O
     const std::vector<std::vector<Call>> columns{
         {[&] { static_cast<void>(admin.stats()); }},
         first_pages(admin, {}),
-        first_pages(admin, shape.name == "queues" ? "tenant-999" : "default"),
+        first_pages(admin, shape.name == "queues" ? "tenant-9" : "default"),
         later_pages(admin),
         {list({.search = "absent"}), list({.state = JobState::dead, .error = "absent"})},
         {[&] { static_cast<void>(admin.dead_by_error()); }},

@@ -70,7 +70,8 @@ void fill(TestDatabase& database, const Shape& shape, long long rows) {
     session.run(fmt::format(
         "INSERT INTO rowq_jobs (id, queue, priority, retry_after, locked_until, processed_at,"
         " failed_at, errors, payload) SELECT i + 1, {queue}, CASE WHEN p < 99 THEN 0 ELSE 1 END,"
-        " CASE WHEN {delayed} THEN {future} ELSE {past} END, CASE WHEN i < 8 THEN {future} END,"
+        " CASE WHEN {delayed} THEN {future} ELSE {past} END, CASE WHEN p = 99 AND i % {percent} < 8"
+        " THEN {future} END,"
         " CASE WHEN {done} THEN {past} END, CASE WHEN {dead} THEN {past} END,"
         " CASE WHEN {dead} THEN {errors} END, 'payload ' || i"
         " FROM (SELECT a.k * 1000 + b.k AS i, a.k * 10 + b.k {div} 100 AS run,"

@@ -53,7 +53,7 @@ private:
     static constexpr std::int64_t first_limit = 100;    // per range
     static constexpr std::int64_t second_rows = 20'000; // shared by the ranges that have more
     static constexpr std::int64_t samples = 40;
-    static constexpr std::int64_t ids_per_sample = 200;
+    static constexpr std::int64_t ids_per_sample = 100;
     static constexpr int min_sample_hits = 4; // fewer could be one cluster of jobs
 
     struct Part {
@@ -186,8 +186,38 @@ private:
         if (parts.empty()) return;
         const auto limit = std::min(small_scan_rows, second_rows / std::ssize(parts));
         if (limit < 5 * first_limit) return;
-        for (auto* part : parts) part->limit = limit;
-        read_parts(parts);
+        std::vector<sql::Statement> probes;
+        for (const auto* part : parts) {
+            const auto rows = sql::from_key_range(view_.t, *part->scan, part->range);
+            probes.push_back(sql::select_excess_row(view_.t, rows, limit));
+        }
+        const auto excess = tables_.read_all(probes);
+        std::vector<Part*> unread;
+        for (std::size_t i = 0; i < parts.size(); ++i) {
+            if (excess[i].rows() == 0 || !extend_count(*parts[i], limit))
+                unread.push_back(parts[i]);
+            parts[i]->limit = excess[i].rows() == 0 ? limit + 1 : limit;
+        }
+        read_parts(unread);
+    }
+
+    // Raises the count of a part that has more than `rows` rows, if the index alone tells their
+    // state. That is several times cheaper than reading them. Running jobs come first in claim
+    // order, so the rows after a run of waiting jobs are waiting too.
+    bool extend_count(Part& part, std::int64_t rows) const {
+        const bool mixed = std::ranges::count(part.states, JobState::due) > 0 &&
+                           std::ranges::count(part.states, JobState::delayed) > 0;
+        const bool one_queue = part.has_one_queue() || !view_.t.has(Role::queue);
+        if (mixed || !one_queue || !part.scan->member.empty() || !view_.t.table.condition().empty())
+            return false;
+        for (std::size_t i = 0; i < part.result.rows(); ++i) {
+            const auto count = as_integer(part.result.at(i, 2)).value_or(0);
+            if (read_job_state(part.result.at(i, 1)) == JobState::running || 2 * count < part.limit)
+                continue;
+            part.result.at(i, 2) = count + rows - part.limit;
+            return true;
+        }
+        return false;
     }
 
     void read_parts(const std::vector<Part*>& parts) {

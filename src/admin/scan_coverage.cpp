@@ -9,7 +9,7 @@ namespace rowq::detail::admin {
 
 namespace {
 
-constexpr std::size_t max_counted_queues = 50; // each costs several queries
+constexpr std::size_t max_counted_queues = 25; // each costs several queries
 
 bool are_small_ranges(
     const JobTables& tables, const sql::JobView& view, const sql::JobScan& scan,

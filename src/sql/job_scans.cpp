@@ -79,8 +79,8 @@ public:
         : t_(t), section_(section), index_(index), served_(section.tests.size()) {
         scan_.index = &index;
         scan_.states = section.states;
-        scan_.member = section.condition(t);
         usable_ = use_predicate() && use_columns();
+        if (std::ranges::count(served_, false) > 0) scan_.member = section.condition(t);
     }
 
     // Higher is better. Empty if the index is no better than reading the table in id order.
@@ -226,7 +226,7 @@ std::vector<JobScan> all_job_scans(const JobView& view) {
     std::vector<Sql> indexed;
     for (const auto& section : table_sections(view)) {
         if (auto scan = best_scan(t, section)) {
-            indexed.push_back(scan->member.empty() ? "true" : scan->member);
+            indexed.emplace_back(section.tests.empty() ? "true" : section.condition(t));
             scans.push_back(std::move(*scan));
         } else {
             rest.states.insert(rest.states.end(), section.states.begin(), section.states.end());

@@ -369,6 +369,8 @@ TEST_P(AdminJobs, large_counts_are_labelled_and_small_ones_stay_exact) {
     EXPECT_EQ(jobs.retry_now({.queue = "small"}), 39);
     EXPECT_EQ(jobs.redrive({}, {.limit = 7}), 7);
     EXPECT_EQ(listed(jobs, {JobState::dead}), "36234");
+    session().run("UPDATE work SET id = 1000000000 WHERE id = 40000"); // spoils the sample
+    EXPECT_EQ(to_string(jobs.stats().queues.at(0).delayed), "10000+");
 }
 
 class AdminOfLockedTable : public AdminJobs {};

@@ -1,7 +1,6 @@
 #include "admin/queue_stats.hpp"
 
 #include "admin/job_counter.hpp"
-#include "admin/scan_coverage.hpp"
 #include "sql/job_states.hpp"
 
 #include <algorithm>
@@ -10,6 +9,8 @@
 namespace rowq::detail::admin {
 
 namespace {
+
+constexpr std::int64_t max_listed_queues = 1'000;
 
 // The queues that are listed even if they have no jobs.
 std::vector<std::string> queues_in_use(const JobTables& tables) {

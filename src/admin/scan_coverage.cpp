@@ -10,6 +10,8 @@ namespace rowq::detail::admin {
 namespace {
 
 constexpr std::size_t max_counted_queues = 25; // each costs several queries
+// From 1,000 elements on, MariaDB would turn an IN list into a join and sort all its rows.
+constexpr std::int64_t max_named_queues = 300;
 
 bool are_small_ranges(
     const JobTables& tables, const sql::JobView& view, const sql::JobScan& scan,
@@ -34,8 +36,8 @@ ScanCoverage cover_scan(
     const bool needs_names = !scan.queue && !scan.condition_in_queue.empty();
     const bool has_null = scan.by_queue && scan.key.front().nullable;
     if (needs_names) {
-        queues = first_queues(max_listed_queues + 1);
-        if (std::ssize(queues) > max_listed_queues) {
+        queues = first_queues(max_named_queues + 1);
+        if (std::ssize(queues) > max_named_queues) {
             queues.pop_back();
             coverage.only_queues = queues;
         }

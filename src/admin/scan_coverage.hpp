@@ -9,7 +9,6 @@ namespace rowq::detail::admin {
 // Up to these sizes, all rows of a table or of a scan are read.
 inline constexpr std::int64_t small_table_rows = 30'000;
 inline constexpr std::int64_t small_scan_rows = 10'000;
-inline constexpr std::int64_t max_listed_queues = 1'000;
 
 struct ScanCoverage {
     // A large scan that is ordered by queue gets one range per queue.

@@ -185,7 +185,7 @@ private:
         });
         if (parts.empty()) return;
         const auto limit = std::min(small_scan_rows, second_rows / std::ssize(parts));
-        if (limit < 5 * first_limit) return;
+        if (limit < 20 * first_limit) return; // too many parts to gain much
         std::vector<sql::Statement> probes;
         for (const auto* part : parts) {
             const auto rows = sql::from_key_range(view_.t, *part->scan, part->range);

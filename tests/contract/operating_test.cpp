@@ -7,7 +7,6 @@
 #include <array>
 #include <atomic>
 #include <condition_variable>
-#include <map>
 #include <mutex>
 #include <random>
 #include <set>
@@ -201,24 +200,25 @@ TEST_P(Operating, a_pause_of_the_whole_table_ends_only_as_a_whole) {
     EXPECT_FALSE(admin().resume());
 }
 
-// Handlers are slow, so that many of the operations hit a job in flight.
+// Each handler runs until a few more operations have been made, so that many hit a job in flight.
 TEST_P(Operating, random_cancels_deletes_and_retries_stop_no_worker_and_lose_no_other_job) {
     constexpr int total = 600, operations = 1'000;
     insert_range(session(), 1, total);
     std::mutex mutex;
-    std::map<std::int64_t, int> active;
-    std::set<std::int64_t> acked, targeted;
+    std::condition_variable_any progressed;
+    std::set<std::int64_t> active, acked, targeted;
     std::atomic<std::int64_t> latest = 1;
-    std::atomic<bool> calm = false, overlapped = false;
+    std::atomic<int> made = 0;
+    std::atomic<bool> overlapped = false;
     const auto handler = [&](const std::string&, const Delivery& delivery) {
         const auto id = std::get<std::int64_t>(delivery.id());
         std::unique_lock lock(mutex);
-        if (++active[id] > 1) overlapped = true;
+        if (!active.insert(id).second) overlapped = true;
         latest = id;
-        std::condition_variable_any().wait_for(
-            lock, delivery.stop_token(), calm ? 0ms : 60ms, [] { return false; });
-        --active[id];
-        if (!calm && (id % 2 == 0 || delivery.attempt() == 1)) return retry_after(300ms);
+        const int until = std::min(made + 12, operations);
+        progressed.wait_for(lock, delivery.stop_token(), soon, [&] { return made >= until; });
+        active.erase(id);
+        if (made < operations && id % 5 < 3) return retry_after(300ms);
         acked.insert(id);
         return ack();
     };
@@ -233,13 +233,15 @@ TEST_P(Operating, random_cancels_deletes_and_retries_stop_no_worker_and_lose_no_
         const auto id = std::max<std::int64_t>(1, latest - static_cast<int>(random() % 8));
         if (id % 3 == 0 || i % 3 == 0) { // leaves a third of the jobs to finish
             admin().retry_now({.ids = {id}});
-            continue;
+        } else {
+            targeted.insert(id);
+            const auto result = i % 3 == 1 ? admin().cancel(id, 0ms) : admin().remove(id, 0ms);
+            if (result == CancelResult::requested) ++in_flight;
         }
-        targeted.insert(id);
-        const auto result = i % 3 == 1 ? admin().cancel(id, 0ms) : admin().remove(id, 0ms);
-        if (result == CancelResult::requested) ++in_flight;
+        const std::lock_guard lock(mutex);
+        ++made;
+        progressed.notify_all();
     }
-    calm = true;
     ASSERT_TRUE(eventually([&] { return count("failed_at IS NULL") == 0 && has_no_requests(); }));
     EXPECT_TRUE(first.health().live && second.health().live);
     first.stop();

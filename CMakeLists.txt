@@ -10,6 +10,7 @@ option(ROWQ_CLI "Build the CLI" ${PROJECT_IS_TOP_LEVEL})
 option(ROWQ_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(ROWQ_EXAMPLES "Build the examples" ${PROJECT_IS_TOP_LEVEL})
 option(ROWQ_WERROR "Treat warnings as errors" ${PROJECT_IS_TOP_LEVEL})
+option(ROWQ_LARGE_UNITS "In a unity build, use few large translation units" OFF)
 set(ROWQ_SANITIZE "" CACHE STRING "Sanitizers to build with, as -fsanitize= takes them")
 
 include(GNUInstallDirs)

@@ -20,13 +20,13 @@ setup:  ## install the packages that every target needs
 
 demo:  ## build what is needed, then run the main job on SQLite and show the result
 	@tools/setup build
-	@$(MAKE) build
-	@tools/demo
+	@tools/build demo
+	@ROWQ=build/demo/bin/rowq tools/demo
 
 demo-ui:  ## show the dashboard with live traffic on SQLite, until Ctrl-C
 	@tools/setup build
-	@$(MAKE) build
-	@tools/demo-ui
+	@tools/build demo
+	@ROWQ=build/demo/bin/rowq tools/demo-ui
 
 test:  ## build, start the servers and run the fast tests on all databases
 	@tools/setup test

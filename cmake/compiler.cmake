@@ -67,7 +67,7 @@ function(rowq_unity target count)
 endfunction()
 
 # In a unity build, compiles one unit per folder below `root`, so that file-local names cannot clash
-# across folders.
+# across folders. ROWQ_LARGE_UNITS merges folders, which speeds up full builds but slows down others.
 function(rowq_unity_by_folder target root)
     set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
     get_target_property(sources ${target} SOURCES)
@@ -76,6 +76,14 @@ function(rowq_unity_by_folder target root)
         cmake_path(RELATIVE_PATH folder BASE_DIRECTORY ${root})
         string(REGEX REPLACE "^claim/.*" "claim" folder ${folder})   # too small for a unit each
         string(REGEX REPLACE "^(\\.|adopt|exec)$" "cli" folder ${folder})
+        if(ROWQ_LARGE_UNITS)   # two folders that share a namespace must not share a unit
+            string(REGEX REPLACE "^(base|table|sql|db|query|preflight)$" "0" folder ${folder})
+            string(REGEX REPLACE "^(.*/postgres|claim|notify)$" "1" folder ${folder})
+            string(REGEX REPLACE "^(.*/mysql|.*/doctor|control|consume|broker)$" "2" folder ${folder})
+            string(REGEX REPLACE "^(.*/sqlite|publish|admin|testing)$" "3" folder ${folder})
+            string(REGEX REPLACE "^.*/explain$" "1" folder ${folder})
+            string(REGEX REPLACE "^(dashboard|http)$" "cli" folder ${folder})
+        endif()
         string(MAKE_C_IDENTIFIER ${folder} folder)
         set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${folder})
     endforeach()

@@ -35,7 +35,7 @@ struct BrokerConfig {
     std::function<void(NewConnection&)> on_connect;
     std::function<std::string()> password;
     std::vector<std::shared_ptr<Middleware>> middleware;
-    bool heartbeats = true;
+    bool remote_control = true;
 };
 } // namespace detail
 
@@ -93,11 +93,12 @@ public:
         config_.middleware.push_back(std::move(middleware));
         return *this;
     }
-    /// Sets whether the broker writes heartbeats and activity counters to the control tables, if
-    /// they exist. Without heartbeats, Admin does not see this broker or the jobs that it runs under
-    /// row or advisory locks. Pauses and cancellations apply either way. Default: on.
-    BrokerOptions& heartbeats(bool on) {
-        config_.heartbeats = on;
+    /// Sets whether the running broker uses the control tables, if they exist. Default: on.
+    ///
+    /// If off, it ignores pauses and cancel requests and writes no heartbeats or counters, so Admin
+    /// does not see it. The table's registration is checked either way.
+    BrokerOptions& remote_control(bool on) {
+        config_.remote_control = on;
         return *this;
     }
     /// Sets the wall clock for leases and due times. Default: the host's system clock.

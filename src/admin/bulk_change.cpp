@@ -3,6 +3,7 @@
 #include "admin/checked_table.hpp"
 #include "admin/scan_walker.hpp"
 #include "base/value_conversions.hpp"
+#include "control/claim_guard.hpp"
 #include "db/conflict_retry.hpp"
 
 #include <algorithm>
@@ -96,10 +97,10 @@ void BulkChange::change_listed(const sql::JobView& view, std::span<const Id> ids
         const auto batch = ids.first(static_cast<std::size_t>(size));
         ids = ids.subspan(batch.size());
         const auto statements = statements_(view_of_batch(view, batch));
-        const auto count =
-            options_.dry_run
-                ? count_batch(statements, batch)
-                : db::retry_on_conflict(database_, [&] { return change_batch(statements, batch); });
+        const auto count = options_.dry_run ? count_batch(statements, batch)
+                                            : db::retry_on_conflict(database_, [&] {
+                                                  return change_batch(view, statements, batch);
+                                              });
         changed_ += count;
         // Removing a job can make one due too: the next of its FIFO group.
         if (count > 0 && !options_.dry_run) source_.wake();
@@ -132,8 +133,9 @@ std::int64_t BulkChange::count_batch(
 
 // Changes the listed rows that can be locked, in one transaction, and returns their count.
 std::int64_t BulkChange::change_batch(
-    const sql::BulkStatements& statements, std::span<const Id> ids) {
+    const sql::JobView& view, const sql::BulkStatements& statements, std::span<const Id> ids) {
     std::int64_t changed = 0;
+    control::ClaimGuard guard(database_, view.t);
     database_.transact([&](db::Transaction& transaction) {
         std::map<std::string, std::vector<Id>> by_destination;
         for (const auto& locked : transaction.run(calls_for(ids, {&statements.lock, 1}))) {
@@ -144,7 +146,10 @@ std::int64_t BulkChange::change_batch(
             }
         }
         changed = 0;
-        for (const auto& [destination, group] : by_destination) {
+        for (auto& [destination, group] : by_destination) {
+            if (statements.changes_due_jobs)
+                group = guard.unclaimed(transaction, group, inputs_.now);
+            if (group.empty()) continue;
             const auto& steps = destination.empty() ? statements.change : statements.move;
             const auto calls = calls_for(group, steps, destination);
             const auto results = transaction.run(calls);

@@ -31,7 +31,8 @@ private:
     void change_listed(const sql::JobView& view, std::span<const Id> ids);
     [[nodiscard]] sql::JobView view_of_batch(const sql::JobView& view, std::span<const Id> ids);
     std::int64_t count_batch(const sql::BulkStatements& statements, std::span<const Id> ids);
-    std::int64_t change_batch(const sql::BulkStatements& statements, std::span<const Id> ids);
+    std::int64_t change_batch(
+        const sql::JobView& view, const sql::BulkStatements& statements, std::span<const Id> ids);
     [[nodiscard]] std::vector<db::Call> calls_for(
         std::span<const Id> ids, std::span<const sql::Statement> statements,
         const std::string& destination = {}) const;

@@ -195,7 +195,8 @@ void BrokerCore::start() {
     broker::Consumers opened;
     control::RegistrationCheck registrations(*database_);
     for (const auto& config : subscriptions_) opened.push_back(open(config, registrations));
-    control_.emplace(*database_, opened, options_.heartbeats);
+    const broker::Consumers none;
+    control_.emplace(*database_, options_.remote_control ? opened : none);
     consumers_ = std::move(opened);
     router_.emplace(*database_, *options_.observer, consumers_);
     started_ = true;

@@ -7,13 +7,13 @@
 
 namespace rowq::detail::broker {
 
-ControlAgent::ControlAgent(db::Database& database, const Consumers& consumers, bool heartbeats)
+ControlAgent::ControlAgent(db::Database& database, const Consumers& consumers)
     : database_(database) {
     std::map<std::string_view, std::vector<consume::Consumer*>> by_table;
     for (const auto& consumer : consumers)
         by_table[consumer->config().table.name()].push_back(consumer.get());
     for (auto& [name, subscribers] : by_table) try {
-            tables_.emplace_back(std::move(subscribers), heartbeats)
+            tables_.emplace_back(std::move(subscribers))
                 .read_directives(EventFd::Time::clock::now());
         } catch (const Error& error) {
             throw error.at(name, "");

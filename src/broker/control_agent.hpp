@@ -18,7 +18,7 @@ class ControlAgent {
 public:
     // Applies the current directives, so that no paused or cancelled job starts. Throws Error if
     // they cannot be read. The consumers must outlive this object.
-    ControlAgent(db::Database& database, const Consumers& consumers, bool heartbeats);
+    ControlAgent(db::Database& database, const Consumers& consumers);
     ~ControlAgent() { stop(); }
     ControlAgent(const ControlAgent&) = delete;
     ControlAgent& operator=(const ControlAgent&) = delete;

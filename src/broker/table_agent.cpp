@@ -67,9 +67,8 @@ WorkerSubscription describe_subscription(const consume::Consumer& consumer) {
 
 } // namespace
 
-TableAgent::TableAgent(std::vector<consume::Consumer*> consumers, bool heartbeats)
+TableAgent::TableAgent(std::vector<consume::Consumer*> consumers)
     : consumers_(std::move(consumers)),
-      heartbeats_(heartbeats),
       shared_(queue_.database, queue_.table.name(), agent_limits(queue_.database)),
       identity_{
           .id = format_uuid(as_chars(generate_uuid())),
@@ -113,9 +112,9 @@ void TableAgent::apply(control::Directives directives) {
 
 void TableAgent::write_state(Time now, bool stopping) {
     if (!available_) return;
-    if (heartbeats_) attempt("write a heartbeat", [&] { send_heartbeat(now, stopping); });
+    attempt("write a heartbeat", [&] { send_heartbeat(now, stopping); });
     if (!requests_.empty()) attempt("cancel a job", [&] { complete_requests(); });
-    if (!heartbeats_ || now < next_pruning_) return;
+    if (now < next_pruning_) return;
     next_pruning_ = now + pruning_interval;
     attempt("delete old heartbeats", [&] { shared_.prune(); });
 }
@@ -175,7 +174,6 @@ void TableAgent::collect_counters() {
 void TableAgent::sign_off() {
     if (!available_) return;
     if (!requests_.empty()) attempt("cancel a job", [&] { complete_requests(); });
-    if (!heartbeats_) return;
     collect_counters();
     attempt("write a heartbeat", [&] { shared_.sign_off(identity_.id, unreported_); });
 }

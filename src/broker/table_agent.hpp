@@ -17,7 +17,7 @@ public:
     using Time = std::chrono::steady_clock::time_point;
 
     // `consumers` is not empty, and they outlive the agent.
-    TableAgent(std::vector<consume::Consumer*> consumers, bool heartbeats);
+    explicit TableAgent(std::vector<consume::Consumer*> consumers);
 
     // Reads and applies the directives. While there are no control tables, looks for them at a
     // lower rate. Throws Error if the database fails; the previous directives then stay in effect.
@@ -38,7 +38,6 @@ private:
     void warn_once(std::string_view action, const std::string& text);
 
     std::vector<consume::Consumer*> consumers_;
-    bool heartbeats_;
     const claim::Queue& queue_ = consumers_.front()->queue();
     control::SharedState shared_;
     bool available_ = false;

@@ -2,6 +2,7 @@
 
 #include "base/value_conversions.hpp"
 #include "claim/file_lock/file_lock_claims.hpp"
+#include "control/claim_guard.hpp"
 #include "db/conflict_retry.hpp"
 #include "query/failure_record.hpp"
 #include "sql/failure_columns.hpp"
@@ -13,13 +14,13 @@ namespace rowq::detail::control {
 namespace {
 
 // The result columns of CancelStatements::find and lock.
-enum CancelColumn : std::size_t { state_column, leased_column, payload_column, key_column };
+enum CancelColumn : std::size_t { state_column, leased_column, payload_column };
 
 } // namespace
 
 JobCanceller::JobCanceller(db::Database& database, const sql::TableSql& table, db::Limits limits)
     : database_(database),
-      table_(table.table),
+      table_sql_(table),
       limits_(limits),
       failure_limits_(sql::failure_limits(table)),
       statements_(sql::cancel_statements(table)) {}
@@ -36,18 +37,14 @@ JobCanceller::Attempt JobCanceller::attempt(
         return first;
 
     const Attempt held{CancelResult::requested, first.hash};
-    const bool finished =
-        as_text(row.at(0, state_column)) == "done" || as_text(row.at(0, state_column)) == "dead";
-    const auto file_lock = try_file_lock(id, row.at(0, key_column));
-    if (!file_lock && !finished) return held;
+    ClaimGuard guard(database_, table_sql_);
     Attempt result = held;
     const auto change = [&](db::Transaction& transaction) {
         const auto run = query::run_in(transaction);
         const auto locked = run(query::bind(statements_.lock, inputs));
         result = locked.rows() == 0 ? held : examine(locked, deletes, first.hash);
         if (result.result != first.result) return transaction.finish({});
-        if (statements_.key_is_free && !finished &&
-            run(query::bind(*statements_.key_is_free, inputs)).rows() == 0) {
+        if (guard.unclaimed(transaction, {&id, 1}, now).empty()) {
             result = held;
             return transaction.finish({});
         }
@@ -83,16 +80,6 @@ JobCanceller::Attempt JobCanceller::examine(
     if (state == "done" || state == "dead") return {CancelResult::finished, own_hash};
     const bool keeps_row = table_.has_dead_state() || table_.keeps_done_jobs();
     return {keeps_row ? CancelResult::cancelled : CancelResult::deleted, own_hash};
-}
-
-// Takes the lock that a worker on SQLite holds while it runs the job. Empty if that lock is taken.
-std::optional<db::FileLock> JobCanceller::try_file_lock(const Id& id, const Value& key) const {
-    auto* const locks = database_.file_locks();
-    if (locks == nullptr || table_.strategy() == ClaimStrategy::lease) return db::FileLock();
-    return locks->try_lock(
-        table_.strategy() == ClaimStrategy::advisory
-            ? claim::key_lock_number(as_text(key).value_or(""))
-            : claim::row_lock_number(sql::lower(table_.relation()), id));
 }
 
 } // namespace rowq::detail::control

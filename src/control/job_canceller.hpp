@@ -12,7 +12,7 @@ namespace rowq::detail::control {
 // group start too early, or let a late ack hit a new job that reuses the id. Admin and workers both
 // use this class; see Admin::cancel() for the protocol between them.
 //
-// Not thread safe. The database must outlive this object.
+// Not thread safe. The database, and what `table` refers to, must outlive this object.
 class JobCanceller {
 public:
     JobCanceller(db::Database& database, const sql::TableSql& table, db::Limits limits);
@@ -26,10 +26,10 @@ public:
 
 private:
     [[nodiscard]] Attempt examine(const db::Result& row, bool deletes, std::int64_t hash) const;
-    [[nodiscard]] std::optional<db::FileLock> try_file_lock(const Id& id, const Value& key) const;
 
     db::Database& database_;
-    Table table_;
+    sql::TableSql table_sql_;
+    const Table& table_ = table_sql_.table;
     db::Limits limits_;
     sql::SettlementPlan::FailureLimits failure_limits_;
     sql::CancelStatements statements_;

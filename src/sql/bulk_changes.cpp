@@ -124,9 +124,11 @@ BulkStatements retry_statements(const JobView& view, const JobFilter& filter) {
 BulkStatements cancel_statements(const JobView& view, const JobFilter& filter) {
     const Sql waits = "(" + has_job_state(view, JobState::due) + " OR " +
                       has_job_state(view, JobState::delayed) + ")";
-    return bulk_change(
+    auto statements = bulk_change(
         view.t, conjunction({filter.state ? Sql() : waits, matches_filter(view, filter)}),
         {cancel_change(view.t)});
+    statements.changes_due_jobs = filter.state != JobState::delayed;
+    return statements;
 }
 
 bool records_end_time(const JobView& view, JobState state) {
@@ -143,7 +145,9 @@ BulkStatements delete_statements(
         conditions.push_back(
             tests.empty() ? "false" : "COALESCE(" + separated(tests, ", ") + ", false)");
     }
-    return bulk_change(view.t, conjunction(conditions), {"DELETE FROM " + view.t.name});
+    auto statements = bulk_change(view.t, conjunction(conditions), {"DELETE FROM " + view.t.name});
+    statements.changes_due_jobs = filter.state.value_or(JobState::due) == JobState::due;
+    return statements;
 }
 
 BulkStatements redrive_statements(

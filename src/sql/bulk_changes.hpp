@@ -16,6 +16,7 @@ struct BulkStatements {
     Statement lock; // like `check`, but locks the rows and skips those that other sessions hold
     std::vector<Statement> change;    // each must change as many rows as the one before
     std::vector<Statement> move = {}; // like `change`, for a move to Parameter::destination
+    bool changes_due_jobs = false;    // these may be running; see control::ClaimGuard
 };
 
 [[nodiscard]] BulkStatements retry_statements(const JobView& view, const JobFilter& filter);

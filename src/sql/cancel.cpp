@@ -17,22 +17,28 @@ Sql cancel_change(const TableSql& t) {
 }
 
 CancelStatements cancel_statements(const TableSql& t) {
-    const Sql row = where({t.equals(Role::id, Parameter::id), passes_filter(t)});
+    const Sql filter = passes_filter(t); // IS TRUE keeps this a lookup by id
+    const Sql row =
+        where({t.equals(Role::id, Parameter::id), filter.empty() ? filter : filter + " IS TRUE"});
     const Sql unleased = has_no_active_lease(t);
-    const bool advisory = t.uses(ClaimStrategy::advisory);
     const Sql find = "SELECT " + state_of_row(t) + ", " +
                      (unleased.empty() ? "0" : "CASE WHEN " + unleased + " THEN 0 ELSE 1 END") +
-                     ", " + (t.has(Role::payload) ? t.column(Role::payload) : "NULL") + ", " +
-                     (advisory ? t.lock_key() : "NULL") + " FROM " + t.name + row;
-    CancelStatements statements{
-        t.statement(find), t.statement(find + t.dialect.bulk_syntax().locking), std::nullopt,
+                     ", " + (t.has(Role::payload) ? t.column(Role::payload) : "NULL") + " FROM " +
+                     t.name + row;
+    return {
+        t.statement(find), t.statement(find + t.dialect.bulk_syntax().locking),
         t.statement(cancel_change(t) + row), t.statement("DELETE FROM " + t.name + row)};
-    const auto is_free = advisory ? t.dialect.advisory_key_is_free(t) : "";
-    if (!is_free.empty()) // CASE keeps the server from trying the keys of other rows
-        statements.key_is_free = t.statement(
-            "SELECT 1 FROM " + t.name + " WHERE " + t.equals(Role::id, Parameter::id) +
-            " AND CASE WHEN " + t.equals(Role::id, Parameter::id) + " THEN " + is_free + " END");
-    return statements;
+}
+
+// IS TRUE keeps this a lookup by id.
+Statement probe_claim(const TableSql& t) {
+    std::string value = "NULL";
+    if (t.uses(ClaimStrategy::advisory)) value = t.dialect.advisory_key_is_free(t);
+    if (value.empty()) value = t.lock_key();
+    const Sql due = in_state(t, RowState::due);
+    return t.statement(
+        "SELECT " + value + " FROM " + t.name +
+        where({t.equals(Role::id, Parameter::id), due.empty() ? due : "(" + due + ") IS TRUE"}));
 }
 
 Statement select_failure_columns(const TableSql& t) {

@@ -11,16 +11,17 @@ namespace rowq::detail::sql {
 
 // Statements on the job Parameter::id.
 struct CancelStatements {
-    // Selects the job's state, whether it has an active lease, its payload and its lock key.
+    // Selects the job's state, whether it has an active lease, and its payload.
     Statement find;
     Statement lock; // like `find`, but locks the row, and skips it if it is locked elsewhere
-    // Advisory locks on a server: returns a row if no other session holds the job's key. Run it
-    // after `lock`, which keeps a worker that takes the key from claiming the job.
-    std::optional<Statement> key_is_free;
     Statement cancel;
     Statement remove;
 };
 [[nodiscard]] CancelStatements cancel_statements(const TableSql& t);
+
+// Returns a row if the job Parameter::id is due, and so may be running without a lease. On a server
+// the value says whether the job's advisory lock is free. On SQLite it is the lock key, or NULL.
+[[nodiscard]] Statement probe_claim(const TableSql& t);
 
 // Selects the state of the job Parameter::id, and its failure history or last error.
 [[nodiscard]] Statement select_failure_columns(const TableSql& t);

@@ -79,7 +79,9 @@ TEST_P(RoundTrips, one_per_job) {
     insert_range(session(), 1, rows);
     Relay between(option_of(database().url(), "host"), option_of(database().url(), "port"));
     const auto name = session().one("SELECT current_database()");
-    Broker broker("postgresql://rowq@" + between.host_and_port() + "/" + name, options());
+    Broker broker(
+        "postgresql://rowq@" + between.host_and_port() + "/" + name,
+        options().remote_control(false));
     struct {
         int trips = 0;
         int statements = 0;

@@ -128,6 +128,20 @@ TEST_P(Operating, cancel_and_remove_need_no_worker_for_a_waiting_job) {
     EXPECT_EQ(count(), 1);
 }
 
+TEST_P(Operating, bulk_actions_skip_a_running_job_that_no_heartbeat_reports) {
+    add({.id = 1});
+    Broker worker(database().url(), options().remote_control(false));
+    worker.subscribe(mortal_jobs(), "q", [](const std::string&, const Delivery& delivery) {
+        wait_for_stop_token(delivery);
+    });
+    worker.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    for (const int id : {2, 3}) add({.id = id, .queue = "other", .account = "shared"});
+    EXPECT_EQ(admin().cancel_all({}), 2);
+    EXPECT_EQ(admin().remove_all({}), 2);
+    EXPECT_EQ(count("id = 1 AND failed_at IS NULL"), 1);
+}
+
 TEST_P(Operating, a_request_spares_a_later_job_with_the_same_id) {
     add({.id = 1, .payload = "old"});
     std::atomic<int> step = 0;

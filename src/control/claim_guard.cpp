@@ -1,0 +1,43 @@
+#include "control/claim_guard.hpp"
+
+#include "base/value_conversions.hpp"
+#include "claim/file_lock/file_lock_claims.hpp"
+#include "query/bind.hpp"
+#include "sql/cancel.hpp"
+
+namespace rowq::detail::control {
+
+ClaimGuard::ClaimGuard(db::Database& database, const sql::TableSql& table)
+    : file_locks_(database.file_locks()),
+      by_key_(table.uses(ClaimStrategy::advisory)),
+      table_name_(sql::lower(table.table.relation())) {
+    if (by_key_ || (file_locks_ != nullptr && table.uses(ClaimStrategy::row_lock)))
+        probe_ = sql::probe_claim(table);
+}
+
+std::vector<Id> ClaimGuard::unclaimed(
+    db::Transaction& transaction, std::span<const Id> ids, Timestamp now) {
+    if (!probe_ || ids.empty()) return {ids.begin(), ids.end()};
+    std::vector<db::Call> calls;
+    for (const auto& id : ids) calls.push_back(query::bind(*probe_, {.now = now, .id = id}));
+    const auto results = transaction.run(calls);
+    std::vector<Id> found;
+    for (std::size_t i = 0; i < ids.size(); ++i) {
+        const auto& row = results[i];
+        if (row.rows() == 0 || (file_locks_ != nullptr ? take_file_lock(ids[i], row.at(0, 0))
+                                                       : as_bool(row.at(0, 0)) == true))
+            found.push_back(ids[i]);
+    }
+    return found;
+}
+
+bool ClaimGuard::take_file_lock(const Id& id, const Value& key) {
+    const auto number = by_key_ ? claim::key_lock_number(as_text(key).value_or(""))
+                                : claim::row_lock_number(table_name_, id);
+    if (held_.contains(number)) return true;
+    auto lock = file_locks_->try_lock(number);
+    if (lock) held_.emplace(number, std::move(*lock));
+    return lock.has_value();
+}
+
+} // namespace rowq::detail::control

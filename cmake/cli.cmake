@@ -15,6 +15,7 @@ rowq_need(Boost libboost-dev CONFIG)
 # The only user of Boost. It includes no rowq header, so it is rarely recompiled.
 add_library(rowq_http STATIC ${PROJECT_SOURCE_DIR}/cli/http/server.cpp)
 rowq_target(rowq_http)
+set_target_properties(rowq_http PROPERTIES UNITY_BUILD OFF)
 target_link_libraries(rowq_http PRIVATE Boost::headers Threads::Threads)
 
 # Everything but main(), so that the fuzzers can link it.

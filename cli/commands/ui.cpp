@@ -3,6 +3,7 @@
 #include "base/sanitize_text.hpp"
 #include "commands/commands.hpp"
 #include "dashboard/dashboard.hpp"
+#include "listen_option.hpp"
 
 #include <rowq/error.hpp>
 
@@ -25,12 +26,6 @@ struct UiCommand {
     dashboard::DashboardOptions dashboard;
     AdminOptions admin;
 };
-
-http::Endpoint ui_endpoint(const std::string& listen) try {
-    return http::Endpoint::resolve(listen);
-} catch (const std::invalid_argument& error) {
-    throw UsageError(fmt::format("--listen: {}", error.what()));
-}
 
 // There is no option for the token itself, because other users can read command lines.
 std::string read_ui_token(const std::optional<std::string>& file) {
@@ -82,7 +77,7 @@ const detail::EventFd& catch_stop_signals() {
 }
 
 void run_ui(const GlobalOptions& globals, const UiCommand& command) {
-    const auto endpoint = ui_endpoint(command.listen);
+    const auto endpoint = listen_endpoint(command.listen);
     auto options = command.dashboard;
     options.path_prefix = checked_path_prefix(options.path_prefix);
     options.logs_changes = !globals.quiet;

@@ -4,6 +4,7 @@
 #include "commands/work_observer.hpp"
 #include "config.hpp"
 #include "exec/shell_handler.hpp"
+#include "listen_option.hpp"
 
 #include <rowq/broker.hpp>
 
@@ -152,12 +153,6 @@ void add_subscription(
     if (options.poll) subscription.poll_interval(*options.poll);
     if (options.max_attempts) subscription.max_attempts(*options.max_attempts);
     if (!options.dead_letter.empty()) subscription.dead_letter(options.dead_letter);
-}
-
-http::Endpoint listen_endpoint(const std::string& text) try {
-    return http::Endpoint::resolve(text);
-} catch (const std::invalid_argument& error) {
-    throw UsageError(fmt::format("--listen: {}", error.what()));
 }
 
 // Watches each table once. FIFO groups get no series of their own, because they come and go.

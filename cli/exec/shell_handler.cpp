@@ -102,20 +102,24 @@ Command ShellHandler::command(std::string input, const Delivery& first) const {
             options_.timeout, options_.stdout_to_stderr, options_.captures_stderr};
 }
 
-// Terminates the command on timeout, after the grace period, or if all its jobs are lost or cancelled.
+// Terminates the command on timeout, after the grace period, if all its jobs lose their claims,
+// or if one is cancelled.
 Outcome ShellHandler::run(const Command& command, std::span<const Delivery> deliveries) const try {
     std::optional<std::chrono::steady_clock::time_point> grace_deadline;
-    const auto is_abandoned = [](const Delivery& delivery) {
-        return delivery.lost() || delivery.cancelled();
-    };
+    const auto is_lost = [](const Delivery& delivery) { return delivery.lost(); };
+    const auto cancelled = [&] { return std::ranges::find_if(deliveries, &Delivery::cancelled); };
     const auto end = run_command(watchdog_, command, [&] {
-        if (std::all_of(deliveries.begin(), deliveries.end(), is_abandoned)) return true;
+        if (std::all_of(deliveries.begin(), deliveries.end(), is_lost)) return true;
+        if (cancelled() != deliveries.end()) return true;
         const auto now = std::chrono::steady_clock::now();
         if (!grace_deadline && options_.is_stopping()) grace_deadline = now + options_.grace;
         return grace_deadline && now >= *grace_deadline;
     });
-    // A command may catch SIGTERM and exit with 0, although it has not done the work.
-    if (end.terminated && deliveries.front().cancelled()) return retry();
+    // A command may catch SIGTERM and exit with 0, although it has not done the work. Reading the
+    // stop token makes the broker release the other jobs of a batch without using their attempts.
+    if (end.terminated && cancelled() != deliveries.end() &&
+        cancelled()->stop_token().stop_requested())
+        return retry();
     if (ended_by_shutdown(end, deliveries.front()))
         throw std::runtime_error("interrupted by shutdown");
     return outcome_of(end, deliveries);

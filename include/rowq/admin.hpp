@@ -71,7 +71,7 @@ struct BulkOptions {
 /// What Admin::cancel() or Admin::remove() did.
 enum class CancelResult : std::uint8_t {
     cancelled, ///< the job is now dead, or marked as done if the table has no dead state
-    deleted,   ///< the row is gone
+    deleted,   ///< the row is gone; if the job was running, its handler may have acked
     /// The job is still in flight, or locked by another session. It will not start again, and a
     /// worker completes the request once the row is free.
     requested,

@@ -86,7 +86,8 @@ public:
     [[nodiscard]] bool lost() const noexcept { return state_->lost(); }
 
     /// True once an operator has cancelled or deleted the job. It will not run again, unless it is
-    /// redriven. An ack still completes it; any other outcome is ignored.
+    /// redriven. An ack still completes it; any other outcome is ignored, and giving it
+    /// blocks for up to 1.25 s, until the other processes know of the request.
     [[nodiscard]] bool cancelled() const noexcept { return state_->cancelled(); }
 
     /// True once the job has exceeded Subscription::timeout().

@@ -94,11 +94,11 @@ std::vector<Pause> Admin::pauses() const {
 }
 
 CancelResult Admin::cancel(const Id& id, std::chrono::milliseconds wait) const {
-    return admin::cancel_job(source_->open(), id, false, wait);
+    return admin::cancel_job(admin::JobTables(source_->open()), id, false, wait);
 }
 
 CancelResult Admin::remove(const Id& id, std::chrono::milliseconds wait) const {
-    return admin::cancel_job(source_->open(), id, true, wait);
+    return admin::cancel_job(admin::JobTables(source_->open()), id, true, wait);
 }
 
 // Diagnosis of one job.

@@ -18,6 +18,10 @@ BulkActions::BulkActions(const Source& source, const JobFilter& filter, const Bu
       inputs_{.now = tables_.target().now} {
     if (options.limit && *options.limit < 0)
         throw tables_.invalid("the limit must not be negative");
+    // An unset variable in a script must not select nearly every job.
+    if (!filter.state && filter.ids.empty() &&
+        (filter.error == "" || filter.queue == "" || filter.search == ""))
+        throw tables_.invalid("an empty error, queue or search needs a state or ids as well");
     if (auto checked = tables_.checked(filter)) {
         filter_ = std::move(*checked);
         ids_ = std::exchange(filter_.ids, {});

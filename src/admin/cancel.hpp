@@ -1,7 +1,7 @@
 // Implements Admin::cancel() and Admin::remove().
 #pragma once
 
-#include "admin/source.hpp"
+#include "admin/job_tables.hpp"
 
 namespace rowq::detail::admin {
 
@@ -9,6 +9,6 @@ namespace rowq::detail::admin {
 // workers interrupt and release the job and never start it again. Whoever then finds the row free,
 // this call or a worker, changes it and deletes the request.
 [[nodiscard]] CancelResult cancel_job(
-    const Target& target, const Id& id, bool deletes, std::chrono::milliseconds wait);
+    const JobTables& tables, const Id& id, bool deletes, std::chrono::milliseconds wait);
 
 } // namespace rowq::detail::admin

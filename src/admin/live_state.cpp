@@ -12,7 +12,7 @@ const Pause* LiveState::pause_of(std::string_view queue) const noexcept {
 
 LiveState read_live_state(const Target& target) try {
     control::SharedState shared(
-        target.database, target.table.name(), operator_limits(target.database));
+        target.database, target.table.name(), target.database.lock_limits(default_lock_timeout));
     if (shared.locate() != control::TableAccess::readable) return {};
     auto directives = shared.directives();
     LiveState live{true, shared.workers(), std::move(directives.pauses), {}, {}};
@@ -40,14 +40,9 @@ std::vector<Pause> read_pauses(db::Database& database, const Table& table) try {
 
 control::SharedState require_shared_state(
     db::Database& database, const Table& table, std::string_view feature) {
-    control::SharedState shared(database, table.name(), operator_limits(database));
+    control::SharedState shared(database, table.name(), database.lock_limits(default_lock_timeout));
     shared.require(feature);
     return shared;
-}
-
-db::Limits operator_limits(const db::Database& database) {
-    if (database.kind() == db::Kind::sqlite) return {.response = default_lock_timeout};
-    return {.lock = default_lock_timeout};
 }
 
 } // namespace rowq::detail::admin

@@ -37,7 +37,4 @@ struct LiveState {
 [[nodiscard]] control::SharedState require_shared_state(
     db::Database& database, const Table& table, std::string_view feature);
 
-// How long an operator's change may wait for another session's lock.
-[[nodiscard]] db::Limits operator_limits(const db::Database& database);
-
 } // namespace rowq::detail::admin

@@ -304,10 +304,10 @@ Health BrokerCore::health() const {
     Health health{.state = state_};
     if (const auto* pool = database_->pool())
         health.pool = {pool->size(), pool->in_use(), pool->waiting()};
-    if (!started_) return broker::judged(std::move(health), "");
-    for (const auto& consumer : consumers_)
-        health.subscriptions.push_back(consumer->status().health);
-    return broker::judged(std::move(health), control_->error());
+    if (!started_) return broker::judged(std::move(health), {}, "");
+    std::vector<consume::Consumer::Status> statuses;
+    for (const auto& consumer : consumers_) statuses.push_back(consumer->status());
+    return broker::judged(std::move(health), statuses, control_->error());
 }
 
 void BrokerCore::stop_if_drained() noexcept {

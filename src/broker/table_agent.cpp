@@ -23,12 +23,19 @@ constexpr std::chrono::minutes pruning_interval{1};
 // Bounds the time for completing requests, so that the next directives are read on time.
 constexpr std::chrono::milliseconds max_completion_time{250};
 
-// The statements must give up soon, because one thread runs them all. On SQLite, `response` limits
-// the wait for the write lock.
+// The statements must give up soon, because one thread runs them all.
+constexpr std::chrono::milliseconds agent_lock_timeout{500};
+constexpr std::chrono::milliseconds agent_response_timeout{5'000};
+
 db::Limits agent_limits(const db::Database& database) {
-    using namespace std::chrono_literals;
-    if (database.kind() == db::Kind::sqlite) return {.response = 500ms};
-    return {.response = 5s, .lock = 500ms};
+    auto limits = database.lock_limits(agent_lock_timeout);
+    limits.response = std::min(limits.response, agent_response_timeout);
+    return limits;
+}
+
+// The form in which a case-insensitive collation compares names, as far as ASCII goes.
+std::string folded_name(std::string_view name) {
+    return sql::lower(name.substr(0, name.find_last_not_of(' ') + 1));
 }
 
 // Heartbeats store only differences between times, so any clock will do.
@@ -103,11 +110,28 @@ void TableAgent::apply(control::Directives directives) {
     for (const auto& pause : directives.pauses) paused.insert(pause.queue.value_or(""));
     for (auto* consumer : consumers_) {
         const auto& config = consumer->config();
-        consumer->set_paused(paused.contains("") || paused.contains(config.queue));
+        consumer->set_paused(is_paused(config.queue, paused));
         consumer->supervisor().hold_back(
             cancelled, config.table.all_groups() ? paused : consume::JobSupervisor::Names());
     }
     requests_ = std::move(directives.requests);
+}
+
+// A pause must match a queue's name as claims do, which on MySQL often ignores case.
+bool TableAgent::is_paused(const std::string& queue, const consume::JobSupervisor::Names& paused) {
+    if (paused.contains("") || paused.contains(queue)) return true;
+    const auto is_similar = [&](const auto& name) {
+        return folded_name(name) == folded_name(queue);
+    };
+    if (std::ranges::none_of(paused, is_similar)) return false;
+    if (!queues_ignore_case_) {
+        const auto probe = queue_.dialect.queues_ignore_case(consumers_.front()->config().table);
+        queues_ignore_case_ =
+            probe &&
+            query::run_in(queue_.database, agent_limits(queue_.database))(query::bind(*probe, {}))
+                    .rows() > 0;
+    }
+    return *queues_ignore_case_;
 }
 
 void TableAgent::write_state(Time now, bool stopping) {
@@ -123,17 +147,19 @@ void TableAgent::write_state(Time now, bool stopping) {
 void TableAgent::complete_requests() {
     const auto deadline = Time::clock::now() + max_completion_time;
     Table table = consumers_.front()->config().table;
-    const auto catalog = control::Schema(queue_.database, table.name()).job_table_catalog();
+    const auto catalog =
+        control::Schema(queue_.database, table.name(), agent_lock_timeout).job_table_catalog();
     if (table.has(Role::payload) && catalog.find(table.column(Role::payload)) == nullptr)
         table.use_custom_fetch();
     table.set_lease(queue_.lease);
     table.set_condition("");
-    control::JobCanceller canceller(
-        queue_.database, {queue_.dialect, table, catalog}, agent_limits(queue_.database));
+    const sql::JobView view{{queue_.dialect, table, catalog}, ""};
     for (std::size_t left = requests_.size(); left > 0; --left) {
         const auto& request = requests_[next_request_++ % requests_.size()];
-        const auto tried =
-            canceller.attempt(request.job, request.deletes, request.hash, queue_.clock.now());
+        if (!sql::supports_effect(table, request.effect)) continue; // it is still held back
+        control::JobCanceller canceller(
+            queue_.database, view, request.effect, agent_limits(queue_.database));
+        const auto tried = canceller.attempt(request.job, request.fingerprint, queue_.clock.now());
         if (tried.result != CancelResult::requested) shared_.remove_request(request.id);
         if (Time::clock::now() >= deadline) return;
     }

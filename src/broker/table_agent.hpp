@@ -30,6 +30,8 @@ public:
 private:
     void locate(Time now);
     void apply(control::Directives directives);
+    [[nodiscard]] bool is_paused(
+        const std::string& queue, const consume::JobSupervisor::Names& paused);
     void complete_requests();
     void send_heartbeat(Time now, bool stopping);
     void collect_counters();
@@ -42,6 +44,7 @@ private:
     control::SharedState shared_;
     bool available_ = false;
     Time next_search_{};
+    std::optional<bool> queues_ignore_case_; // found out when first needed
     std::vector<control::CancelRequest> requests_;
     std::size_t next_request_ = 0;
 

@@ -370,6 +370,8 @@ Consumer::Status Consumer::status() const {
     health.in_flight = scheduler_.jobs().size();
     health.stuck = static_cast<std::size_t>(
         std::ranges::count_if(status.started, [](const auto& job) { return as_job(job).stuck(); }));
+    status.blocked = health.stuck > 0 && health.stuck == status.started.size() &&
+                     (health.busy == health.workers || config_.reads_one_fifo_group());
     health.paused = scheduler_.paused();
     // A consumer that cannot claim now would keep an old error indefinitely.
     if (!health.paused && health.busy < health.workers) health.error = claim_error_.text();

@@ -64,6 +64,7 @@ public:
         SubscriptionHealth health;
         JobList started;
         std::vector<Id> skipped; // undecodable jobs that claims leave out
+        bool blocked = false;    // no job can start until a stuck one ends
     };
     [[nodiscard]] Status status() const;
     [[nodiscard]] JobSupervisor& supervisor() noexcept { return supervisor_; }

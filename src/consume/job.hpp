@@ -102,6 +102,7 @@ public:
     // was recorded before.
     bool interrupt(Interruption reason);
     [[nodiscard]] bool cancelled() const noexcept override { return has(Interruption::cancelled); }
+    [[nodiscard]] Time cancelled_at() const noexcept { return cancelled_at_; } // if cancelled()
     [[nodiscard]] bool timed_out() const noexcept override { return has(Interruption::timed_out); }
     [[nodiscard]] bool stuck() const noexcept { return has(Interruption::stuck); }
 
@@ -138,6 +139,7 @@ private:
     std::optional<Duration> wait_time_; // written before ran_
     std::atomic<bool> ran_ = false;
     std::atomic<Time> ended_at_{Time::max()};
+    std::atomic<Time> cancelled_at_{Time{}};
     std::atomic<unsigned> interruptions_ = 0;
     bool dropped_while_unwinding_ = false; // used by the handler's thread only
 

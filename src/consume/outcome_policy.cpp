@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <stdexcept>
+#include <thread>
 #include <utility>
 
 namespace rowq::detail::consume {
@@ -117,7 +118,12 @@ std::optional<Decision> OutcomePolicy::before_run(Job& job) {
 }
 
 // Releases a job that must not run, and keeps claims from taking it again at once.
+// An interrupted job keeps its claim until the other processes have read the request too, since
+// they would otherwise run it again.
 Decision OutcomePolicy::hold_back(const Job& job) {
+    constexpr std::chrono::milliseconds margin{250};
+    if (job.ran())
+        std::this_thread::sleep_until(job.cancelled_at() + control::sync_interval + margin);
     delivery_history_.delay(job, control::sync_interval);
     return {};
 }
@@ -177,9 +183,9 @@ Decision OutcomePolicy::after_fail(const Job& job, const std::exception& error) 
     return after_handler_failure(job, error, is_interrupted(job));
 }
 
-Decision OutcomePolicy::after_drop(const Job& job) const {
-    return {
-        std::nullopt, job.cancelled() || is_interrupted(job) ? Reason::normal : Reason::dropped};
+Decision OutcomePolicy::after_drop(const Job& job) {
+    if (job.cancelled()) return hold_back(job);
+    return {std::nullopt, is_interrupted(job) ? Reason::normal : Reason::dropped};
 }
 
 std::optional<Error> OutcomePolicy::check(const Job& job, Outcome outcome) const {

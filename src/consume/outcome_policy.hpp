@@ -29,7 +29,7 @@ public:
     // These decide what happens when the application itself settles, fails or destroys a Delivery.
     [[nodiscard]] Decision after_settle(const Job& job, Outcome outcome);
     [[nodiscard]] Decision after_fail(const Job& job, const std::exception& error);
-    [[nodiscard]] Decision after_drop(const Job& job) const;
+    [[nodiscard]] Decision after_drop(const Job& job);
 
     // The error for a dead_letter() outcome with neither a destination nor a dead state.
     [[nodiscard]] std::optional<Error> check(const Job& job, Outcome outcome) const;

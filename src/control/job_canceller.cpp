@@ -5,81 +5,104 @@
 #include "control/claim_guard.hpp"
 #include "db/conflict_retry.hpp"
 #include "query/failure_record.hpp"
+#include "sql/column_types.hpp"
 #include "sql/failure_columns.hpp"
-
-#include <algorithm>
 
 namespace rowq::detail::control {
 
 namespace {
 
 // The result columns of CancelStatements::find and lock.
-enum CancelColumn : std::size_t { state_column, leased_column, payload_column };
+enum CancelColumn : std::size_t {
+    id_column,
+    state_column,
+    leased_column,
+    created_at_column,
+    payload_column
+};
+
+// Hashes one column, or returns 0 if it is NULL. The lowest three bits hold the column's number,
+// because the process that checks the fingerprint may describe the table differently.
+std::int64_t fingerprint_by(const db::Result& row, std::size_t column) {
+    const auto text = as_text(row.at(0, column));
+    if (!text) return 0;
+    return static_cast<std::int64_t>(claim::lock_number({*text}) >> 4U << 3U | column);
+}
+
+bool has_fingerprint(const db::Result& row, std::int64_t fingerprint) {
+    const auto column = static_cast<std::size_t>(fingerprint) % 8;
+    if (column != created_at_column && column != payload_column) return true;
+    const auto own = fingerprint_by(row, column);
+    return own == 0 || own == fingerprint;
+}
 
 } // namespace
 
-JobCanceller::JobCanceller(db::Database& database, const sql::TableSql& table, db::Limits limits)
+JobCanceller::JobCanceller(
+    db::Database& database, const sql::JobView& view, sql::CancelEffect effect, db::Limits limits)
     : database_(database),
-      table_sql_(table),
+      t_(view.t),
+      effect_(effect),
       limits_(limits),
-      failure_limits_(sql::failure_limits(table)),
-      statements_(sql::cancel_statements(table)) {}
+      statements_(sql::cancel_statements(view, effect)) {}
 
-JobCanceller::Attempt JobCanceller::attempt(
-    const Id& id, bool deletes, std::int64_t hash, Timestamp now) {
-    const auto failure =
-        query::failure_record(table_, failure_limits_, {.time = now, .message = cancelled_message});
+JobCanceller::Attempt JobCanceller::attempt(const Id& id, std::int64_t fingerprint, Timestamp now) {
+    const auto failure = query::failure_record(
+        t_.table, sql::failure_limits(t_), {.time = now, .message = cancelled_message});
     const query::Inputs inputs{.now = now, .id = id, .failure = failure.get()};
-    const auto found = query::bind(statements_.find, inputs);
-    const auto row = std::move(database_.read({&found, 1}, limits_).front());
-    const auto first = examine(row, deletes, hash);
-    if (first.result != CancelResult::cancelled && first.result != CancelResult::deleted)
-        return first;
+    const auto find = query::bind(statements_.find, inputs);
+    auto job = examine(database_.read({&find, 1}, limits_).front(), fingerprint);
+    const auto expected = job.result;
+    if (expected != CancelResult::cancelled && expected != CancelResult::deleted) return job;
 
-    const Attempt held{CancelResult::requested, first.hash};
-    ClaimGuard guard(database_, table_sql_);
-    Attempt result = held;
+    ClaimGuard guard(database_, t_);
     const auto change = [&](db::Transaction& transaction) {
-        const auto run = query::run_in(transaction);
-        const auto locked = run(query::bind(statements_.lock, inputs));
-        result = locked.rows() == 0 ? held : examine(locked, deletes, first.hash);
-        if (result.result != first.result) return transaction.finish({});
-        if (guard.unclaimed(transaction, {&id, 1}, now).empty()) {
-            result = held;
-            return transaction.finish({});
-        }
-        const auto call = query::bind(deletes ? statements_.remove : statements_.cancel, inputs);
+        const auto locked = query::run_in(transaction)(query::bind(statements_.lock, inputs));
+        const bool held =
+            locked.rows() == 0 || guard.unclaimed(transaction, {&job.id, 1}, now).empty();
+        job.result = held ? CancelResult::requested : examine(locked, job.fingerprint).result;
+        if (job.result != expected) return transaction.finish({});
+        const auto call = query::bind(statements_.change, inputs);
         return transaction.finish({&call, 1});
     };
     const auto changed =
         db::retry_on_conflict(database_, [&] { return database_.transact(change, limits_); });
-    if (result.result == first.result && changed.back().affected == 0)
+    if (job.result == expected && changed.back().affected == 0)
         throw Error(
             ErrorCode::database,
             "the database ignored the change to the job; check for a policy, trigger, rule or view")
-            .at(table_.name(), "", id);
-    return result;
+            .at(t_.table.name(), "", id);
+    return job;
 }
 
 // Returns the result that changing the row would have, or else the reason not to change it.
-JobCanceller::Attempt JobCanceller::examine(
-    const db::Result& row, bool deletes, std::int64_t hash) const {
-    if (row.rows() == 0) return {CancelResult::not_found};
+JobCanceller::Attempt JobCanceller::examine(const db::Result& row, std::int64_t fingerprint) const {
+    using Effect = sql::CancelEffect;
     if (row.rows() > 1)
         throw Error(ErrorCode::schema, "several rows have this id: change the right one with SQL")
-            .at(table_.name(), "");
-    std::int64_t own_hash = 0;
-    if (const auto payload = as_text(row.at(0, payload_column)))
-        own_hash = static_cast<std::int64_t>(claim::lock_number({*payload}) >> 1U) | 1;
-    if (hash != 0 && own_hash != 0 && hash != own_hash) return {CancelResult::not_found};
+            .at(t_.table.name(), "");
+    if (row.rows() == 0 || !has_fingerprint(row, fingerprint)) return {CancelResult::not_found};
+    const auto id = query::decode_id(statements_.find, row.at(0, id_column));
+    if (!id) return {CancelResult::not_found};
 
-    const auto state = as_text(row.at(0, state_column));
-    if (state == "running" && as_bool(row.at(0, leased_column)) == true)
-        return {CancelResult::requested, own_hash};
-    if (deletes) return {CancelResult::deleted, own_hash};
-    if (state == "done" || state == "dead") return {CancelResult::finished, own_hash};
-    const bool keeps_row = table_.has_dead_state() || table_.keeps_done_jobs();
-    return {keeps_row ? CancelResult::cancelled : CancelResult::deleted, own_hash};
+    const bool deletes = effect_ == Effect::discard || effect_ == Effect::remove;
+    Attempt job{deletes ? CancelResult::deleted : CancelResult::cancelled, *id};
+    if (may_reuse_ids()) {
+        job.fingerprint = fingerprint_by(row, created_at_column);
+        if (job.fingerprint == 0) job.fingerprint = fingerprint_by(row, payload_column);
+    }
+    const auto state = static_cast<JobState>(as_integer(row.at(0, state_column)).value_or(0));
+    if (state == JobState::running && as_bool(row.at(0, leased_column)) == true)
+        job.result = CancelResult::requested;
+    if (effect_ != Effect::remove && (state == JobState::done || state == JobState::dead))
+        job.result = CancelResult::finished;
+    return job;
+}
+
+// A server's sequence never repeats a value, but SQLite's rowid does.
+bool JobCanceller::may_reuse_ids() const {
+    const auto* column = t_.find(Role::id);
+    return database_.kind() == db::Kind::sqlite || column == nullptr || !sql::is_sequence(*column);
 }
 
 } // namespace rowq::detail::control

@@ -10,28 +10,32 @@ namespace rowq::detail::control {
 
 // A job in flight is never changed behind its worker's back. That would let the next job of a FIFO
 // group start too early, or let a late ack hit a new job that reuses the id. Admin and workers both
-// use this class; see Admin::cancel() for the protocol between them.
+// use this class; see admin::cancel_job() for the protocol between them.
 //
-// Not thread safe. The database, and what `table` refers to, must outlive this object.
+// Not thread safe. The database and the view must outlive this object.
 class JobCanceller {
 public:
-    JobCanceller(db::Database& database, const sql::TableSql& table, db::Limits limits);
+    JobCanceller(
+        db::Database& database, const sql::JobView& view, sql::CancelEffect effect,
+        db::Limits limits);
 
     struct Attempt {
-        CancelResult result;   // `requested` if the job is in flight or locked, and so unchanged
-        std::int64_t hash = 0; // of the job's payload; 0 if the table has none
+        CancelResult result; // `requested` if the job is in flight or locked, and so unchanged
+        Id id = {};          // as stored, which a collation may spell differently from the argument
+        // Tells the job from a later one with the same id. 0 if that is needless or impossible.
+        std::int64_t fingerprint = 0;
     };
-    // `hash`: if not 0, a job with another payload counts as not found. Throws Error.
-    [[nodiscard]] Attempt attempt(const Id& id, bool deletes, std::int64_t hash, Timestamp now);
+    // A job that does not match `fingerprint`, unless that is 0, counts as not found. Throws Error.
+    [[nodiscard]] Attempt attempt(const Id& id, std::int64_t fingerprint, Timestamp now);
 
 private:
-    [[nodiscard]] Attempt examine(const db::Result& row, bool deletes, std::int64_t hash) const;
+    [[nodiscard]] Attempt examine(const db::Result& row, std::int64_t fingerprint) const;
+    [[nodiscard]] bool may_reuse_ids() const;
 
     db::Database& database_;
-    sql::TableSql table_sql_;
-    const Table& table_ = table_sql_.table;
+    const sql::TableSql& t_;
+    sql::CancelEffect effect_;
     db::Limits limits_;
-    sql::SettlementPlan::FailureLimits failure_limits_;
     sql::CancelStatements statements_;
 };
 

@@ -39,7 +39,9 @@ sql::Catalog Schema::job_table_catalog() {
 
 db::Result Schema::read(const std::string& statement) try {
     const db::Query query(statement);
-    return std::move(database_.read(std::array{db::Call{&query, {}}}, limits()).back());
+    return std::move(
+        database_.read(std::array{db::Call{&query, {}}}, database_.lock_limits(lock_timeout_))
+            .back());
 } catch (const Error& error) {
     throw explained(error);
 }
@@ -51,7 +53,10 @@ std::int64_t Schema::write(const std::string& statement) {
     const db::Query query(statement);
     for (int attempt = 1;; ++attempt) {
         try {
-            return database_.write(std::array{db::Call{&query, {}}}, limits()).back().affected;
+            return database_
+                .write(std::array{db::Call{&query, {}}}, database_.lock_limits(lock_timeout_))
+                .back()
+                .affected;
         } catch (const Error& error) {
             const auto cause = error.cause();
             const bool transient = cause == ErrorCause::duplicate ||
@@ -60,11 +65,6 @@ std::int64_t Schema::write(const std::string& statement) {
         }
         std::this_thread::sleep_for(20ms);
     }
-}
-
-db::Limits Schema::limits() const {
-    if (database_.kind() == db::Kind::sqlite) return {.response = lock_timeout_};
-    return {.lock = lock_timeout_};
 }
 
 Error Schema::explained(const Error& error) const {

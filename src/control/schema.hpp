@@ -33,7 +33,6 @@ public:
     std::int64_t write(const std::string& statement);
 
 private:
-    [[nodiscard]] db::Limits limits() const;
     [[nodiscard]] Error explained(const Error& error) const;
 
     db::Database& database_;

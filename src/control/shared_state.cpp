@@ -15,6 +15,10 @@ namespace rowq::detail::control {
 
 namespace {
 
+// The stored names of the actions, indexed by sql::CancelEffect.
+constexpr std::array<std::string_view, 4> action_names{
+    "mark_dead", "mark_done", "discard", "remove"};
+
 db::Call call_with(const db::Query& query, std::initializer_list<Value> parameters = {}) {
     db::Call call{&query, {}};
     for (const auto& parameter : parameters) call.parameters.push_back(parameter);
@@ -86,12 +90,15 @@ Directives SharedState::directives() {
     for (std::size_t i = 0; i < rows.rows(); ++i) {
         const auto kind = text_at(rows, i, 0);
         auto name = text_at(rows, i, 1);
+        const auto* action = std::ranges::find(action_names, kind);
         if (kind == "pause")
             found.pauses.push_back(
                 {name.empty() ? std::nullopt : std::optional(name), time_at(rows, i, 3)});
-        else if (kind == "cancel" || kind == "delete") // a later version may add other actions
+        else if (action != action_names.end()) // a later version may add other actions
             found.requests.push_back(
-                {text_at(rows, i, 2), std::move(name), kind == "delete", integer_at(rows, i, 3)});
+                {text_at(rows, i, 2), std::move(name),
+                 static_cast<sql::CancelEffect>(action - action_names.begin()),
+                 integer_at(rows, i, 3)});
     }
     std::ranges::sort(found.pauses, {}, &Pause::queue);
     return found;
@@ -105,8 +112,8 @@ bool SharedState::resume(const std::string& queue) {
 }
 
 void SharedState::add_request(const CancelRequest& request) {
-    const std::string action = request.deletes ? "delete" : "cancel";
-    write(call_with(sql_.insert_request, {request.id, request.job, action, request.hash}));
+    const std::string action(action_names.at(static_cast<std::size_t>(request.effect)));
+    write(call_with(sql_.insert_request, {request.id, request.job, action, request.fingerprint}));
 }
 
 void SharedState::remove_request(const std::string& id) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "control/schema.hpp"
+#include "sql/cancel.hpp"
 #include "sql/shared_state.hpp"
 
 #include <rowq/job_info.hpp>
@@ -23,9 +24,9 @@ inline constexpr std::chrono::seconds heartbeat_interval{5};
 // An operator's request to end a job that was in flight at the time.
 struct CancelRequest {
     std::string id;
-    std::string job;       // the job's id as text
-    bool deletes = false;  // Admin::remove() instead of cancel()
-    std::int64_t hash = 0; // of the payload, to tell the job from a later one with its id; 0: any
+    std::string job; // the job's id as text
+    sql::CancelEffect effect = sql::CancelEffect::mark_dead;
+    std::int64_t fingerprint = 0; // see JobCanceller
 };
 
 // What operators have asked of the workers.

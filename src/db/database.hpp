@@ -129,6 +129,12 @@ public:
     // Connections in use stay usable.
     virtual void close() noexcept = 0;
 
+    // Limits under which a statement waits at most `timeout` for another session's lock.
+    [[nodiscard]] Limits lock_limits(std::chrono::milliseconds timeout) const noexcept {
+        if (kind() == Kind::sqlite) return {.response = timeout};
+        return {.lock = timeout};
+    }
+
     // How long a statement with this Limits::lock may really block, with some slack. MySQL counts
     // whole seconds and checks for timeouts once a second.
     [[nodiscard]] std::chrono::milliseconds max_lock_wait(

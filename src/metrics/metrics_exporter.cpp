@@ -50,6 +50,10 @@ void collect_health(const Health& health, Families& families) {
     }
 }
 
+} // namespace
+
+namespace detail::metrics {
+
 class WatchedTable {
 public:
     WatchedTable(Broker& reader, const AnyTable& table, const BacklogOptions& options)
@@ -84,7 +88,9 @@ private:
     detail::metrics::BacklogSeries series_; // guarded by mutex_
 };
 
-} // namespace
+} // namespace detail::metrics
+
+using detail::metrics::WatchedTable;
 
 struct MetricsExporter::State {
     State(std::shared_ptr<const Metrics> observer, const Broker& observed)

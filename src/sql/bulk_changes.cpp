@@ -126,7 +126,7 @@ BulkStatements cancel_statements(const JobView& view, const JobFilter& filter) {
                       has_job_state(view, JobState::delayed) + ")";
     auto statements = bulk_change(
         view.t, conjunction({filter.state ? Sql() : waits, matches_filter(view, filter)}),
-        {cancel_change(view.t)});
+        {cancel_change(view.t, cancel_effect(view.t.table))});
     statements.changes_due_jobs = filter.state != JobState::delayed;
     return statements;
 }

@@ -7,27 +7,40 @@
 
 namespace rowq::detail::sql {
 
-Sql cancel_change(const TableSql& t) {
-    const Sql update = "UPDATE " + t.name + " SET ";
-    if (t.table.has_dead_state())
-        return update + separated({set_finished(t, Status::dead), set_failure(t)}, ", ");
-    if (t.table.keeps_done_jobs())
-        return update + separated({set_finished(t, Status::done), set_failure(t)}, ", ");
-    return "DELETE FROM " + t.name;
+CancelEffect cancel_effect(const Table& table) noexcept {
+    if (table.has_dead_state()) return CancelEffect::mark_dead;
+    return table.keeps_done_jobs() ? CancelEffect::mark_done : CancelEffect::discard;
 }
 
-CancelStatements cancel_statements(const TableSql& t) {
+bool supports_effect(const Table& table, CancelEffect effect) noexcept {
+    if (effect == CancelEffect::mark_dead) return table.has_dead_state();
+    return effect != CancelEffect::mark_done || table.keeps_done_jobs();
+}
+
+Sql cancel_change(const TableSql& t, CancelEffect effect) {
+    if (effect == CancelEffect::discard || effect == CancelEffect::remove)
+        return "DELETE FROM " + t.name;
+    const Status status = effect == CancelEffect::mark_dead ? Status::dead : Status::done;
+    return "UPDATE " + t.name + " SET " +
+           separated({set_finished(t, status), set_failure(t)}, ", ");
+}
+
+CancelStatements cancel_statements(const JobView& view, CancelEffect effect) {
+    const TableSql& t = view.t;
     const Sql filter = passes_filter(t); // IS TRUE keeps this a lookup by id
     const Sql row =
         where({t.equals(Role::id, Parameter::id), filter.empty() ? filter : filter + " IS TRUE"});
     const Sql unleased = has_no_active_lease(t);
-    const Sql find = "SELECT " + state_of_row(t) + ", " +
-                     (unleased.empty() ? "0" : "CASE WHEN " + unleased + " THEN 0 ELSE 1 END") +
-                     ", " + (t.has(Role::payload) ? t.column(Role::payload) : "NULL") + " FROM " +
-                     t.name + row;
+    const Sql columns = separated(
+        {t.id, job_state(view),
+         unleased.empty() ? "0" : "CASE WHEN " + unleased + " THEN 0 ELSE 1 END",
+         t.has(Role::created_at) ? t.column(Role::created_at) : "NULL",
+         t.has(Role::payload) ? "SUBSTR(" + payload_as_string(t) + ", 1, 10000)" : "NULL"},
+        ", ");
+    const Sql find = "SELECT " + columns + " FROM " + t.name + row;
     return {
         t.statement(find), t.statement(find + t.dialect.bulk_syntax().locking),
-        t.statement(cancel_change(t) + row), t.statement("DELETE FROM " + t.name + row)};
+        t.statement(cancel_change(t, effect) + row)};
 }
 
 // IS TRUE keeps this a lookup by id.
@@ -39,13 +52,6 @@ Statement probe_claim(const TableSql& t) {
     return t.statement(
         "SELECT " + value + " FROM " + t.name +
         where({t.equals(Role::id, Parameter::id), due.empty() ? due : "(" + due + ") IS TRUE"}));
-}
-
-Statement select_failure_columns(const TableSql& t) {
-    const Role role = t.has(Role::last_error) ? Role::last_error : Role::errors;
-    return t.statement(
-        "SELECT " + state_of_row(t) + ", " + (t.has(role) ? t.column(role) : "NULL") + " FROM " +
-        t.name + " WHERE " + t.equals(Role::id, Parameter::id));
 }
 
 } // namespace rowq::detail::sql

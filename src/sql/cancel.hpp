@@ -1,29 +1,33 @@
 // The statements that cancel or delete jobs on an operator's request.
 #pragma once
 
-#include "sql/table_sql.hpp"
+#include "sql/job_view.hpp"
 
 namespace rowq::detail::sql {
 
-// An UPDATE or DELETE without its WHERE clause. Marks jobs as dead and records Inputs::failure or,
-// if the table has no dead state, finishes them like drop().
-[[nodiscard]] Sql cancel_change(const TableSql& t);
+// What happens to a job's row. Only `remove` applies to done and dead jobs.
+enum class CancelEffect : std::uint8_t { mark_dead, mark_done, discard, remove };
+
+// The effect of cancelling: the dead state if the table has one, and otherwise that of drop().
+[[nodiscard]] CancelEffect cancel_effect(const Table& table) noexcept;
+// Whether the description has the columns for this effect.
+[[nodiscard]] bool supports_effect(const Table& table, CancelEffect effect) noexcept;
+
+// An UPDATE or DELETE without its WHERE clause. An UPDATE records Inputs::failure.
+[[nodiscard]] Sql cancel_change(const TableSql& t, CancelEffect effect);
 
 // Statements on the job Parameter::id.
 struct CancelStatements {
-    // Selects the job's state, whether it has an active lease, and its payload.
+    // Selects the job's id, its JobState, whether it has an active lease, its created_at and the
+    // beginning of its payload.
     Statement find;
     Statement lock; // like `find`, but locks the row, and skips it if it is locked elsewhere
-    Statement cancel;
-    Statement remove;
+    Statement change;
 };
-[[nodiscard]] CancelStatements cancel_statements(const TableSql& t);
+[[nodiscard]] CancelStatements cancel_statements(const JobView& view, CancelEffect effect);
 
 // Returns a row if the job Parameter::id is due, and so may be running without a lease. On a server
 // the value says whether the job's advisory lock is free. On SQLite it is the lock key, or NULL.
 [[nodiscard]] Statement probe_claim(const TableSql& t);
-
-// Selects the state of the job Parameter::id, and its failure history or last error.
-[[nodiscard]] Statement select_failure_columns(const TableSql& t);
 
 } // namespace rowq::detail::sql

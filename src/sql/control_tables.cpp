@@ -49,7 +49,7 @@ std::vector<Migration> ControlSql::migrations() const {
     add(requests_table,
         {create(
             requests_table, {table, id, "job_id text NOT NULL", "action text NOT NULL",
-                             "payload_hash bigint NOT NULL", "requested_ms bigint NOT NULL",
+                             "fingerprint bigint NOT NULL", "requested_ms bigint NOT NULL",
                              "PRIMARY KEY (table_name, id)"})});
     add(workers_table,
         {create(

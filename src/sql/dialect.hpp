@@ -203,6 +203,11 @@ public:
         return "DROP SCHEMA " + quote(name);
     }
 
+    // Returns a row if the queue column's collation ignores case. Empty if that is not checked.
+    [[nodiscard]] virtual std::optional<Statement> queues_ignore_case(const Table&) const {
+        return {};
+    }
+
     // A condition that no other session holds the advisory lock of a row's key. It may take that
     // lock until the transaction ends. Empty if the database has no advisory locks.
     [[nodiscard]] virtual std::string advisory_key_is_free(const TableSql&) const { return {}; }

@@ -1,16 +1,8 @@
 #include "sql/job_states.hpp"
 
-#include <rowq/error.hpp>
-
-#include <algorithm>
-#include <array>
-
 namespace rowq::detail::sql {
 
 namespace {
-
-constexpr std::array<std::string_view, 5> row_state_names{
-    "due", "delayed", "running", "done", "dead"};
 
 // "(a OR b)". Leaves out empty conditions.
 Sql either_of(const Sql& first, const Sql& second) {
@@ -19,15 +11,6 @@ Sql either_of(const Sql& first, const Sql& second) {
 }
 
 } // namespace
-
-RowState state_named(std::string_view name) {
-    const auto* found = std::ranges::find(row_state_names, name);
-    if (found != row_state_names.end())
-        return static_cast<RowState>(found - row_state_names.begin());
-    throw Error(
-        ErrorCode::invalid_config, "there is no state \"" + std::string(name) +
-                                       "\": the states are due, delayed, running, done and dead");
-}
 
 bool records_state(const Table& table, RowState state) {
     if (state == RowState::done) return table.keeps_done_jobs();
@@ -70,17 +53,6 @@ Sql in_state(const TableSql& t, RowState state) {
          state == RowState::delayed
              ? future(Role::retry_after)
              : either_of(unset(Role::retry_after), past(Role::retry_after))});
-}
-
-Sql state_of_row(const TableSql& t) {
-    Sql cases;
-    for (const auto name : row_state_names) {
-        if (!records_state(t.table, state_named(name))) continue;
-        const Sql condition = in_state(t, state_named(name));
-        if (condition.empty()) return literal(name);
-        cases << " WHEN " << condition << " THEN " << literal(name);
-    }
-    return "CASE" + cases + " ELSE 'other' END";
 }
 
 } // namespace rowq::detail::sql

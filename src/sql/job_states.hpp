@@ -8,16 +8,10 @@ namespace rowq::detail::sql {
 // A row is in at most one state. It is in none if the description does not name its status.
 enum class RowState : std::uint8_t { due, delayed, running, done, dead };
 
-// Throws `invalid_config` for an unknown name.
-[[nodiscard]] RowState state_named(std::string_view name);
-
 // True if the table has a column by which the state can be recognized.
 [[nodiscard]] bool records_state(const Table& table, RowState state);
 
 // The condition that a row is in the state; empty if all are. Ignores the table's `where`.
 [[nodiscard]] Sql in_state(const TableSql& t, RowState state);
-
-// An expression for the name of a row's state, or "other".
-[[nodiscard]] Sql state_of_row(const TableSql& t);
 
 } // namespace rowq::detail::sql

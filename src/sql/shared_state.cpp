@@ -53,7 +53,7 @@ SharedStateSql::SharedStateSql(const ControlSql& control) {
     const SharedStateText query(control);
     select_directives = query(
         "SELECT 'pause', queue, NULL, paused_ms FROM {pauses} WHERE table_name = {table} UNION ALL"
-        " SELECT * FROM (SELECT action, job_id, id, payload_hash FROM {requests}"
+        " SELECT * FROM (SELECT action, job_id, id, fingerprint FROM {requests}"
         " WHERE table_name = {table} ORDER BY id LIMIT 10000) AS rowq_oldest");
     insert_pause = query(
         "INSERT INTO {pauses} (table_name, queue, paused_ms) VALUES ({table}, {1}, {now})" +
@@ -61,7 +61,7 @@ SharedStateSql::SharedStateSql(const ControlSql& control) {
     delete_pause = query("DELETE FROM {pauses} WHERE table_name = {table} AND queue = {1}");
     delete_pauses = query("DELETE FROM {pauses} WHERE table_name = {table}");
     insert_request =
-        query("INSERT INTO {requests} (table_name, id, job_id, action, payload_hash, requested_ms)"
+        query("INSERT INTO {requests} (table_name, id, job_id, action, fingerprint, requested_ms)"
               " VALUES ({table}, {1}, {2}, {3}, {4}, {now})");
     delete_request = query("DELETE FROM {requests} WHERE table_name = {table} AND id = {1}");
 

@@ -17,13 +17,12 @@ inline constexpr std::chrono::hours counter_retention{24};
 struct SharedStateSql {
     explicit SharedStateSql(const ControlSql& control);
 
-    // -> "pause", queue ("" for the whole table), NULL, time; or action, job id, request id, payload
-    // hash. Returns the oldest requests if there are very many.
+    // -> "pause", queue ("" for the whole table), NULL, time; or action, job id, request id, fingerprint. Returns the oldest requests if there are very many.
     db::Query select_directives;
     db::Query insert_pause;   // (queue); keeps an existing pause
     db::Query delete_pause;   // (queue)
     db::Query delete_pauses;  // all of them
-    db::Query insert_request; // (request id, job id, action, payload hash)
+    db::Query insert_request; // (request id, job id, action, fingerprint)
     db::Query delete_request; // (request id)
 
     db::Query upsert_worker;  // (id, name, version, status)

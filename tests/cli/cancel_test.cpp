@@ -27,12 +27,24 @@ TEST_P(CancelCommand, terminates_the_command_of_another_process) {
     EXPECT_NE(run("rowq show 1").out.find("cancelled by an operator"), std::string::npos);
 }
 
+TEST_P(CancelCommand, terminates_a_batch_and_repeats_its_other_jobs) {
+    ASSERT_EQ(run("seq 2 | rowq push -q --lines").status, 0);
+    const auto worker = start(
+        "exec " + work(R"(--batch 2 --drain --max-attempts 3 --exec 'echo $ROWQ_ROWS >>seen; )"
+                       R"([ $ROWQ_ROWS = 1 ] || sleep 600' 2>log)"));
+    ASSERT_TRUE(eventually_says("seen", 1));
+    EXPECT_EQ(run("rowq cancel 2").status, 0);
+    EXPECT_EQ(worker->wait().status, 0);
+    EXPECT_EQ(lines("seen"), (std::vector<std::string>{"2", "1"}));
+    EXPECT_EQ(session().one("SELECT id FROM rowq_jobs WHERE failed_at IS NOT NULL"), "2");
+}
+
 TEST_P(CancelCommand, holds_if_the_worker_is_killed_before_it_sees_the_request) {
     ASSERT_EQ(run("rowq push -q x").status, 0);
     const std::string lease = GetParam().strategy == ClaimStrategy::lease ? "--lease 5s " : "";
     const auto worker = start("exec " + work(lease + "--exec 'echo >>seen; sleep 600' 2>log"));
     ASSERT_TRUE(eventually_says("seen", 1));
-    session().run("INSERT INTO rowq_requests VALUES ('rowq_jobs', 'r', '1', 'cancel', 0, 0)");
+    session().run("INSERT INTO rowq_requests VALUES ('rowq_jobs', 'r', '1', 'mark_dead', 0, 0)");
     worker->signal(SIGKILL);
     static_cast<void>(worker->wait());
     EXPECT_EQ(run(work(lease + "--exec 'echo >>seen' --drain")).status, 0);

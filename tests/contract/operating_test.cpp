@@ -114,6 +114,39 @@ TEST_P(Operating, cancel_interrupts_a_running_job_and_it_does_not_run_again) {
     EXPECT_EQ(recorder->troubles(), "");
 }
 
+TEST_P(Operating, an_interrupted_job_does_not_move_to_a_process_that_reads_the_request_later) {
+    add({.id = 1});
+    const auto handler = [](const std::string&, const Delivery& delivery) {
+        wait_for_stop_token(delivery);
+        return retry();
+    };
+    auto first = broker(), second = broker();
+    first.subscribe(mortal_jobs(), "q", handler);
+    second.subscribe(jobs().where("failed_at IS NULL"), "q", handler).poll_interval(1ms);
+    first.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    std::this_thread::sleep_for(300ms); // widens the gap between their reads of the requests
+    second.start();
+    EXPECT_EQ(admin().cancel(1, 0ms), CancelResult::requested);
+    ASSERT_TRUE(eventually([&] { return has_no_requests(); }));
+    EXPECT_EQ(cancelled_rows(), 1) << "a description without a dead state must not delete it";
+    EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
+}
+
+TEST_P(Operating, cancel_leaves_dead_letters_alone) {
+    add({.id = 1, .queue = "failed"});
+    EXPECT_EQ(Admin(console(), jobs(), {"failed"}).cancel(1), CancelResult::finished);
+    create_table(database(), "graves");
+    insert(session(), {.id = 1}, "graves");
+    insert(session(), {.id = 2}, "graves");
+    const Admin both(console(), jobs({.queue = false}), {"graves"});
+    EXPECT_EQ(error_of([&] { both.remove(1); }).value().code(), ErrorCode::invalid_config);
+    EXPECT_EQ(both.cancel(2), CancelResult::finished);
+    EXPECT_EQ(both.remove(2), CancelResult::deleted);
+    EXPECT_TRUE(error_of([&] { both.remove_all({.error = ""}); }));
+    EXPECT_EQ(count(), 1);
+}
+
 TEST_P(Operating, cancel_and_remove_need_no_worker_for_a_waiting_job) {
     insert_range(session(), 1, 3);
     EXPECT_EQ(admin().cancel(1), CancelResult::cancelled);
@@ -317,6 +350,24 @@ TEST_P(OperatingFifo, the_next_job_waits_until_a_cancelled_head_has_returned) {
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
     EXPECT_EQ(cancelled_rows(), 1);
     EXPECT_EQ(recorder->count(Event::Kind::started), 2U);
+}
+
+class OperatingOnMysql : public Operating {};
+
+ROWQ_CASES(OperatingOnMysql, cases_where([](const Case& c) {
+               return c.server != Server::postgres && c.server != Server::sqlite &&
+                      c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(OperatingOnMysql, a_pause_follows_the_collation_of_the_queue_column) {
+    admin().pause("Q");
+    for (const std::string collation : {"utf8mb4_bin", "utf8mb4_general_ci"}) {
+        session().run("ALTER TABLE jobs MODIFY queue varchar(50) NOT NULL COLLATE " + collation);
+        auto worker = broker();
+        worker.subscribe(mortal_jobs(), "q", [](const std::string&) {});
+        worker.start();
+        EXPECT_EQ(worker.health().subscriptions.at(0).paused, collation.ends_with("_ci"));
+    }
 }
 
 class WithoutControlTables : public QueueTest {};

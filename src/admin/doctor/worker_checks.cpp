@@ -132,7 +132,9 @@ void check_control_tables(Examination& exam) {
     } else if (access == control::TableAccess::denied || !may_send_heartbeats(exam, schema)) {
         exam.add_missing_privileges(
             Severity::warning,
-            "the database user may not write the control tables, so its workers would not be listed",
+            access == control::TableAccess::denied
+                ? "the database user may not read the control tables, so its workers ignore pause and cancel"
+                : "the database user may not write the control tables, so its workers would not be listed",
             schema.statements().grant_shared_state());
     }
 }

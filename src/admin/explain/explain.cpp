@@ -17,10 +17,13 @@ namespace rowq::detail::admin {
 namespace {
 
 std::optional<JobInfo> find_job_summary(const JobTables& tables, const Id& id) {
-    auto details = find_job(tables, id);
-    if (!details) return std::nullopt;
-    details->job.payload.reset();
-    return std::move(details->job);
+    const auto filter = tables.checked({.ids = {id}});
+    if (!filter) return std::nullopt;
+    for (const auto& view : tables.views()) {
+        auto jobs = read_job_infos(tables, view, *filter, 0);
+        if (!jobs.empty()) return std::move(jobs.begin()->second);
+    }
+    return std::nullopt;
 }
 
 // Runs only the checks that matter for the job's state.

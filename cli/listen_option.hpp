@@ -1,0 +1,20 @@
+// Parses the value of --listen.
+#pragma once
+
+#include "global_options.hpp"
+#include "http/server.hpp"
+
+#include <fmt/format.h>
+
+#include <stdexcept>
+#include <string>
+
+namespace rowq::cli {
+
+[[nodiscard]] inline http::Endpoint listen_endpoint(const std::string& text) try {
+    return http::Endpoint::resolve(text);
+} catch (const std::invalid_argument& error) {
+    throw UsageError(fmt::format("--listen: {}", error.what()));
+}
+
+} // namespace rowq::cli

@@ -5,7 +5,6 @@
 #include "control/claim_guard.hpp"
 #include "db/conflict_retry.hpp"
 #include "query/failure_record.hpp"
-#include "sql/column_types.hpp"
 #include "sql/failure_columns.hpp"
 
 namespace rowq::detail::control {
@@ -87,22 +86,14 @@ JobCanceller::Attempt JobCanceller::examine(const db::Result& row, std::int64_t 
 
     const bool deletes = effect_ == Effect::discard || effect_ == Effect::remove;
     Attempt job{deletes ? CancelResult::deleted : CancelResult::cancelled, *id};
-    if (may_reuse_ids()) {
-        job.fingerprint = fingerprint_by(row, created_at_column);
-        if (job.fingerprint == 0) job.fingerprint = fingerprint_by(row, payload_column);
-    }
+    job.fingerprint = fingerprint_by(row, created_at_column);
+    if (job.fingerprint == 0) job.fingerprint = fingerprint_by(row, payload_column);
     const auto state = static_cast<JobState>(as_integer(row.at(0, state_column)).value_or(0));
     if (state == JobState::running && as_bool(row.at(0, leased_column)) == true)
         job.result = CancelResult::requested;
     if (effect_ != Effect::remove && (state == JobState::done || state == JobState::dead))
         job.result = CancelResult::finished;
     return job;
-}
-
-// A server's sequence never repeats a value, but SQLite's rowid does.
-bool JobCanceller::may_reuse_ids() const {
-    const auto* column = t_.find(Role::id);
-    return database_.kind() == db::Kind::sqlite || column == nullptr || !sql::is_sequence(*column);
 }
 
 } // namespace rowq::detail::control

@@ -22,7 +22,7 @@ public:
     struct Attempt {
         CancelResult result; // `requested` if the job is in flight or locked, and so unchanged
         Id id = {};          // as stored, which a collation may spell differently from the argument
-        // Tells the job from a later one with the same id. 0 if that is needless or impossible.
+        // Tells the job from a later one with the same id. 0 if no column can.
         std::int64_t fingerprint = 0;
     };
     // A job that does not match `fingerprint`, unless that is 0, counts as not found. Throws Error.
@@ -30,7 +30,6 @@ public:
 
 private:
     [[nodiscard]] Attempt examine(const db::Result& row, std::int64_t fingerprint) const;
-    [[nodiscard]] bool may_reuse_ids() const;
 
     db::Database& database_;
     const sql::TableSql& t_;

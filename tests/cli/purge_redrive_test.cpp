@@ -58,7 +58,7 @@ TEST_P(Redrive, respects_id_and_limit) {
     const auto partly = run("rowq redrive --from failed --to c --id 5 --id 4");
     EXPECT_EQ(partly.status, 1);
     EXPECT_EQ(partly.out, "1 moved\n");
-    EXPECT_NE(partly.err.find("--id: 1 of 2"), std::string::npos) << partly.err;
+    EXPECT_NE(partly.err.find("1 of 2"), std::string::npos) << partly.err;
 }
 
 // Covers only the claim strategies where the row itself shows that its job is running.

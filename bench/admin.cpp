@@ -7,6 +7,7 @@
 #include "admin/init.hpp"
 #include "harness/options.hpp"
 #include "harness/results.hpp"
+#include "sql/recommended_indexes.hpp"
 #include "support/peak_memory.hpp"
 
 #include <rowq/admin.hpp>
@@ -133,7 +134,14 @@ void measure(Server server, const Shape& shape, const std::string& name, const O
     const rowq::detail::sql::InitOptions table{.keep_done = true};
     rowq::detail::admin::init(*rowq::detail::database_of(broker).lock(), table);
     rowq::migrate(broker);
+    // InnoDB builds an index much faster by sorting than row by row.
+    const bool innodb = server == Server::mysql || server == Server::mariadb;
+    if (innodb) database->session().run("DROP INDEX rowq_jobs_claim_pending ON rowq_jobs");
     fill(*database, shape, options.rows);
+    if (innodb)
+        database->session().run(rowq::detail::sql::claim_index_ddl(
+            rowq::detail::sql::dialect_for(server),
+            rowq::detail::Table(rowq::detail::sql::init_description(table))));
     const rowq::Admin admin(
         broker,
         rowq::detail::Access::make<rowq::Table<void>>(rowq::detail::sql::init_description(table)));

@@ -18,7 +18,9 @@ bool are_small_ranges(
     const std::vector<sql::KeyRange>& ranges) {
     return std::ranges::all_of(ranges, [&](const auto& range) {
         const auto rows = sql::from_key_range(view.t, scan, range);
-        return tables.read(sql::select_excess_row(view.t, rows, small_scan_rows)).rows() == 0;
+        // Testing each row against a long list of queues is several times slower.
+        const auto limit = small_scan_rows / (range.operands.size() > max_counted_queues ? 4 : 1);
+        return tables.read(sql::select_excess_row(view.t, rows, limit)).rows() == 0;
     });
 }
 

@@ -11,6 +11,9 @@ MAKEFLAGS += --no-print-directory
 export ONLY
 run = tools/servers run -- tools/run-tests --build build/$(1) --tier $(2) "$$ONLY"
 
+# The preset `demo` builds quickly, but has only the SQLite driver.
+demo_preset = $(if $(DB),release,demo)
+
 build:  ## build the library and the CLI (build/bin/rowq)
 	@tools/build release
 	@mkdir -p build/bin && ln -sfn ../release/bin/rowq build/bin/rowq
@@ -20,13 +23,13 @@ setup:  ## install the packages that every target needs
 
 demo:  ## build what is needed, then run the main job on SQLite and show the result
 	@tools/setup build
-	@tools/build demo
-	@ROWQ=build/demo/bin/rowq tools/demo
+	@tools/build $(demo_preset)
+	@ROWQ=build/$(demo_preset)/bin/rowq tools/demo
 
 demo-ui:  ## show the dashboard with live traffic on SQLite, until Ctrl-C
 	@tools/setup build
-	@tools/build demo
-	@ROWQ=build/demo/bin/rowq tools/demo-ui
+	@tools/build $(demo_preset)
+	@ROWQ=build/$(demo_preset)/bin/rowq tools/demo-ui
 
 test:  ## build, start the servers and run the fast tests on all databases
 	@tools/setup test

@@ -254,9 +254,11 @@ void ReasonList::add_dead(bool moved) {
         return reasons_.push_back(
             {"cancelled", "An operator cancelled the job.",
              "To run it after all: " + redrive + "."});
-    const auto attempt = last != nullptr && last->attempt ? last->attempt
-                         : job().state == JobState::dead  ? job().attempt
-                                                          : std::nullopt;
+    std::string attempt;
+    if (last != nullptr && last->attempt)
+        attempt = std::to_string(*last->attempt);
+    else if (job().state == JobState::dead && job().attempt)
+        attempt = std::to_string(*job().attempt);
     constexpr std::size_t max_error_bytes = 200;
     reasons_.push_back(
         {"dead",
@@ -267,7 +269,7 @@ void ReasonList::add_dead(bool moved) {
          "Fix the cause, then run " + redrive + ".",
          known_facts(
              {{"error", job().last_error.value_or("")},
-              {"attempt", attempt ? std::to_string(*attempt) : ""},
+              {"attempt", attempt},
               {"failed_at", last != nullptr ? last->time : ""},
               {"worker", last != nullptr ? last->worker : ""}})});
 }

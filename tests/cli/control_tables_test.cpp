@@ -191,8 +191,9 @@ TEST_P(ControlTablePrivileges, are_optional) {
     check(as_user + "rowq migrate", 1, "rowq migrate --print");
     check(as_user + "rowq init --table mine", 0, "cannot register");
     check(as_user + "rowq init --table mine --fifo", 1, "control tables");
-    session().run(
-        "GRANT SELECT ON rowq_tables TO " + user + "; GRANT SELECT ON rowq_migrations TO " + user);
+    for (const std::string table :
+         {"tables", "migrations", "pauses", "requests", "workers", "counters"})
+        session().run("GRANT SELECT ON rowq_" + table + " TO " + user);
     check(as_user + "rowq migrate", 0, "already");
     session().run((postgres ? "DROP OWNED BY " + user + "; " : "") + "DROP USER " + user);
 }

@@ -45,7 +45,7 @@ TEST_P(Operate, pauses_explains_and_resumes_a_queue) {
             {"table", "rowq_jobs"}, {"queue", "mail"}, {"paused", false}, {"changed", true}}));
     ASSERT_TRUE(eventually_prints("rowq workers --json", R"("running":[{"id":1,)"));
     EXPECT_TRUE(eventually_prints(
-        "rowq workers", ":" + std::to_string(worker->pid()) + "  mail   active  1/1"));
+        "rowq workers | tr -s ' '", ":" + std::to_string(worker->pid()) + " mail active 1/1"));
     EXPECT_TRUE(eventually_prints("rowq explain 1 --json", R"("code":"running")"));
 
     ASSERT_EQ(run("touch go").status, 0);

@@ -85,6 +85,7 @@ TEST_P(RoundTrips, one_per_job) {
     struct {
         int trips = 0;
         int statements = 0;
+        std::chrono::steady_clock::duration time{};
     } spent;
     broker
         .subscribe(
@@ -93,11 +94,13 @@ TEST_P(RoundTrips, one_per_job) {
                 const int sign = payload == "50" ? -1 : payload == "150" ? 1 : 0;
                 spent.trips += sign * between.round_trips();
                 spent.statements += sign * between.statements();
+                spent.time += sign * std::chrono::steady_clock::now().time_since_epoch();
             })
         .drain();
     broker.run();
     ASSERT_EQ(count(), 0);
-    constexpr int others = 5; // Allowance for the listener and the idle poller.
+    // The allowance for the listener and the idle poller, which may have to open a connection.
+    const auto others = 12 + 4 * std::chrono::floor<std::chrono::seconds>(spent.time).count();
     EXPECT_LE(spent.trips, 100 + others);
     EXPECT_LE(spent.statements, (row_lock() ? 4 : 3) * 100 + others);
 }
@@ -108,7 +111,8 @@ TEST_P(RoundTrips, are_shared_by_a_hundred_idle_subscriptions) {
     const auto name = session().one("SELECT current_database()");
     const auto clock = std::make_shared<CountingClock>();
     Broker broker(
-        "postgresql://rowq@" + between.host_and_port() + "/" + name, options().clock(clock));
+        "postgresql://rowq@" + between.host_and_port() + "/" + name,
+        options().clock(clock).remote_control(false));
     for (int i = 0; i < 100; ++i)
         broker.subscribe(jobs(), "q" + std::to_string(i), [](const std::string&) {});
     const auto before = threads();

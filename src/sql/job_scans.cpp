@@ -79,6 +79,7 @@ public:
         : t_(t), section_(section), index_(index), served_(section.tests.size()) {
         scan_.index = &index;
         scan_.states = section.states;
+        // NOLINTNEXTLINE(cppcoreguidelines-prefer-member-initializer): needs the assignments above
         usable_ = use_predicate() && use_columns();
         if (std::ranges::count(served_, false) > 0) scan_.member = section.condition(t);
     }

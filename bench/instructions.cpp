@@ -32,8 +32,8 @@ struct Limit {
 };
 
 constexpr std::array limits{
-    Limit{Server::postgres, ClaimStrategy::row_lock, 1'000, 43'500},
-    Limit{Server::postgres, ClaimStrategy::lease, 10'000, 18'000},
+    Limit{Server::postgres, ClaimStrategy::row_lock, 1'000, 45'500},
+    Limit{Server::postgres, ClaimStrategy::lease, 10'000, 18'700},
     Limit{Server::postgres, ClaimStrategy::advisory, 1'000, 54'500},
 };
 

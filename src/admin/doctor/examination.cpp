@@ -63,7 +63,7 @@ bool Examination::add(const sql::Probe& probe) {
     return result.rows() > 0;
 }
 
-// Monitoring should use a read-only user, and must not be told on every run that this is wrong.
+// A user with no write privileges is normal for monitoring, so that case is reported as info.
 void Examination::add_missing_privileges(
     Severity severity, std::string message, const std::string& grants) {
     require_table();

@@ -491,8 +491,10 @@ TEST_P(DoctorOnPostgres, works_where_nothing_may_be_written) {
 TEST_P(DoctorOnPostgres, reports_dead_tuples_and_bloat) {
     session().run("ALTER TABLE jobs SET (autovacuum_enabled = off, fillfactor = 10)");
     session().run("DROP INDEX jobs_claim; ALTER TABLE jobs ALTER account DROP DEFAULT");
-    database().connect()->run("INSERT INTO jobs (payload) SELECT '' FROM generate_series(1, 51000);"
-                              "DELETE FROM jobs"); // a session reports its statistics when it ends
+    // Vacuum would keep deleted rows while another test has an older transaction, but never rows
+    // that were rolled back. A session reports its statistics when it ends.
+    database().connect()->run(
+        "BEGIN; INSERT INTO jobs (payload) SELECT '' FROM generate_series(1, 51000); ROLLBACK");
     const auto diagnosis = examine_until("warning dead_tuples", "[dead rows=51000]");
     EXPECT_TRUE(diagnosis.has("info bloat"));
     session().run(diagnosis.fix_of("bloat"));

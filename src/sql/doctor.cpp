@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace rowq::detail::sql {
 
@@ -9,6 +10,24 @@ std::string Probe::text() const {
     std::string select = "SELECT ";
     for (const auto& fact : facts) select += fact.expression + ", ";
     return select + fix + " FROM " + from + " LIMIT " + std::to_string(threshold::findings);
+}
+
+Probe connection_headroom_probe(std::string fix, std::string from) {
+    return {
+        .problem = {.check = "connections", .code = "connection_headroom"},
+        .message = "few connections are left, so a worker that starts or reconnects may be refused",
+        .facts = {{"limit", "rowq_name"}, {"allowed", "rowq_limit"}, {"in use", "rowq_used"}},
+        .fix = std::move(fix),
+        .from = std::move(from)};
+}
+
+Probe unsafe_durability_probe(std::string from) {
+    return {
+        .problem = problems::unsafe_durability,
+        .message = "a crash can lose committed jobs or bring finished ones back",
+        .facts = {{"setting", "rowq_setting"}},
+        .fix = "rowq_fix",
+        .from = std::move(from)};
 }
 
 const DoctorSql& doctor_sql(db::Kind kind) {

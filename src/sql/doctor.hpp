@@ -47,6 +47,27 @@ inline constexpr std::int64_t sqlite_wal_bytes = 64 << 20;
 
 } // namespace threshold
 
+// The names under which a report lists a problem.
+struct Problem {
+    const char* check; // probes of the same check are adjacent
+    const char* code;
+};
+
+// The problems that several databases have.
+namespace problems {
+
+inline constexpr Problem invalid_index{"invalid_indexes", "invalid_index"};
+inline constexpr Problem default_isolation{"isolation", "default_isolation"};
+inline constexpr Problem lock_wait{"lock_waits", "lock_wait"};
+inline constexpr Problem old_transaction{"old_transactions", "old_transaction"};
+inline constexpr Problem prepared_transaction{"prepared_transactions", "prepared_transaction"};
+inline constexpr Problem bloat{"bloat", "bloat"};
+inline constexpr Problem locked_rows{"locked_rows", "locked_rows"};
+inline constexpr Problem table_locked{"table_lock", "table_locked"};
+inline constexpr Problem unsafe_durability{"durability", "unsafe_durability"};
+
+} // namespace problems
+
 // A query that returns one row for each occurrence of a problem.
 struct Probe {
     struct Fact {
@@ -54,8 +75,7 @@ struct Probe {
         std::string expression; // NULL leaves the fact out
     };
 
-    std::string check; // probes of the same check are adjacent
-    std::string code;
+    Problem problem;
     Severity severity = Severity::warning;
     std::string message;
     std::vector<Fact> facts;
@@ -67,6 +87,11 @@ struct Probe {
     // Selects the facts, then the fix.
     [[nodiscard]] std::string text() const;
 };
+
+// `from` yields rowq_name, rowq_limit and rowq_used for each connection limit that is nearly reached.
+[[nodiscard]] Probe connection_headroom_probe(std::string fix, std::string from);
+// `from` yields rowq_setting and rowq_fix for each server setting that risks committed data.
+[[nodiscard]] Probe unsafe_durability_probe(std::string from);
 
 // The statements that show a plan. They run in one transaction.
 struct ExplainScript {

@@ -69,7 +69,7 @@ DoctorReport doctor(const Source& source, const DoctorOptions& options) {
             check.name, [&] { check.run(exam); }, check.grant);
     for (const auto& probe : exam.queries().probes(exam.described(), options))
         exam.run(
-            probe.check, [&] { exam.add(probe); }, probe.grant);
+            probe.problem.check, [&] { exam.add(probe); }, probe.grant);
     return std::move(exam).finish();
 }
 

@@ -52,7 +52,7 @@ bool Examination::add(const sql::Probe& probe) {
     if (probe.reads_table) require_table();
     const auto result = read(probe.text());
     for (std::size_t row = 0; row < result.rows(); ++row) {
-        Finding finding{probe.code, probe.severity, probe.message};
+        Finding finding{probe.problem.code, probe.severity, probe.message};
         for (std::size_t i = 0; i < probe.facts.size(); ++i) {
             if (auto value = as_text(result.at(row, i)))
                 finding.evidence.emplace_back(probe.facts[i].name, std::move(*value));

@@ -85,7 +85,11 @@ void check_table_lock(Examination& exam) {
         const bool is_server = exam.database().kind() != db::Kind::sqlite;
         if (is_server && exam.add(probe)) return;
         exam.add(
-            {probe.code, probe.severity, probe.message, {}, "end the transaction that holds it"});
+            {probe.problem.code,
+             probe.severity,
+             probe.message,
+             {},
+             "end the transaction that holds it"});
     } else if (
         const auto writer = idle_sqlite_writer(sqlite_path(exam), ReadOnlyDatabase::lock_timeout)) {
         auto named = probe;

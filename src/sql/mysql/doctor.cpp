@@ -65,8 +65,7 @@ std::string session_uses_table(const TableSql& t, std::string_view session) {
 
 Probe mysql_hidden_index(const TableSql& t, bool mariadb) {
     return {
-        .check = "invalid_indexes",
-        .code = "invalid_index",
+        .problem = problems::invalid_index,
         .severity = Severity::info,
         .message = "an index is hidden from the optimizer, so no query uses it",
         .facts = {{"index", "index_name"}},
@@ -81,8 +80,7 @@ Probe mysql_hidden_index(const TableSql& t, bool mariadb) {
 Probe mysql_default_isolation(bool mariadb) {
     const std::string level = mariadb ? "@@GLOBAL.tx_isolation" : "@@GLOBAL.transaction_isolation";
     return {
-        .check = "isolation",
-        .code = "default_isolation",
+        .problem = problems::default_isolation,
         .severity = Severity::info,
         .message = "the default isolation level is above READ COMMITTED; rowq's sessions override "
                    "it, but other programs that change jobs take gap locks, which block pushes",
@@ -100,8 +98,7 @@ Probe mysql_row_lock_wait(const TableSql& t, const DoctorOptions& options, bool 
                   " FROM performance_schema.data_lock_waits"
                   " WHERE requesting_engine_transaction_id = w.trx_id";
     return {
-        .check = "lock_waits",
-        .code = "lock_wait",
+        .problem = problems::lock_wait,
         .message = "a session that uses the table is waiting for another session's lock",
         .facts = with_transaction(
             {{"session", "p.id"},
@@ -125,8 +122,7 @@ Probe mysql_row_lock_wait(const TableSql& t, const DoctorOptions& options, bool 
 
 Probe mysql_table_lock_wait(const TableSql& t, const DoctorOptions& options) {
     return {
-        .check = "lock_waits",
-        .code = "lock_wait",
+        .problem = problems::lock_wait,
         .message = "a session is waiting for a lock on the whole table",
         .facts =
             {{"session", "p.id"},
@@ -144,8 +140,7 @@ Probe mysql_table_lock_wait(const TableSql& t, const DoctorOptions& options) {
 // Purge is global, so transactions in every database count.
 Probe mysql_old_transaction(const TableSql& t, const DoctorOptions& options) {
     return {
-        .check = "old_transactions",
-        .code = "old_transaction",
+        .problem = problems::old_transaction,
         .message = "an old transaction keeps its locks and can keep InnoDB from purging finished "
                    "jobs, which slows claims",
         .facts = with_transaction({}, ""),
@@ -161,8 +156,7 @@ Probe mysql_old_transaction(const TableSql& t, const DoctorOptions& options) {
 Probe mysql_prepared_transaction(const DoctorOptions& options) {
     const auto age = seconds_since("t.trx_started");
     return {
-        .check = "prepared_transactions",
-        .code = "prepared_transaction",
+        .problem = problems::prepared_transaction,
         .message = "a transaction without a session, such as a prepared XA transaction, keeps its "
                    "locks, even across restarts",
         .facts =
@@ -179,8 +173,7 @@ Probe mysql_prepared_transaction(const DoctorOptions& options) {
 
 Probe mysql_purge_lag() {
     return {
-        .check = "purge",
-        .code = "purge_lag",
+        .problem = {.check = "purge", .code = "purge_lag"},
         .message = "InnoDB's purge is behind, so claims read past the rows of finished jobs",
         .facts = {{"history list length", "`count`"}},
         .fix =
@@ -194,8 +187,7 @@ Probe mysql_purge_lag() {
 
 Probe mysql_bloat(const TableSql& t) {
     return {
-        .check = "bloat",
-        .code = "bloat",
+        .problem = problems::bloat,
         .severity = Severity::info,
         .message = "most of the table's file is unused; new jobs reuse the space",
         .facts = {{"unused", "CONCAT(data_free DIV 1048576, ' MB')"}},
@@ -209,13 +201,9 @@ Probe mysql_bloat(const TableSql& t) {
 
 // The session's max_user_connections is the account's limit, if it has one.
 Probe mysql_connection_headroom(bool mariadb) {
-    return {
-        .check = "connections",
-        .code = "connection_headroom",
-        .message = "few connections are left, so a worker that starts or reconnects may be refused",
-        .facts = {{"limit", "rowq_name"}, {"allowed", "rowq_limit"}, {"in use", "rowq_used"}},
-        .fix = "CONCAT('use fewer workers or smaller pools, or run: ', rowq_fix, 2 * rowq_limit)",
-        .from = fmt::format(
+    return connection_headroom_probe(
+        "CONCAT('use fewer workers or smaller pools, or run: ', rowq_fix, 2 * rowq_limit)",
+        fmt::format(
             "(SELECT 'max_connections' AS rowq_name, @@max_connections AS rowq_limit,"
             " CAST(variable_value AS signed) AS rowq_used,"
             " 'SET GLOBAL max_connections = ' AS rowq_fix FROM {}.global_status"
@@ -224,7 +212,7 @@ Probe mysql_connection_headroom(bool mariadb) {
             " 'ALTER USER this user WITH MAX_USER_CONNECTIONS '"
             " FROM information_schema.processlist WHERE user = SUBSTRING_INDEX(USER(), '@', 1))"
             " AS rowq_limits WHERE rowq_limit > 0 AND 100 * rowq_used >= {} * rowq_limit",
-            mariadb ? "information_schema" : "performance_schema", threshold::connection_percent)};
+            mariadb ? "information_schema" : "performance_schema", threshold::connection_percent));
 }
 
 Probe mysql_unsafe_durability() {
@@ -241,13 +229,7 @@ Probe mysql_unsafe_durability() {
             "innodb_doublewrite", "CONCAT(@@innodb_doublewrite) IN ('0', 'OFF')",
             "unless the storage writes pages atomically, restart with innodb_doublewrite = ON"),
         unless("sync_binlog", "@@log_bin AND @@sync_binlog <> 1", "SET GLOBAL sync_binlog = 1")};
-    return {
-        .check = "durability",
-        .code = "unsafe_durability",
-        .message = "a crash can lose committed jobs or bring finished ones back",
-        .facts = {{"setting", "rowq_setting"}},
-        .fix = "rowq_fix",
-        .from = "(" + joined(settings, " UNION ALL ") + ") AS rowq_unsafe"};
+    return unsafe_durability_probe("(" + joined(settings, " UNION ALL ") + ") AS rowq_unsafe");
 }
 
 class MysqlDoctorSql final : public DoctorSql {
@@ -273,8 +255,7 @@ public:
         const TableSql& t, const std::string&, std::int64_t in_flight,
         const DoctorOptions& options) const override {
         return Probe{
-            .check = "locked_rows",
-            .code = "locked_rows",
+            .problem = problems::locked_rows,
             .message = "a transaction in the table's database holds many row locks while jobs are "
                        "due; locked jobs cannot run, and claims have to skip them",
             .facts = with_transaction({{"locked rows", "t.trx_rows_locked"}}, ""),
@@ -294,8 +275,7 @@ public:
     // Without performance_schema, the holder is visible only while its statement is running.
     Probe table_lock(const TableSql& t) const override {
         return {
-            .check = "table_lock",
-            .code = "table_locked",
+            .problem = problems::table_locked,
             .severity = Severity::error,
             .message = "a session holds or awaits a lock on the table, so no job can be claimed",
             .facts = {{"session", "s.id"}, {"state", "s.state"}, {"query", query_start("s.info")}},

@@ -56,8 +56,7 @@ constexpr const char* end_session =
 
 Probe pg_invalid_index(const TableSql& t) {
     return {
-        .check = "invalid_indexes",
-        .code = "invalid_index",
+        .problem = problems::invalid_index,
         .message = "an index is invalid, as after a failed concurrent build, so no query uses it",
         .facts = {{"index", "CAST(CAST(indexrelid AS regclass) AS text)"}},
         .fix = "'REINDEX INDEX CONCURRENTLY ' || CAST(indexrelid AS regclass)",
@@ -69,8 +68,7 @@ Probe pg_invalid_index(const TableSql& t) {
 // rowq's SET hides the default in `setting`, but not in `reset_val`.
 Probe pg_default_isolation() {
     return {
-        .check = "isolation",
-        .code = "default_isolation",
+        .problem = problems::default_isolation,
         .severity = Severity::info,
         .message = "the default isolation level is above READ COMMITTED; rowq's claims override "
                    "it, but other programs that change jobs can fail with serialization errors",
@@ -84,8 +82,7 @@ Probe pg_default_isolation() {
 // A session that waits for a row of the table holds a lock on the table itself.
 Probe pg_lock_wait(const TableSql& t, const DoctorOptions& options) {
     return {
-        .check = "lock_waits",
-        .code = "lock_wait",
+        .problem = problems::lock_wait,
         .message = "a session that uses the table is waiting for another session's lock",
         .facts = with_session(
             {{"pid", "w.pid"},
@@ -105,8 +102,7 @@ Probe pg_lock_wait(const TableSql& t, const DoctorOptions& options) {
 
 Probe pg_old_transaction(const DoctorOptions& options) {
     return {
-        .check = "old_transactions",
-        .code = "old_transaction",
+        .problem = problems::old_transaction,
         .message =
             "an old transaction keeps vacuum from removing finished jobs, which slows claims",
         .facts = with_session({}, ""),
@@ -119,8 +115,7 @@ Probe pg_old_transaction(const DoctorOptions& options) {
 
 Probe pg_prepared_transaction(const DoctorOptions& options) {
     return {
-        .check = "prepared_transactions",
-        .code = "prepared_transaction",
+        .problem = problems::prepared_transaction,
         .message = "a prepared transaction keeps its locks and holds back vacuum, even across "
                    "restarts",
         .facts = {{"gid", "gid"}, {"owner", "CAST(owner AS text)"}, {"age", age_of("prepared")}},
@@ -132,8 +127,7 @@ Probe pg_prepared_transaction(const DoctorOptions& options) {
 
 Probe pg_replication_slot() {
     return {
-        .check = "replication",
-        .code = "replication_slot",
+        .problem = {.check = "replication", .code = "replication_slot"},
         .message = "a replication slot has fallen behind, and holds back vacuum or fills the disk",
         .facts =
             {{"slot", "CAST(slot_name AS text)"},
@@ -152,8 +146,7 @@ Probe pg_replication_slot() {
 
 Probe pg_standby_feedback() {
     return {
-        .check = "replication",
-        .code = "standby_feedback",
+        .problem = {.check = "replication", .code = "standby_feedback"},
         .message = "a long query on a standby holds back vacuum through hot_standby_feedback",
         .facts =
             {{"application", "application_name"},
@@ -168,8 +161,7 @@ Probe pg_standby_feedback() {
 
 Probe pg_autovacuum_off(const TableSql& t) {
     return {
-        .check = "vacuum",
-        .code = "autovacuum_off",
+        .problem = {.check = "vacuum", .code = "autovacuum_off"},
         .message = "autovacuum is off, so the rows of finished jobs pile up and slow claims",
         .facts = {{"setting", "rowq_setting"}},
         .fix = "rowq_fix",
@@ -187,8 +179,7 @@ Probe pg_autovacuum_off(const TableSql& t) {
 Probe pg_dead_tuples(const TableSql& t) {
     const std::string vacuumed = "greatest(last_vacuum, last_autovacuum)";
     return {
-        .check = "vacuum",
-        .code = "dead_tuples",
+        .problem = {.check = "vacuum", .code = "dead_tuples"},
         .message = "most of the table's rows are dead and vacuum has not run lately, which slows "
                    "claims",
         .facts =
@@ -208,8 +199,7 @@ Probe pg_dead_tuples(const TableSql& t) {
 // cover the row header and the index entries, and the factor covers fill factors and churn.
 Probe pg_bloat(const TableSql& t) {
     return {
-        .check = "bloat",
-        .code = "bloat",
+        .problem = problems::bloat,
         .severity = Severity::info,
         .message = "the table and its indexes are far larger than their rows need; new jobs reuse "
                    "the space",
@@ -230,8 +220,7 @@ Probe pg_bloat(const TableSql& t) {
 // Regular vacuums keep the age below half of the limit at which PostgreSQL forces one.
 Probe pg_multixact_pressure(const TableSql& t) {
     return {
-        .check = "multixacts",
-        .code = "multixact_pressure",
+        .problem = {.check = "multixacts", .code = "multixact_pressure"},
         .message = "shared row locks create so many MultiXacts that locking a row gets slow",
         .facts =
             {{"MultiXact age", "rowq_age"},
@@ -250,8 +239,7 @@ Probe pg_multixact_pressure(const TableSql& t) {
 
 Probe pg_shared_locks(const TableSql& t) {
     return {
-        .check = "multixacts",
-        .code = "referencing_foreign_key",
+        .problem = {.check = "multixacts", .code = "referencing_foreign_key"},
         .severity = Severity::info,
         .message = "a foreign key references the table, so each write to its table takes a shared "
                    "lock on a job, which claims skip and which can create a MultiXact",
@@ -266,13 +254,9 @@ Probe pg_shared_locks(const TableSql& t) {
 }
 
 Probe pg_connection_headroom() {
-    return {
-        .check = "connections",
-        .code = "connection_headroom",
-        .message = "few connections are left, so a worker that starts or reconnects may be refused",
-        .facts = {{"limit", "rowq_name"}, {"allowed", "rowq_limit"}, {"in use", "rowq_used"}},
-        .fix = "'use fewer workers or smaller pools, or run: ' || format(rowq_fix, 2 * rowq_limit)",
-        .from = fmt::format(
+    return connection_headroom_probe(
+        "'use fewer workers or smaller pools, or run: ' || format(rowq_fix, 2 * rowq_limit)",
+        fmt::format(
             "(SELECT 'max_connections', CAST(current_setting('max_connections') AS integer)"
             " - CAST(current_setting('superuser_reserved_connections') AS integer),"
             " (SELECT count(*) FROM pg_stat_activity WHERE datid IS NOT NULL"
@@ -287,24 +271,19 @@ Probe pg_connection_headroom() {
             " FROM pg_roles r WHERE rolname = session_user)"
             " AS rowq_limits(rowq_name, rowq_limit, rowq_used, rowq_fix)"
             " WHERE rowq_limit > 0 AND 100 * rowq_used >= {} * CAST(rowq_limit AS bigint)",
-            threshold::connection_percent)};
+            threshold::connection_percent));
 }
 
 Probe pg_unsafe_durability(const TableSql& t) {
-    return {
-        .check = "durability",
-        .code = "unsafe_durability",
-        .message = "a crash can lose committed jobs or bring finished ones back",
-        .facts = {{"setting", "rowq_setting"}},
-        .fix = "rowq_fix",
-        .from = "(SELECT name || ' = off', CASE WHEN source IN ('configuration file', 'default')"
-                " THEN format('ALTER SYSTEM SET %s = on; SELECT pg_reload_conf()', name)"
-                " ELSE format('remove the %s setting of %s', source, name) END FROM pg_settings"
-                " WHERE name IN ('fsync', 'full_page_writes', 'synchronous_commit')"
-                " AND setting = 'off' UNION ALL SELECT 'the table is UNLOGGED',"
-                " format('ALTER TABLE %s SET LOGGED', CAST(oid AS regclass)) FROM pg_class"
-                " WHERE relpersistence = 'u' AND oid = " +
-                any_relation(t) + ") AS rowq_unsafe(rowq_setting, rowq_fix)"};
+    return unsafe_durability_probe(
+        "(SELECT name || ' = off', CASE WHEN source IN ('configuration file', 'default')"
+        " THEN format('ALTER SYSTEM SET %s = on; SELECT pg_reload_conf()', name)"
+        " ELSE format('remove the %s setting of %s', source, name) END FROM pg_settings"
+        " WHERE name IN ('fsync', 'full_page_writes', 'synchronous_commit')"
+        " AND setting = 'off' UNION ALL SELECT 'the table is UNLOGGED',"
+        " format('ALTER TABLE %s SET LOGGED', CAST(oid AS regclass)) FROM pg_class"
+        " WHERE relpersistence = 'u' AND oid = " +
+        any_relation(t) + ") AS rowq_unsafe(rowq_setting, rowq_fix)");
 }
 
 // Only the values that can select a partition matter, because the plan is generic.
@@ -348,8 +327,7 @@ public:
     // A strong lock that is not granted yet also blocks everyone who asks after it.
     Probe table_lock(const TableSql& t) const override {
         return {
-            .check = "table_lock",
-            .code = "table_locked",
+            .problem = problems::table_locked,
             .severity = Severity::error,
             .message = "a session holds or awaits a lock on the table, so no job can be claimed",
             .facts = with_session({{"mode", "l.mode"}, {"granted", "CAST(l.granted AS text)"}}, ""),
@@ -388,8 +366,7 @@ std::optional<Probe> PostgresDoctorSql::locked_rows(
     const Sql head = "SELECT xmax FROM " + t.name + where({scan.filter, is_pending(t)}) +
                      scan.order_by + " LIMIT " + std::to_string(threshold::head_rows);
     return Probe{
-        .check = "locked_rows",
-        .code = "locked_rows",
+        .problem = problems::locked_rows,
         .message = "many jobs at the head of a queue are locked, so they cannot run and claims "
                    "have to skip them",
         .facts = with_session(

@@ -14,8 +14,7 @@ namespace {
 
 Probe sqlite_synchronous(int level, Severity severity, const char* message) {
     return {
-        .check = "durability",
-        .code = "unsafe_durability",
+        .problem = problems::unsafe_durability,
         .severity = severity,
         .message = message,
         .facts = {{"setting", level == 0 ? "'synchronous = off'" : "'synchronous = normal'"}},
@@ -25,8 +24,7 @@ Probe sqlite_synchronous(int level, Severity severity, const char* message) {
 
 Probe sqlite_bloat() {
     return {
-        .check = "bloat",
-        .code = "bloat",
+        .problem = problems::bloat,
         .severity = Severity::info,
         .message = "most of the database file is unused; new jobs reuse the space",
         .facts = {{"unused", "(freelist_count * page_size / 1048576) || ' MB'"}},
@@ -56,8 +54,7 @@ public:
 
     Probe table_lock(const TableSql&) const override {
         return {
-            .check = "table_lock",
-            .code = "table_locked",
+            .problem = problems::table_locked,
             .severity = Severity::error,
             .message = "a transaction holds the database's write lock, so no job can be pushed, "
                        "claimed or settled",

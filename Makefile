@@ -36,7 +36,7 @@ test:  ## build, start the servers and run the fast tests on all databases
 	@tools/build dev
 	@ROWQ_TORTURE=4 $(call run,dev,fast)
 
-check:  ## static checks, then the tests under ASan, UBSan and TSan
+check:  ## static checks, then the core tests under ASan, UBSan and TSan
 	@tools/stages check-static check-asan check-tsan
 
 test-all:  ## everything: .ci/run, then test-rest
@@ -45,7 +45,7 @@ test-all:  ## everything: .ci/run, then test-rest
 
 test-rest:  ## the stages that .ci/run omits
 	@tools/stages test-slow test-frameworks torture check-asan-slow check-tsan-slow check-files \
-		bench-build test-monitoring test-opentelemetry
+		bench-build bench-counts test-monitoring test-opentelemetry
 
 test-slow:  ## the tests that `make test` omits, except torture
 	@tools/setup test
@@ -120,7 +120,7 @@ check-files:
 
 check-asan check-tsan check-asan-slow check-tsan-slow: check-%:
 	@tools/setup check
-	@tools/build $(*:-slow=)
+	@tools/build $(*:-slow=) $(if $(filter %-slow,$*),all,core_tests)
 	@$(call run,$(*:-slow=),$*)
 
 docs:  ## check the links and examples in the documentation

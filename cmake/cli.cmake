@@ -55,4 +55,9 @@ set_target_properties(rowq_cli PROPERTIES
     OUTPUT_NAME rowq RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 target_compile_definitions(rowq_cli PRIVATE ROWQ_VERSION="${PROJECT_VERSION}")
 target_link_libraries(rowq_cli PRIVATE rowq_cli_core CLI11::CLI11)
+if(NOT ROWQ_OPTIMIZE_CLI)   # halves its compile time
+    foreach(target rowq_http rowq_cli_core rowq_cli)
+        target_compile_options(${target} PRIVATE -O0)
+    endforeach()
+endif()
 install(TARGETS rowq_cli RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})

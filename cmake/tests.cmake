@@ -1,4 +1,4 @@
-# One test executable per folder, so that a change relinks only that executable.
+# The test programs, the processes that they start, and the benchmarks.
 
 rowq_need(GTest libgtest-dev)
 find_path(ROWQ_RAPIDCHECK_INCLUDE rapidcheck.h)
@@ -29,17 +29,10 @@ endif()
 set_source_files_properties(${PROJECT_SOURCE_DIR}/tests/support/paths.cpp PROPERTIES
     COMPILE_DEFINITIONS "ROWQ_TEST_BIN_DIR=\"${ROWQ_TEST_BIN_DIR}\";ROWQ_CLI_PATH=\"${PROJECT_BINARY_DIR}/bin/rowq\";ROWQ_SOURCE_DIR=\"${PROJECT_SOURCE_DIR}\"")
 file(GLOB support CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/support/*.cpp)
-set(main ${PROJECT_SOURCE_DIR}/tests/support/main.cpp)
-list(REMOVE_ITEM support ${main})
-if(support)
-    add_library(rowq_test_support STATIC ${support})
-    rowq_target(rowq_test_support)
-    rowq_unity(rowq_test_support 1)
-    target_link_libraries(rowq_test_support PUBLIC rowq_test_common)
-else()
-    add_library(rowq_test_support INTERFACE)
-    target_link_libraries(rowq_test_support INTERFACE rowq_test_common)
-endif()
+add_library(rowq_test_support STATIC ${support})
+rowq_target(rowq_test_support)
+rowq_unity(rowq_test_support 1)
+target_link_libraries(rowq_test_support PUBLIC rowq_test_common)
 
 # Processes that tests start and kill, one executable per file.
 file(GLOB processes CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/processes/*.cpp)
@@ -53,22 +46,11 @@ foreach(source ${processes})
     target_link_libraries(rowq_process_${name} PRIVATE rowq_test_support)
     list(APPEND helpers rowq_process_${name})
 endforeach()
-if(TARGET rowq_cli)
-    list(APPEND helpers rowq_cli)
-endif()
 
-function(rowq_test_folder folder target units)
-    file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/${folder}/*.cpp)
-    if(NOT sources)
-        return()
-    endif()
-    if(EXISTS ${main})
-        add_executable(${target} ${sources} ${main})
-        target_link_libraries(${target} PRIVATE rowq_test_support)
-    else()
-        add_executable(${target} ${sources})
-        target_link_libraries(${target} PRIVATE rowq_test_support GTest::gtest_main)
-    endif()
+# rowq_test_program(FOLDER TARGET UNITS SOURCE..)
+function(rowq_test_program folder target units)
+    add_executable(${target} ${ARGN})
+    target_link_libraries(${target} PRIVATE rowq_test_support GTest::gtest_main)
     rowq_target(${target})
     # Tests mostly wait for databases, so optimization would only slow the build. Benchmarks must
     # not link these objects, because the linker could pick their unoptimized templates.
@@ -79,32 +61,48 @@ function(rowq_test_folder folder target units)
         target_link_libraries(${target} PRIVATE ${ROWQ_RAPIDCHECK})
         target_compile_definitions(${target} PRIVATE ROWQ_WITH_RAPIDCHECK=1)
     endif()
-    set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
-    if(helpers)
-        add_dependencies(${target} ${helpers})
+    if(ROWQ_METRICS)
+        target_link_libraries(${target} PRIVATE rowq::metrics)
+        target_compile_definitions(${target} PRIVATE ROWQ_WITH_METRICS=1)
     endif()
-    # tools/run-tests splits a program with this label into its tests.
-    add_test(NAME ${folder} COMMAND ${target})
-    set_tests_properties(${folder} PROPERTIES LABELS gtest)
+    set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+    add_dependencies(${target} ${helpers})
+    # tools/run-tests splits a program with the label `gtest` into its tests, named FOLDER.*.
+    add_test(NAME ${folder}.${target} COMMAND ${target})
+    set_tests_properties(${folder}.${target} PROPERTIES LABELS gtest)
 endfunction()
 
-rowq_test_folder(unit rowq_unit 1)
-rowq_test_folder(golden rowq_golden 1)
-rowq_test_folder(contract rowq_contract 6)
+foreach(folder unit golden contract faults cli)
+    file(GLOB ${folder}_tests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/${folder}/*.cpp)
+endforeach()
+
+# The contract tests that exercise threads, object lifetimes and the drivers' buffers the most.
+set(core_tests advisory batches deferred failover file_locks handler_options lease_takeover leases
+    metrics mysql_parameters operating partition_keys postgres_driver row_lock shutdown
+    sqlite_writer stopping transactions wake_ups)
+list(TRANSFORM core_tests REPLACE ".+" "${PROJECT_SOURCE_DIR}/tests/contract/\\0_test.cpp")
+list(REMOVE_ITEM contract_tests ${core_tests})
+
+rowq_test_program(unit rowq_unit 1 ${unit_tests})
+rowq_test_program(golden rowq_golden 1 ${golden_tests})
+rowq_test_program(contract rowq_contract_core 1 ${core_tests})
+rowq_test_program(contract rowq_contract 3 ${contract_tests})
 foreach(bridge ${rowq_bridges})
     string(TOUPPER ${bridge} name)
     target_link_libraries(rowq_contract PRIVATE rowq_bridge_${bridge})
     target_compile_definitions(rowq_contract PRIVATE ROWQ_WITH_${name}=1)
 endforeach()
-if(ROWQ_METRICS)
-    target_link_libraries(rowq_contract PRIVATE rowq::metrics)
-    target_compile_definitions(rowq_contract PRIVATE ROWQ_WITH_METRICS=1)
-endif()
-rowq_test_folder(faults rowq_faults 1)
+rowq_test_program(faults rowq_faults 1 ${faults_tests})
 if(TARGET rowq_cli)
-    rowq_test_folder(cli rowq_cli_tests 1)
+    rowq_test_program(cli rowq_cli_tests 1 ${cli_tests})
     target_link_libraries(rowq_cli_tests PRIVATE rowq_http)
+    add_dependencies(rowq_cli_tests rowq_cli)
 endif()
+
+# What `make check-asan` and `make check-tsan` build and run. Their -slow stages cover the rest.
+add_custom_target(core_tests)
+add_dependencies(core_tests rowq_contract_core rowq_faults)
+set_property(TEST contract.rowq_contract_core faults.rowq_faults APPEND PROPERTY LABELS core)
 
 # Built only by tests/opentelemetry/run, which installs the SDK first. The SDK's folder also has its
 # own versions of other libraries, so its headers are searched last.

@@ -109,6 +109,7 @@ json AdminJson::of(const WorkerInfo& worker) const {
         json object{{"queue", one.queue},     {"all_queues", one.all_queues},
                     {"workers", one.workers}, {"busy", one.busy},
                     {"paused", one.paused},   {"running", json_array(one.running, running_json)}};
+        if (one.fair) object["fair"] = true;
         put_text(object, "error", one.error);
         return object;
     };

@@ -24,6 +24,7 @@
 #include "global_options.hpp"
 #include "table/description.hpp"
 
+#include <rowq/subscription.hpp>
 #include <rowq/table.hpp>
 
 #include <fmt/format.h>
@@ -130,6 +131,14 @@ public:
         if (!node->is_table())
             cli::reject(file_, node->source(), fmt::format("{} must be a table: [{}]", key, name));
         return Entry(file_, name, *node->as_table());
+    }
+
+    // Reads every key of this table as a count.
+    [[nodiscard]] std::map<std::string, int> counts(std::int64_t max) {
+        std::map<std::string, int> all;
+        for (const auto& [key, node] : table_)
+            all.emplace(key.str(), static_cast<int>(count(key.str(), max).value_or(1)));
+        return all;
     }
 
     void reject_unknown_keys() const {
@@ -298,6 +307,11 @@ void read_subscription(Config& config, Entry& entry) {
     options.batch_wait = entry.duration("batch_wait");
     if (options.batch_wait && !options.batch) entry.reject("batch_wait requires batch");
     if (auto custom = entry.section("sql")) options.sql = read_custom_sql(*custom);
+    options.unordered_keys = entry.flag("unordered_keys");
+    options.fair = entry.flag("fair");
+    if (auto weights = entry.section("key_weights"))
+        options.weights = weights->counts(detail::max_key_weight);
+    if (!options.weights.empty() && !options.fair) entry.reject("key_weights needs fair = true");
     if (route && (table || options.queue || options.fifo_all))
         entry.reject("route cannot be combined with table, queue or fifo_all");
     if (options.fifo_order && !options.fifo_all && !options.ordered_by_key)

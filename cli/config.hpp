@@ -30,6 +30,9 @@ struct WorkOptions {
     std::optional<FifoOrder> fifo_order = {}; // empty: as the table is described
     std::optional<std::chrono::milliseconds> batch_wait = {};
     CustomSql sql = {};
+    bool unordered_keys = false;
+    bool fair = false;
+    std::map<std::string, int> weights = {};
 };
 
 struct Config {

@@ -26,12 +26,14 @@ struct InitCommand {
     DdlOptions ddl;
     bool trigger = false;
     bool keep_done = false;
+    bool partition_key = false;
 };
 
 detail::sql::InitOptions init_options(const GlobalOptions& globals, const InitCommand& command) {
     auto options = command.claim.for_table(globals.table);
     options.notify_trigger = command.trigger;
     options.keep_done = command.keep_done;
+    options.partition_key = command.partition_key;
     return options;
 }
 
@@ -119,6 +121,10 @@ void add_init(CLI::App& app, const GlobalOptions& globals) {
         "PostgreSQL: add a trigger that wakes workers when any program inserts a job");
     init->add_flag(
         "--keep-done", command->keep_done, "Keep finished jobs until rowq purge deletes them");
+    init->add_flag(
+            "--partition-key", command->partition_key,
+            "Add an indexed partition_key column, which names each job's tenant")
+        ->excludes("--fifo", "--fifo-order");
     command->ddl.add_to(*init);
     init->callback([&globals, command] { run(globals, *command); });
 }

@@ -1,5 +1,6 @@
 // rowq work: runs a shell command for each job.
 #include "commands/commands.hpp"
+#include "commands/fairness_options.hpp"
 #include "commands/work_listener.hpp"
 #include "commands/work_observer.hpp"
 #include "config.hpp"
@@ -149,6 +150,8 @@ void add_subscription(
     if (options.batch_wait) subscription.batch_wait(*options.batch_wait);
     if (options.ordered_by_key)
         subscription.ordered_by_key(options.fifo_order.value_or(FifoOrder::relaxed));
+    subscription.unordered_keys(options.unordered_keys);
+    if (options.fair) subscription.fair(options.weights);
     if (options.lease) subscription.lease(*options.lease);
     if (options.poll) subscription.poll_interval(*options.poll);
     if (options.max_attempts) subscription.max_attempts(*options.max_attempts);
@@ -299,6 +302,7 @@ void add_work(CLI::App& app, const GlobalOptions& globals) {
             "--ordered-by-key is given. Default: as the table is described, or else relaxed")
         ->check(CLI::IsMember({"relaxed", "strict", "strict-skip-dead"}))
         ->needs(exec);
+    add_fairness_options(*work, *exec, options);
     work->add_flag(
             "--row-json", options.row_json,
             "Pass all columns as JSON instead of the payload. Default: only without a payload column")

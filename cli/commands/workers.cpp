@@ -20,7 +20,8 @@ namespace {
 
 std::string subscription_name(const WorkerSubscription& subscription) {
     if (subscription.all_queues) return "(all)";
-    return subscription.queue.empty() ? "-" : subscription.queue;
+    const std::string name = subscription.queue.empty() ? "-" : subscription.queue;
+    return subscription.fair ? name + " (fair)" : name;
 }
 
 std::string subscription_state(const WorkerInfo& worker, const WorkerSubscription& subscription) {

@@ -144,6 +144,8 @@ struct WorkerSubscription {
     std::string error = {};               ///< why its last claim failed; empty if it succeeded
     std::vector<RunningJob> running = {}; ///< at most 1,000, oldest first
     std::vector<Id> undecodable = {};     ///< at most 100 jobs that it could not decode and skips
+    bool unordered_keys = false;          ///< runs jobs with the same partition key side by side
+    bool fair = false;                    ///< see Subscription::fair()
 
     /// Whether this subscription takes the jobs of a queue.
     [[nodiscard]] bool serves(std::string_view name) const noexcept {

@@ -8,6 +8,7 @@
 
 #include <chrono>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,6 +19,7 @@ namespace rowq {
 
 namespace detail {
 inline constexpr std::chrono::milliseconds default_stuck_after{10'000};
+inline constexpr int max_key_weight = 1'000;
 
 struct SubscriptionOptions {
     std::size_t workers = 1;
@@ -38,6 +40,9 @@ struct SubscriptionOptions {
     bool drain = false;
     bool ordered_by_key = false;
     FifoOrder key_order = FifoOrder::relaxed;
+    bool unordered_keys = false;
+    bool fair = false;
+    std::map<std::string, int> weights;
     CustomSql custom;
 };
 } // namespace detail
@@ -223,6 +228,31 @@ public:
     Subscription& ordered_by_key(FifoOrder order) {
         options_->key_order = order;
         return ordered_by_key();
+    }
+
+    /// Lets jobs with the same partition key run side by side, in no particular order. Use it if the
+    /// key only names a tenant.
+    ///
+    /// Requires a `partition_key` column. Not with ordered_by_key(). Default: off; this broker runs
+    /// the jobs of a key one at a time.
+    Subscription& unordered_keys(bool on = true) {
+        options_->unordered_keys = on;
+        return *this;
+    }
+
+    /// Claims from the partition keys (tenants) that have due jobs in turn, so that the backlog of
+    /// one does not delay the others. Implies unordered_keys(). Default: off.
+    ///
+    /// Priorities and due times order the jobs within each key. Jobs whose key is NULL count as one
+    /// key. A batch holds the jobs of one key. Requires a `partition_key` column, and warns at
+    /// startup if it has no index. Not with ordered_by_key(), batch_wait() or CustomSql::claim.
+    ///
+    /// @param weights How many jobs or batches a key may start per turn, by the key's text: 1 to
+    ///   1,000. Other keys have the weight 1.
+    Subscription& fair(std::map<std::string, int> weights = {}) {
+        options_->fair = true;
+        options_->weights = std::move(weights);
+        return *this;
     }
 
     /// Replaces some of rowq's statements with your own. Default: none.

@@ -420,6 +420,7 @@ public:
 
     /// Sets the partition key column. Within one broker's subscription, jobs with equal keys run
     /// one at a time in claim order, while different keys run in parallel.
+    /// Subscription::unordered_keys() and Subscription::fair() turn that order off.
     ///
     /// Keys of any type are compared as text. A job with a NULL key waits for no other job. In row
     /// mode, also pass the member. Cannot be combined with fifo().

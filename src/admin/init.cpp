@@ -33,7 +33,7 @@ void init(
     const Table table = sql::indexed_init_table(dialect, adapted);
     control::prepare_for_creation(schema, table);
     for (const auto& statement : dialect.init_ddl(adapted)) schema.write(statement);
-    if (table.fifo()) add_missing_indexes(schema, dialect, table);
+    if (table.fifo() || table.keyed()) add_missing_indexes(schema, dialect, table);
 }
 
 std::vector<std::string> init_sql(db::Database& database, const sql::InitOptions& options) {

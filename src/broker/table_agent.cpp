@@ -58,7 +58,9 @@ WorkerSubscription describe_subscription(const consume::Consumer& consumer) {
         .dead_letter = consumer.queue().dead_letter,
         .filter = consumer.config().options->custom.where,
         .error = status.health.error,
-        .undecodable = status.skipped};
+        .undecodable = status.skipped,
+        .unordered_keys = table.keyed() && !table.serializes_keys(),
+        .fair = table.fair()};
     for (const auto& started : status.started) {
         const auto& job = consume::as_job(started);
         if (!job.ran() || job.lost()) continue;

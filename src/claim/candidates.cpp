@@ -6,10 +6,11 @@
 namespace rowq::detail::claim {
 
 Candidates::Candidates(
-    const Queue& queue, const sql::CandidateScan& scan, RunCall run, Cursor cursor)
+    const Queue& queue, const sql::CandidateScan& scan, RunCall run, Cursor cursor,
+    const KeyFilter& key)
     : scan_(scan),
       run_(std::move(run)),
-      inputs_(queue.inputs()),
+      inputs_(queue.inputs(key)),
       position_(cursor ? std::move(*cursor) : Position{}),
       next_(cursor ? Next::after_cursor : Next::first_range) {
     inputs_.cursor = &position_;

@@ -12,7 +12,10 @@ namespace rowq::detail::claim {
 // are not read again.
 class Candidates {
 public:
-    Candidates(const Queue& queue, const sql::CandidateScan& scan, RunCall run, Cursor cursor);
+    // With a `key`, `scan` must come from the plan for that key.
+    Candidates(
+        const Queue& queue, const sql::CandidateScan& scan, RunCall run, Cursor cursor,
+        const KeyFilter& key = {});
 
     void exclude(const SkippedRows& skipped) { skipped.exclude_from(inputs_); }
 

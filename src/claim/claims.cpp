@@ -4,6 +4,7 @@
 #include "claim/advisory/advisory_claims.hpp"
 #include "claim/custom_claim.hpp"
 #include "claim/custom_statements.hpp"
+#include "claim/fair/fair_claims.hpp"
 #include "claim/file_lock/file_lock_claims.hpp"
 #include "claim/lease/lease_claims.hpp"
 #include "claim/row_lock/batch_claims.hpp"
@@ -105,6 +106,7 @@ std::unique_ptr<Claims> make_claims(
         claims = row_lock_batches(queue, std::get<sql::RowLockPlan>(plan), monitor, callbacks);
     else
         claims = row_lock_claims(queue, std::get<sql::RowLockPlan>(plan), monitor, callbacks);
+    if (queue.key_plans) claims = fair_claims(queue, std::move(claims));
     return std::make_unique<QueueClaims>(queue, std::move(claims), std::move(callbacks.error));
 }
 

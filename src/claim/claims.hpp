@@ -49,10 +49,15 @@ public:
     std::shared_ptr<Cancellation> signal = std::make_shared<Cancellation>();
 };
 
+class KeyQuota;
+
 struct ClaimRequest {
     std::size_t limit = 1;
     std::stop_token stop = {};
     int suspect_threshold = 0; // leases only; see PoisonPolicy::suspect_threshold(). 0: none
+    // These two need Queue::key_plans. Without them, `quota` is ignored and `key` must be empty.
+    KeyFilter key = {};        // claim only the jobs of this partition key
+    KeyQuota* quota = nullptr; // claim from the keys in turn, as many jobs as this allows for each
 };
 
 struct ClaimResult {
@@ -125,6 +130,10 @@ public:
 
     // Makes the next claim search all FIFO groups, not only those passed to wake().
     virtual void poll_all_groups() {}
+
+    // Makes the jobs of crashed workers pending again, where that takes a statement. Each claim does
+    // this too, so call it only before looking for due jobs in another way. Throws Error.
+    virtual void recover_expired_jobs() {}
 
     // Stops retrying statements and renewing leases.
     virtual void abandon() noexcept {}

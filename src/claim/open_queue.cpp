@@ -6,8 +6,11 @@
 #include "preflight/startup_checks.hpp"
 #include "query/json_columns.hpp"
 #include "sql/custom_sql.hpp"
+#include "sql/key_plans.hpp"
 #include "sql/poll_queries.hpp"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace rowq::detail::claim {
@@ -94,6 +97,8 @@ Planned plan_queue(
     if (table.row_json() || table.has(Role::header_column))
         table.set_json_columns(query::find_json_columns(database, table, catalog));
     if (request.options.ordered_by_key) table.order_by_key(request.options.key_order);
+    if (request.options.unordered_keys) table.use_unordered_keys();
+    if (request.options.fair) table.make_fair();
     table.set_max_attempts(request.options.max_attempts.value_or(0));
     apply_default_isolation(database, dialect, request, table);
     apply_time_precision(dialect, catalog, table);
@@ -111,13 +116,20 @@ Opened open_queue(
     preflight::throw_errors(checks.check_table());
     const auto& catalog = checks.catalog();
     auto [table, plan] = plan_queue(database, dialect, request, catalog);
-    auto findings = checks.check_operation(table, sql::list_statements(plan), clock);
+    auto key_plans = sql::key_plans(dialect, table, catalog, dead_letter_destination(request));
+    auto statements = sql::list_statements(plan);
+    if (table.fair())
+        std::ranges::copy(sql::list_statements(key_plans.value()), std::back_inserter(statements));
+    auto findings = checks.check_operation(table, statements, clock);
     preflight::throw_errors(findings);
     const std::size_t batch = batch_size_of(request, table);
     Queue queue{database,         dialect,       clock,
                 std::move(table), request.queue, request.options.dead_letter,
                 request.lease,    batch,         std::move(plan)};
     queue.handler_takes_tx = request.writes;
+    queue.excluded_keys->set(dialect.list_of({}));
+    queue.key_plans = std::move(key_plans);
+    queue.key_weights = request.options.weights;
     queue.schema =
         std::make_shared<SchemaTracker>(queue, catalog, dead_letter_destination(request));
     return {std::move(queue), std::move(findings)};

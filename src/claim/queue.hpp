@@ -12,6 +12,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -29,6 +30,9 @@ using query::RunCall;
 
 using ErrorCallback = std::function<void(const Error&)>;
 using Cursor = std::optional<Position>; // start after this position; empty: at the head
+// The one partition key that a claim reads, as the database returned it; it may be Null. Empty: the
+// claim reads the whole queue.
+using KeyFilter = std::optional<Value>;
 
 // Appends the calls of one claim, which starts after `inputs.cursor` if that is set. The last call
 // returns the claimed rows.
@@ -107,6 +111,16 @@ struct Queue {
     std::shared_ptr<std::atomic<bool>> has_backlog = std::make_shared<std::atomic<bool>>();
     std::shared_ptr<SchemaTracker> schema = {}; // set by open_queue()
     bool handler_takes_tx = false;
+    std::optional<sql::KeyPlans> key_plans = {}; // see sql::key_plans()
+    std::map<std::string, int> key_weights = {}; // see Subscription::fair()
+
+    // The plan for claims of `key`. Plan is the alternative that `plan.claim` holds.
+    template <class Plan>
+    [[nodiscard]] const Plan& claim_plan(const KeyFilter& key) const {
+        if (!key) return std::get<Plan>(plan.claim);
+        const auto& plans = key_plans.value();
+        return std::get<Plan>(std::holds_alternative<Null>(*key) ? plans.null_key : plans.one_key);
+    }
 
     // Returns the expiry of a lease that starts at `begin`. It is rounded up to the column's
     // precision, because settlements compare it with the stored value.
@@ -127,14 +141,15 @@ struct Queue {
         return name.empty() ? table.name() : name;
     }
 
-    [[nodiscard]] Inputs inputs() const {
+    [[nodiscard]] Inputs inputs(const KeyFilter& key = {}) const {
         Inputs inputs;
+        if (key) inputs.key = *key;
         inputs.queue = name;
         inputs.subscription_queue = name;
         inputs.now = clock.now();
         inputs.oldest_lease = *oldest_lease;
         inputs.destination = dead_letter;
-        if (table.keyed()) inputs.partition_keys = excluded_keys->list();
+        if (table.serializes_keys()) inputs.partition_keys = excluded_keys->list();
         if (table.has_custom_claim()) inputs.chosen_ids = chosen_ids->list();
         inputs.excluded = exclusions->get();
         return inputs;

@@ -1,5 +1,6 @@
 #include "claim/schema_tracker.hpp"
 
+#include "sql/key_plans.hpp"
 #include "sql/recommended_indexes.hpp"
 
 #include <optional>
@@ -74,6 +75,8 @@ void SchemaTracker::refresh_columns(const Queue& queue) {
 
 void SchemaTracker::regenerate(const Queue& queue) const {
     sql::replace_texts(queue.plan, queue.dialect.plan(queue.table, catalog_, dead_letter_));
+    const auto by_key = sql::key_plans(queue.dialect, queue.table, catalog_, dead_letter_);
+    if (by_key) sql::replace_texts(queue.key_plans.value(), *by_key);
 }
 
 void SchemaTracker::schedule_index_poll(const Queue& queue) {

@@ -15,22 +15,26 @@ class SharedClaimCursor {
 public:
     using Time = ClaimCursor::Time;
 
-    // With partition keys, claims always start at the head, because a key's next job may sort
-    // before the last row found.
+    // If partition keys run in order, claims always start at the head, because a key's next job may
+    // sort before the last row found.
     SharedClaimCursor(const Queue& queue, bool can_resume) noexcept
-        : always_at_head_(queue.table.keyed() || !can_resume) {}
+        : always_at_head_(queue.table.serializes_keys() || !can_resume) {}
 
     // A claim in progress. Destroying it without a result records that it found nothing.
     class Scan {
     public:
         Scan(SharedClaimCursor& cursor, ClaimCursor::Start start)
             : cursor_(cursor), start_(std::move(start)) {}
+        // A claim of one key starts at that key's first job, and leaves the cursor as it is.
+        Scan(SharedClaimCursor& cursor, KeyFilter key)
+            : cursor_(cursor), key_(std::move(key)), recorded_(true) {}
         ~Scan() { ended(); }
         Scan(const Scan&) = delete;
         Scan& operator=(const Scan&) = delete;
 
         // The position after which the claim starts. Empty: it starts at the head.
         [[nodiscard]] const Cursor& after() const noexcept { return start_.after; }
+        [[nodiscard]] const KeyFilter& key() const noexcept { return key_; }
         // Records that the claim reached the end of the queue.
         void ended() {
             if (std::exchange(recorded_, true)) return;
@@ -38,7 +42,7 @@ public:
         }
         [[nodiscard]] std::optional<Time> caught_up(Cursor last) {
             recorded_ = true;
-            if (cursor_.always_at_head_) return std::nullopt;
+            if (cursor_.always_at_head_ || key_) return std::nullopt;
             return cursor_.with([&](ClaimCursor& s) {
                 return s.caught_up(start_, std::move(last), Time::clock::now());
             });
@@ -46,17 +50,20 @@ public:
         // Records the last row that the claim found, and when the scan reached it.
         void found(Position row, Time reached = Time::clock::now()) {
             recorded_ = true;
+            if (key_) return;
             cursor_.with([&](ClaimCursor& s) { s.found(start_, std::move(row), reached); });
         }
 
     private:
         SharedClaimCursor& cursor_;
         ClaimCursor::Start start_;
+        KeyFilter key_;
         bool recorded_ = false;
     };
 
-    [[nodiscard]] Scan begin() {
-        if (always_at_head_) return {*this, {}};
+    [[nodiscard]] Scan begin(const KeyFilter& key = {}) {
+        if (key) return {*this, key};
+        if (always_at_head_) return {*this, ClaimCursor::Start{}};
         return {*this, with([](ClaimCursor& s) { return s.begin(Time::clock::now()); })};
     }
     void request_rescan() {

@@ -89,8 +89,9 @@ Error unclaimable_error(const Queue& queue, const Id& id, const Error& cause) {
 }
 
 std::vector<ClaimedRow> UnclaimableRows::claim(
-    const Cursor& cursor, std::size_t& n, const TryClaim& try_claim) {
-    const bool can_resume = scan_ && scan_->after_cursor;
+    const KeyFilter& key, const Cursor& cursor, std::size_t& n, const TryClaim& try_claim) {
+    const auto& scan = scan_of(key);
+    const bool can_resume = scan && scan->after_cursor;
     try {
         auto rows = try_claim(cursor, n);
         const bool none_again = rows.empty() && found_none_;
@@ -100,35 +101,40 @@ std::vector<ClaimedRow> UnclaimableRows::claim(
         if (queue_.table.fifo() || !is_rejected_update(queue_, error)) throw;
     }
     n = 1;
-    return can_resume ? claim_next(cursor, try_claim) : claim_next_by_exclusion(try_claim);
+    return can_resume ? claim_next(key, cursor, try_claim)
+                      : claim_next_by_exclusion(key, try_claim);
 }
 
 // For tables whose claims cannot start after a given row, such as those with nullable sort columns.
-std::vector<ClaimedRow> UnclaimableRows::claim_next_by_exclusion(const TryClaim& try_claim) {
+std::vector<ClaimedRow> UnclaimableRows::claim_next_by_exclusion(
+    const KeyFilter& key, const TryClaim& try_claim) {
+    const auto& scan = scan_of(key).value();
     for (int rejected = 1;; ++rejected) {
         try {
             return try_claim(std::nullopt, 1);
         } catch (const Error& error) {
             if (!is_rejected_update(queue_, error) || rejected == max_rejected) throw;
             Candidates due(
-                queue_, scan_.value(), query::run_in(queue_.database, limits_), std::nullopt);
+                queue_, scan, query::run_in(queue_.database, limits_), std::nullopt, key);
             due.exclude(skipped_);
             const auto head = due.next(1);
             if (head.rows() == 0) return {};
-            skipped_.add(query::position_of(scan_->from_head, head, 0).id, error);
+            skipped_.add(query::position_of(scan.from_head, head, 0).id, error);
         }
     }
 }
 
-std::vector<ClaimedRow> UnclaimableRows::claim_next(Cursor cursor, const TryClaim& try_claim) {
+std::vector<ClaimedRow> UnclaimableRows::claim_next(
+    const KeyFilter& key, Cursor cursor, const TryClaim& try_claim) {
+    const auto& scan = scan_of(key).value();
     const auto last = last_to_try();
     int rejected = 0;
-    Candidates due(queue_, scan_.value(), query::run_in(queue_.database, limits_), cursor);
+    Candidates due(queue_, scan, query::run_in(queue_.database, limits_), cursor, key);
     for (;;) {
         const auto page = due.next(candidate_page_size);
         if (page.rows() == 0) return {};
         for (std::size_t i = 0; i < page.rows(); ++i) {
-            auto position = query::position_of(scan_->from_head, page, i);
+            auto position = query::position_of(scan.from_head, page, i);
             const auto known = known_.find(position.id);
             if (known == known_.end() || known->second.next_try <= last) {
                 auto rows = try_row(position.id, rejected, [&] { return try_claim(cursor, 1); });

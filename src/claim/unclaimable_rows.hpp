@@ -29,15 +29,14 @@ public:
     using TryClaim = std::function<std::vector<ClaimedRow>(const Cursor&, std::size_t n)>;
 
     // `limits` are the limits for claim statements. `report` is called once per unclaimable row.
-    UnclaimableRows(
-        const Queue& queue, const sql::LeasePlan& plan, db::Limits limits, ErrorCallback report)
-        : queue_(queue), scan_(plan.candidates), limits_(limits), report_(std::move(report)) {}
+    UnclaimableRows(const Queue& queue, db::Limits limits, ErrorCallback report)
+        : queue_(queue), limits_(limits), report_(std::move(report)) {}
 
     // Claims up to `n` rows after `cursor` with one call to `try_claim`. If a row makes that call
     // fail, or consecutive calls return nothing, sets `n` to 1 and tries rows one by one until one
     // is claimed. In a FIFO group, the row's error is thrown instead.
     [[nodiscard]] std::vector<ClaimedRow> claim(
-        const Cursor& cursor, std::size_t& n, const TryClaim& try_claim);
+        const KeyFilter& key, const Cursor& cursor, std::size_t& n, const TryClaim& try_claim);
 
     // The rows that `try_claim` must exclude.
     [[nodiscard]] const SkippedRows& skipped() const noexcept { return skipped_; }
@@ -52,14 +51,18 @@ private:
         bool rejected = false;
     };
 
-    [[nodiscard]] std::vector<ClaimedRow> claim_next(Cursor cursor, const TryClaim& try_claim);
-    [[nodiscard]] std::vector<ClaimedRow> claim_next_by_exclusion(const TryClaim& try_claim);
+    [[nodiscard]] std::vector<ClaimedRow> claim_next(
+        const KeyFilter& key, Cursor cursor, const TryClaim& try_claim);
+    [[nodiscard]] std::vector<ClaimedRow> claim_next_by_exclusion(
+        const KeyFilter& key, const TryClaim& try_claim);
+    [[nodiscard]] const std::optional<sql::CandidateScan>& scan_of(const KeyFilter& key) const {
+        return queue_.claim_plan<sql::LeasePlan>(key).candidates;
+    }
     [[nodiscard]] Time last_to_try() const;
     [[nodiscard]] std::vector<ClaimedRow> try_row(
         const Id& id, int& rejected, const std::function<std::vector<ClaimedRow>()>& try_claim);
 
     const Queue& queue_;
-    const std::optional<sql::CandidateScan>& scan_;
     db::Limits limits_;
     ErrorCallback report_;
     SkippedRows skipped_{queue_, report_};

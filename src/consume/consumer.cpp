@@ -27,9 +27,11 @@ SchedulerConfig scheduler_config(
         .max_in_flight = options.max_in_flight,
         .batch_size = queue.batch,
         .max_prefetch = claims.max_prefetch(),
-        .max_concurrent_claims = claims.prefetches() || queue.plan.due_ids ? 1 : options.workers,
+        .max_concurrent_claims =
+            claims.prefetches() || queue.plan.due_ids || queue.table.fair() ? 1 : options.workers,
         .single_fifo_group = config.reads_one_fifo_group(),
-        .has_partition_keys = queue.table.keyed(),
+        .has_partition_keys = queue.table.serializes_keys(),
+        .fair = queue.table.fair(),
         .batch_shares_transaction = strategy == ClaimStrategy::row_lock && !claims.prefetches(),
         .drains = options.drain,
         .poll_interval = options.poll_interval,
@@ -173,7 +175,7 @@ void Consumer::run_task(Lock& lock, JobList jobs) {
 void Consumer::prepare_claim(const Scheduler::Claim& claim, Time now) {
     if (claim.is_poll) claims_->poll_all_groups();
     if (batch_wait_.enabled()) batch_wait_.set_in_flight(scheduler_.jobs().ids());
-    const bool keyed = queue_.table.keyed();
+    const bool keyed = queue_.table.serializes_keys();
     auto keys = keyed ? scheduler_.jobs().partitions().keys() : std::vector<Id>();
     if (delivery_history_.update_exclusions(now, keys)) claims_->wake("");
     if (!keyed) return;

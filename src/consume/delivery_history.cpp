@@ -195,7 +195,8 @@ bool DeliveryHistory::update_exclusions(Time now, std::vector<Id>& keys) {
         queue_.exclusions->set(
             all.empty() ? nullptr : std::make_shared<query::ExcludedIds>(std::move(lists)));
     }
-    if (queue_.table.keyed()) std::ranges::move(backoff_.delayed_keys(), std::back_inserter(keys));
+    if (queue_.table.serializes_keys())
+        std::ranges::move(backoff_.delayed_keys(), std::back_inserter(keys));
     active_ = !backoff_.empty();
     return some_expire;
 }

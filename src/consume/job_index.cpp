@@ -35,21 +35,21 @@ void JobIndex::set_state(ScheduledJob& job, DeliveryPhase state) noexcept {
 
 void JobIndex::add(JobPtr job, Time now) {
     insert(job);
-    if (partitions_.add(job)) enqueue(only(std::move(job)), now);
+    if (!orders_keys_ || partitions_.add(job)) enqueue(only(std::move(job)), now);
 }
 
 void JobIndex::add_batch(JobList jobs, Time now) {
     if (jobs.empty()) return;
     for (const auto& job : jobs) {
         insert(job);
-        partitions_.add_unordered(*job);
+        if (orders_keys_) partitions_.add_unordered(*job);
     }
     enqueue(std::move(jobs), now);
 }
 
 void JobIndex::add_for_release(JobPtr job) {
     insert(job);
-    partitions_.add_unordered(*job);
+    if (orders_keys_) partitions_.add_unordered(*job);
     release(std::move(job));
 }
 

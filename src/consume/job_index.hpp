@@ -23,6 +23,9 @@ class JobIndex {
 public:
     using Time = std::chrono::steady_clock::time_point;
 
+    // `orders_keys`: jobs with the same partition key run one at a time.
+    explicit JobIndex(bool orders_keys) : orders_keys_(orders_keys) {}
+
     // Pass each claimed job to add(), add_batch() or add_for_release(), in claim order.
     void add(JobPtr job, Time now);
     void add_batch(JobList jobs, Time now);
@@ -83,7 +86,8 @@ private:
     std::uint64_t last_sequence_ = 0;
     std::deque<Task> ready_;        // in claim order
     std::deque<Task> redeliveries_; // blocked by an earlier delivery of one of their jobs
-    PartitionQueues<ScheduledJob> partitions_;
+    bool orders_keys_;
+    PartitionQueues<ScheduledJob> partitions_; // stays empty unless orders_keys_
     JobList releases_;
 };
 

@@ -16,18 +16,21 @@ namespace rowq::detail::consume {
 class PrefetchWindow {
 public:
     static constexpr std::chrono::nanoseconds horizon = std::chrono::milliseconds(100);
+    // Replaces `horizon` if partition keys take turns, since a new key waits for prefetched jobs.
+    static constexpr std::chrono::nanoseconds fair_horizon = std::chrono::milliseconds(2);
     static constexpr std::size_t max_jobs = 1'000;
     static constexpr std::size_t max_bytes = 16U << 20U;
     static constexpr std::size_t max_claim_bytes = 64U << 20U;
 
-    explicit PrefetchWindow(std::size_t workers) noexcept : workers_(workers) {}
+    explicit PrefetchWindow(std::size_t workers, std::chrono::nanoseconds ahead = horizon) noexcept
+        : workers_(workers), horizon_(ahead) {}
 
     void record_run(std::chrono::nanoseconds time) noexcept {
         samples_ = std::min(samples_ + 1, 8);
         mean_run_time_ += (time - mean_run_time_) / samples_;
         if (time < std::chrono::seconds(1)) was_reset_ = false;
         const auto each = std::max<std::chrono::nanoseconds::rep>(mean_run_time_.count(), 1);
-        wanted_ = static_cast<std::size_t>(horizon.count() / each) * workers_;
+        wanted_ = static_cast<std::size_t>(horizon_.count() / each) * workers_;
     }
 
     // `bytes` is the total size of the claimed rows. The row size estimate rises immediately, but
@@ -63,6 +66,7 @@ private:
     static constexpr std::size_t growth = 4;
 
     std::size_t workers_;
+    std::chrono::nanoseconds horizon_;
     // The mean of the first eight samples, then an exponential moving average.
     std::chrono::nanoseconds mean_run_time_{0};
     int samples_ = 0;

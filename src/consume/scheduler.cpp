@@ -29,8 +29,10 @@ constexpr std::size_t saturating_sub(std::size_t a, std::size_t b) { return a - 
 // of a key could return first.
 Scheduler::Scheduler(const SchedulerConfig& config, Time now)
     : config_(config),
+      jobs_(config.has_partition_keys),
       pacer_(config.poll_interval, config.has_partition_keys ? 1 : config.max_concurrent_claims),
-      prefetch_(config.workers),
+      prefetch_(
+          config.workers, config.fair ? PrefetchWindow::fair_horizon : PrefetchWindow::horizon),
       poison_(config.poison, now),
       random_(config.seed),
       next_batch_size_(config.batch_size) {}
@@ -135,7 +137,7 @@ Scheduler::Claim Scheduler::begin_claim(std::size_t limit, bool chained, Time no
 }
 
 std::optional<Scheduler::Claim> Scheduler::chain_claim(Time now) {
-    if (stopping_ || paused_ || prefetches() || batches() || poison_.isolating(now))
+    if (stopping_ || paused_ || prefetches() || batches() || config_.fair || poison_.isolating(now))
         return std::nullopt;
     // With partition keys, the only claim allowed must not wait behind a blocked ack.
     if (config_.has_partition_keys && config_.workers > 1) return std::nullopt;

@@ -25,7 +25,8 @@ struct SchedulerConfig {
     std::size_t max_prefetch = 0;
     std::size_t max_concurrent_claims = 1;
     bool single_fifo_group = false;
-    bool has_partition_keys = false;
+    bool has_partition_keys = false; // jobs with the same key run one at a time
+    bool fair = false;               // the keys take turns, so prefetch little
     bool batch_shares_transaction = false;
     bool drains = false;
     std::chrono::milliseconds poll_interval{1'000};

@@ -41,6 +41,8 @@ json subscription_to_json(const WorkerSubscription& one, Timestamp now) {
     put("paused", one.paused);
     put("fifo_order", one.fifo_order);
     put("ordered_by_key", one.ordered_by_key);
+    put("unordered_keys", one.unordered_keys);
+    put("fair", one.fair);
     put("dead_letter", one.dead_letter);
     put("filter", one.filter);
     put("error", one.error);
@@ -64,6 +66,8 @@ WorkerSubscription subscription_from_json(const json& object, Timestamp now) {
     get("paused", one.paused);
     get("fifo_order", one.fifo_order);
     get("ordered_by_key", one.ordered_by_key);
+    get("unordered_keys", one.unordered_keys);
+    get("fair", one.fair);
     get("dead_letter", one.dead_letter);
     get("filter", one.filter);
     get("error", one.error);

@@ -19,6 +19,42 @@ std::string dead_letter_destination(const Request& request) {
     return generated ? request.options.dead_letter : "";
 }
 
+namespace {
+
+void check_key_options(const Request& request, Findings& findings) {
+    const auto& options = request.options;
+    if (!options.fair && !options.unordered_keys) return;
+    const std::string name = options.fair ? "fair" : "unordered_keys";
+    const auto reject = [&](std::string message, std::string hint) {
+        findings.push_back({ErrorCode::invalid_config, std::move(message), std::move(hint)});
+    };
+    if (request.table.fifo() || options.ordered_by_key)
+        reject(
+            name + " cannot be combined with fifo or ordered_by_key, which run jobs in order",
+            "choose one; FIFO groups and ordered keys already take turns");
+    else if (!request.table.keyed())
+        reject(
+            name + " needs a partition key column",
+            "describe the column that names each job's tenant as partition_key");
+    if (!options.fair) return;
+    if (!options.custom.claim.empty())
+        reject(
+            "fair cannot be combined with a custom claim query, which chooses the jobs itself",
+            "use where and order_by instead");
+    if (options.batch_wait > 0ms)
+        reject(
+            "fair cannot be combined with batch_wait, because each batch holds the jobs of one key",
+            "remove batch_wait");
+    for (const auto& [key, weight] : options.weights) {
+        if (weight < 1 || weight > max_key_weight)
+            reject(
+                fmt::format("the weight of partition key \"{}\" is {}", key, weight),
+                fmt::format("choose a weight from 1 to {}", max_key_weight));
+    }
+}
+
+} // namespace
+
 Findings check_options(const Request& request, db::Kind kind) {
     const auto& options = request.options;
     const auto& table = request.table;
@@ -97,6 +133,7 @@ Findings check_options(const Request& request, db::Kind kind) {
             "strict order cannot follow the retry_after column, which changes with each retry",
             "set order_by to a sequence or creation time column, or leave it out");
     const auto level = table.isolation();
+    check_key_options(request, findings);
     if (options.ordered_by_key && !table.keyed())
         reject("ordered_by_key() needs a partition key column", "add it to the table description");
     if (options.ordered_by_key && table.strategy() == ClaimStrategy::advisory)

@@ -70,6 +70,7 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
     case sql::Parameter::cursor_priority: return cursor(inputs).priority;
     case sql::Parameter::cursor_order: return cursor(inputs).order;
     case sql::Parameter::cursor_id: return to_value(cursor(inputs).id);
+    case sql::Parameter::key: return inputs.key;
     case sql::Parameter::partition_keys: return inputs.partition_keys;
     case sql::Parameter::excluded_ids: return inputs.excluded ? inputs.excluded->all : Value{};
     case sql::Parameter::skipped_ids: return inputs.excluded ? inputs.excluded->skipped : Value{};

@@ -79,6 +79,7 @@ struct Inputs {
     const Failure* failure = nullptr;
     const NewRow* row = nullptr;      // inserts only
     const Position* cursor = nullptr; // the cursor, for statements that resume after a row
+    Value key = {};
 };
 
 // Fills the statement's parameters from `inputs`. `statement` must outlive the returned call.

@@ -121,7 +121,7 @@ IndexChoice choose_index(
             if (matched > prefix || std::ranges::count(fixed, normalized(column)) == 0) break;
             ++filters;
             // To skip finished FIFO groups, an index needs the marker before the group column.
-            if (!table.all_groups() || matched < prefix)
+            if (!table.scans_groups() || matched < prefix)
                 std::erase_if(missing, [&](Role marker) { return table.column(marker) == column; });
         }
         if (matched < wanted.size() || !eligible(index)) continue;

@@ -8,7 +8,7 @@ namespace rowq::detail::sql {
 // The description of the recommended table.
 [[nodiscard]] Description init_description(const InitOptions& options);
 
-// Sets `keep_done` and `omitted_roles` to match an existing table, which may come from an earlier
+// Sets the options that select columns to match an existing table, which may come from an earlier
 // version of `rowq init`. Changes nothing if the catalog is empty.
 [[nodiscard]] InitOptions with_existing_columns(InitOptions options, const Catalog& catalog);
 

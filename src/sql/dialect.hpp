@@ -28,6 +28,7 @@ struct InitOptions {
     bool keep_done = false;               // add processed_at, so that finished jobs stay
     std::vector<Role> omitted_roles = {}; // see with_existing_columns()
     std::optional<FifoOrder> fifo_order = {};
+    bool partition_key = false; // add that column, and the index for claims of one key
 };
 
 struct Version {

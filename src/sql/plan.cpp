@@ -65,6 +65,12 @@ struct StatementList {
     void add(Name n, const SettlementPlan::ByList& p) { add_all(n, p.ack, p.lock_rows); }
 };
 
+void replace_listed_texts(
+    const std::vector<NamedStatement>& to, const std::vector<NamedStatement>& from) {
+    for (std::size_t i = 0; i < from.size(); ++i)
+        to.at(i).statement->replace_text(*from[i].statement);
+}
+
 } // namespace
 
 std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
@@ -92,10 +98,20 @@ std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
     return std::move(list.all);
 }
 
+std::vector<NamedStatement> list_statements(const KeyPlans& plans) {
+    const auto& [front, first_page, next_page, null_is_due] = plans.search;
+    StatementList list;
+    list.add_all("claiming by partition key", plans.one_key, plans.null_key);
+    list.add_all("finding partition keys", front, first_page, next_page, null_is_due);
+    return std::move(list.all);
+}
+
 void replace_texts(const QueuePlan& plan, const QueuePlan& regenerated) {
-    const auto from = list_statements(regenerated), to = list_statements(plan);
-    for (std::size_t i = 0; i < from.size(); ++i)
-        to.at(i).statement->replace_text(*from[i].statement);
+    replace_listed_texts(list_statements(plan), list_statements(regenerated));
+}
+
+void replace_texts(const KeyPlans& plans, const KeyPlans& regenerated) {
+    replace_listed_texts(list_statements(plans), list_statements(regenerated));
 }
 
 } // namespace rowq::detail::sql

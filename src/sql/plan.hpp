@@ -6,6 +6,7 @@
 
 #include <array>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <variant>
 #include <vector>
@@ -197,14 +198,34 @@ struct QueuePlan {
     std::optional<Statement> due_ids = {}; // set if batches wait to fill; see select_due_ids()
 };
 
+// Finds the partition keys that have due jobs. The statements take no locks.
+struct KeySearchPlan {
+    Statement front; // selects the keys of the first `limit` due jobs
+    // Select the keys of pending jobs in index order, except NULL. Each row has a key, 1 if it has a
+    // due job, and its size. The sizes add up to `limit`, except on the last page.
+    Statement first_page;
+    Statement next_page;                       // starts after Parameter::key
+    std::optional<Statement> null_is_due = {}; // selects 1 or 0; set if the key may be NULL
+};
+
+// For claims of one partition key. Both plans have the same alternatives as QueuePlan::claim.
+struct KeyPlans {
+    ClaimPlan one_key; // claims the jobs of Parameter::key
+    ClaimPlan null_key;
+    KeySearchPlan search;
+    std::string index_advice; // a warning with DDL if the index was missing at startup, or empty
+};
+
 struct NamedStatement {
     std::string_view name; // for error messages
     const Statement* statement;
 };
 // Lists every statement of the plan in a fixed order, starting with those of Dialect::plan().
 [[nodiscard]] std::vector<NamedStatement> list_statements(const QueuePlan& plan);
+[[nodiscard]] std::vector<NamedStatement> list_statements(const KeyPlans& plans);
 
 // Switches a plan that is in use to the texts that were generated from a newer catalog.
 void replace_texts(const QueuePlan& plan, const QueuePlan& regenerated);
+void replace_texts(const KeyPlans& plans, const KeyPlans& regenerated);
 
 } // namespace rowq::detail::sql

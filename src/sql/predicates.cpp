@@ -25,10 +25,17 @@ Sql queue_value(std::string_view group) {
     return group.empty() ? Sql(Parameter::queue) : Sql(group);
 }
 
+Sql in_key_scope(const TableSql& t) {
+    if (t.table.key_scope() == KeyScope::one_key) return has_key(t, Parameter::key);
+    if (t.table.key_scope() != KeyScope::null_key) return {};
+    return t.column(Role::partition_key) + " IS NULL";
+}
+
 Sql queue_matches(const TableSql& t, const Sql& comparison) {
-    if (!t.has(Role::queue)) return {};
+    if (!t.has(Role::queue)) return in_key_scope(t);
     return conjunction(
-        {in_subscription_queue(t), t.queue_name(t.table.column(Role::queue)) + comparison});
+        {in_subscription_queue(t), t.queue_name(t.table.column(Role::queue)) + comparison,
+         in_key_scope(t)});
 }
 
 // Returns the role that an ordered scan must match as a range, if any; see OrderedScan. It is the
@@ -36,7 +43,7 @@ Sql queue_matches(const TableSql& t, const Sql& comparison) {
 std::optional<Role> range_role(const TableSql& t) {
     const auto [index, skips_finished] = t.claim_index();
     if (!t.dialect.index_features().prefers_primary_key || index == nullptr ||
-        t.table.sorts_by_priority() || t.sorts_by_due_time())
+        t.table.sorts_by_priority() || t.sorts_by_due_time() || t.table.reads_by_key())
         return std::nullopt;
     const bool by_status = index->predicate.empty() && t.has(Role::status) && skips_finished;
     if (index->predicate.empty() && !by_status && !t.table.strict_order()) return std::nullopt;
@@ -79,6 +86,15 @@ Sql in_queue(const TableSql& t, std::string_view group) {
     return queue_matches(t, " = " + queue_value(group));
 }
 
+// If one key has most of the jobs, PostgreSQL would answer "key = x" by filtering the queue's claim
+// index, and read all those jobs to find another key. Only the key index can serve a sorted range.
+Sql has_key(const TableSql& t, const Sql& value) {
+    const std::string key = t.column(Role::partition_key);
+    if (t.dialect.index_features().prefers_primary_key && t.claim_index().index != nullptr)
+        return key + " BETWEEN " + value + " AND " + value;
+    return key + " = " + value;
+}
+
 Sql in_subscription_queue(const TableSql& t) {
     const auto* queue = t.table.queue_column();
     return queue == nullptr ? Sql()
@@ -104,6 +120,8 @@ OrderedScan ordered_scan(const TableSql& t, std::string_view group) {
     const Sql value = queue_value(group);
     std::string prefix = as_range || !group.empty() ? t.column(Role::queue) + ", " : "";
     if (range == Role::status) prefix += t.column(Role::status) + ", ";
+    if (t.table.reads_by_key() && t.claim_index().index != nullptr)
+        prefix += t.column(Role::partition_key) + ", ";
     return {
         queue_matches(t, as_range ? " BETWEEN " + value + " AND " + value : " = " + value),
         " ORDER BY " + prefix + t.claim_order()};
@@ -153,7 +171,7 @@ Sql is_due(const TableSql& t, DueTime time, const Sql& extra) {
 }
 
 Sql is_claimable(const TableSql& t, DueTime time, const Sql& extra) {
-    if (!t.table.keyed()) return is_due(t, time, extra);
+    if (!t.table.serializes_keys()) return is_due(t, time, extra);
     const std::string key = t.as_text(t.column(Role::partition_key));
     return conjunction(
         {not_in_list(key, t.dialect.not_listed(), Parameter::partition_keys),

@@ -11,7 +11,11 @@ namespace rowq::detail::sql {
 enum class DueTime : std::uint8_t { past_or_null, past, null, any };
 
 // Condition: the row is in the FIFO group `group` or, by default, in the queue Parameter::queue.
+// If the table's KeyScope names a partition key, the row also has that key.
 [[nodiscard]] Sql in_queue(const TableSql& t, std::string_view group = {});
+// Condition: the row has the partition key `value`. For tables with a KeyScope, in statements that
+// sort by the key first.
+[[nodiscard]] Sql has_key(const TableSql& t, const Sql& value);
 // Condition: the row is in the subscription's queue. Empty unless ordered_by_key() is set.
 [[nodiscard]] Sql in_subscription_queue(const TableSql& t);
 // The row is in the subscription's one queue, or in any FIFO group except the dead letter.

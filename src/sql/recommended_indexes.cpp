@@ -30,6 +30,9 @@ std::vector<std::string> index_advice(
         texts.push_back(
             "no index finds the dead jobs of a FIFO group, so claims read finished rows; add: " +
             claim_index_ddl(dialect, table));
+    if (auto advice = table.fair() ? key_index_advice(dialect, table, catalog) : "";
+        !advice.empty())
+        texts.push_back(std::move(advice));
     if (table.writes_running() || !table.fifo() || table.strategy() != ClaimStrategy::lease)
         return texts;
     const auto leases = choose_lease_index(dialect, table, catalog);
@@ -41,6 +44,15 @@ std::vector<std::string> index_advice(
             "no index finds the running job of a FIFO group, so large groups slow claims; add: " +
             in_flight_index_ddl(dialect, table));
     return texts;
+}
+
+std::string key_index_advice(const Dialect& dialect, const Table& table, const Catalog& catalog) {
+    const Table by_key = table.with_key_scope(KeyScope::each_key);
+    const auto [index, skips_finished] = choose_claim_index(dialect, by_key, catalog);
+    if (index != nullptr && skips_finished) return {};
+    return "no index finds the pending jobs of one partition key, so claims slow down as the table "
+           "grows; add: " +
+           claim_index_ddl(dialect, by_key);
 }
 
 namespace {
@@ -64,10 +76,10 @@ IndexParts index_on(
     for (const auto& name : t.table.indexed_queue_columns())
         columns.push_back(t.dialect.quote(name));
     const auto markers = t.table.finish_markers();
-    if (!markers.empty()) suffix += t.table.all_groups() ? "_all_pending" : "_pending";
+    if (!markers.empty()) suffix += t.table.scans_groups() ? "_all_pending" : "_pending";
     const auto add = [&](const std::string& column) {
         if (std::ranges::count(columns, column) == 0 && order.find(column) == std::string::npos)
-            columns.insert(columns.end() - (t.table.all_groups() ? 1 : 0), column);
+            columns.insert(columns.end() - (t.table.scans_groups() ? 1 : 0), column);
     };
     if (t.has(Role::status)) columns.insert(columns.begin(), t.column(Role::status));
     if (!t.dialect.index_features().partial) {
@@ -97,7 +109,7 @@ IndexParts claim_index(const Dialect& dialect, const Table& table) {
         if (is_indexable(dialect, table.condition()))
             terms.push_back(custom_condition(dialect, table.condition()));
     }
-    std::string suffix = table.ordered_by_key() ? "_by_key" : "_claim";
+    std::string suffix = table.ordered_by_key() || table.reads_by_key() ? "_by_key" : "_claim";
     if (table.strict_order())
         suffix += table.fifo_order() == FifoOrder::strict ? "_strict" : "_skip_dead";
     return index_on(t, std::move(suffix), t.claim_order(), joined(terms, " AND "));
@@ -122,6 +134,8 @@ std::vector<IndexParts> required_indexes(const Dialect& dialect, const Table& ta
     std::vector<IndexParts> indexes{claim_index(dialect, table)};
     if (table.fifo() && table.strategy() == ClaimStrategy::lease && !table.writes_running())
         indexes.push_back(in_flight_index(dialect, table));
+    if (table.fair())
+        indexes.push_back(claim_index(dialect, table.with_key_scope(KeyScope::each_key)));
     return indexes;
 }
 

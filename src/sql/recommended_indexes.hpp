@@ -12,6 +12,10 @@ inline constexpr std::string_view advice_separator = "; add: ";
 [[nodiscard]] std::vector<std::string> index_advice(
     const Dialect& dialect, const Table& table, const Catalog& catalog);
 
+// The same for the index that serves claims of one partition key. Empty if it exists.
+[[nodiscard]] std::string key_index_advice(
+    const Dialect& dialect, const Table& table, const Catalog& catalog);
+
 // All indexes that subscriptions to the table need, starting with the claim index.
 [[nodiscard]] std::vector<IndexParts> required_indexes(const Dialect& dialect, const Table& table);
 // One CREATE INDEX statement for each of required_indexes().

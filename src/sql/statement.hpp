@@ -38,6 +38,7 @@ enum class Parameter : std::uint8_t {
     data,               // the members of a row in description order, then extra columns
     version,            // the row's Output::version, as the claim returned it
     partition_key,      // a new job's partition key: text, integer or NULL
+    key,                // the partition key that a statement reads, or after which it starts
     partition_keys,     // list of the partition keys that a claim must skip
     excluded_ids,       // list of the jobs that a claim must not take; NULL: none
     skipped_ids,        // list of the jobs that count as absent from the queue; NULL: none

@@ -88,6 +88,12 @@ Table Table::named(std::string name) const {
     return table;
 }
 
+Table Table::with_key_scope(KeyScope scope) const {
+    Table table = *this;
+    table.key_scope_ = scope;
+    return table;
+}
+
 std::string_view Table::schema() const noexcept {
     const auto dot = name_.find('.');
     return dot == std::string::npos ? std::string_view() : std::string_view(name_).substr(0, dot);
@@ -176,6 +182,7 @@ std::vector<std::string> Table::indexed_queue_columns() const {
     std::vector<std::string> names;
     if (const auto* queue = queue_column()) names.push_back(*queue);
     if (has(Role::queue) && null_queue_.empty()) names.push_back(column(Role::queue));
+    if (reads_by_key()) names.push_back(column(Role::partition_key));
     return names;
 }
 

@@ -36,6 +36,14 @@ inline constexpr std::array all_statuses{
     Status::pending, Status::running, Status::done, Status::dead};
 [[nodiscard]] std::string_view to_string(Status status) noexcept;
 
+// How a table's statements use the index on its partition key.
+enum class KeyScope : std::uint8_t {
+    none,     // they read the queue in claim order, whatever the key
+    one_key,  // they read the jobs of the key Parameter::key
+    null_key, // they read the jobs without a key
+    each_key, // they name the key themselves
+};
+
 struct TableColumn {
     std::string name;
     Role role = Role::data;
@@ -147,8 +155,21 @@ public:
         return strategy() == ClaimStrategy::lease && has(Role::attempt) && !fifo();
     }
 
-    // True if the table has a partition key. Jobs with the same key run one at a time.
+    // True if the table has a partition key.
     [[nodiscard]] bool keyed() const noexcept { return has(Role::partition_key); }
+    // Whether the subscription runs the jobs of a partition key one at a time.
+    [[nodiscard]] bool serializes_keys() const noexcept { return keyed() && !unordered_keys_; }
+    void use_unordered_keys() noexcept { unordered_keys_ = true; }
+    // Whether the partition keys take turns; see Subscription::fair().
+    [[nodiscard]] bool fair() const noexcept { return fair_; }
+    void make_fair() noexcept { fair_ = unordered_keys_ = true; }
+
+    // A copy whose claim index is the one that has the partition key after the queue.
+    [[nodiscard]] Table with_key_scope(KeyScope scope) const;
+    [[nodiscard]] KeyScope key_scope() const noexcept { return key_scope_; }
+    [[nodiscard]] bool reads_by_key() const noexcept { return key_scope_ != KeyScope::none; }
+    // Whether statements step through the values of the last of indexed_queue_columns().
+    [[nodiscard]] bool scans_groups() const noexcept { return all_groups_ || reads_by_key(); }
 
     // Makes each queue a FIFO group, as if the description had said so.
     void order_by_queue(FifoOrder order) noexcept {
@@ -260,6 +281,9 @@ private:
     bool all_groups_ = false;
     bool has_custom_claim_ = false;
     bool ordered_by_key_ = false;
+    bool unordered_keys_ = false;
+    bool fair_ = false;
+    KeyScope key_scope_ = KeyScope::none;
 };
 
 } // namespace rowq::detail

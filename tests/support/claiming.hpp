@@ -27,6 +27,11 @@ public:
     // this also waits out that delay.
     [[nodiscard]] detail::claim::ClaimResult claim(std::size_t n = 1);
 
+    // Passes the request on as it is, and does not wait.
+    [[nodiscard]] detail::claim::ClaimResult send(const detail::claim::ClaimRequest& request) {
+        return claims_->claim(request);
+    }
+
     // Claims one job. Returns null if there is none.
     [[nodiscard]] HeldPtr next();
 

@@ -133,6 +133,7 @@ void FactGatherer::find_earlier_jobs(const JobTables& tables) {
             "`rowq doctor`.");
     const auto scan = position.scan();
     facts_.ahead = scan.ahead;
+    facts_.keys_take_turns = position.within_key();
     for (const auto& id : scan.heads) {
         auto head = find_job_summary(tables, id);
         if (!head || head->state == JobState::done) continue;

@@ -85,6 +85,7 @@ struct JobFacts {
     std::optional<Id> running_with_partition_key = {};
     std::optional<FifoHead> fifo_head = {};
     Count ahead = {};
+    bool keys_take_turns = false; // `ahead` counts only the jobs with the same partition key
 };
 
 } // namespace rowq::detail::admin

@@ -4,6 +4,7 @@
 #include "base/value_conversions.hpp"
 #include "sql/explain.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -15,8 +16,20 @@ constexpr std::int64_t max_jobs_ahead = 10'000;
 constexpr int max_position_scans = 4; // each reads up to max_jobs_ahead rows
 constexpr std::int64_t max_rows_to_sort = 100'000;
 
-Table with_order_of_workers(Table table, const LiveState& live, std::string_view queue) {
+bool has_fair_worker(const LiveState& live, std::string_view queue) {
+    return std::ranges::any_of(live.workers, [&](const auto& worker) {
+        return std::ranges::any_of(
+            worker.subscriptions, [&](const auto& one) { return one.fair && one.serves(queue); });
+    });
+}
+
+Table with_order_of_workers(Table table, const JobFacts& facts, std::string_view queue) {
     if (table.fifo()) return table;
+    const auto& live = facts.live;
+    if (table.keyed() && has_fair_worker(live, queue)) {
+        const bool is_null = std::holds_alternative<Null>(facts.columns.partition_key);
+        return table.with_key_scope(is_null ? KeyScope::null_key : KeyScope::one_key);
+    }
     for (const auto& worker : live.workers) {
         for (const auto& subscription : worker.subscriptions) {
             const auto order = parse_fifo_order(subscription.fifo_order);
@@ -37,7 +50,7 @@ QueuePosition::QueuePosition(const Target& target, const JobFacts& facts)
     : target_(target),
       facts_(facts),
       job_(facts.job.value()),
-      table_(with_order_of_workers(target.table, facts.live, job_.queue)) {}
+      table_(with_order_of_workers(target.table, facts, job_.queue)) {}
 
 bool QueuePosition::can_scan() const {
     const auto t = table_sql();
@@ -123,7 +136,8 @@ query::Inputs QueuePosition::inputs() const {
         .queue = table_.ordered_by_key() ? facts_.columns.partition_key : Value(job_.queue),
         .subscription_queue = job_.queue,
         .now = target_.now,
-        .id = facts_.id};
+        .id = facts_.id,
+        .key = facts_.columns.partition_key};
 }
 
 std::optional<Id> QueuePosition::select_id(const sql::Statement& statement) const {

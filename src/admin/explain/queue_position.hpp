@@ -31,6 +31,9 @@ public:
     [[nodiscard]] std::string group() const;
     [[nodiscard]] FifoOrder order() const noexcept { return table_.fifo_order(); }
 
+    // Whether the workers are fair, so that scan() counts only jobs with the same partition key.
+    [[nodiscard]] bool within_key() const noexcept { return table_.reads_by_key(); }
+
     // Other running jobs, according to the heartbeats.
     struct Peers {
         std::optional<Id> with_lock_key;
@@ -47,7 +50,7 @@ private:
     const Target& target_;
     const JobFacts& facts_;
     const JobInfo& job_;
-    Table table_; // with the workers' FIFO order
+    Table table_; // with the workers' FIFO order, or limited to the job's key
 };
 
 } // namespace rowq::detail::admin

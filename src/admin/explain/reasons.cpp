@@ -495,6 +495,8 @@ void ReasonList::add_key_lock() {
 void ReasonList::add_partition_key() {
     const auto& peer = facts_.running_with_partition_key;
     if (!peer || facts_.fifo_head) return;
+    const auto unordered = [](const Subscriber& one) { return one.subscription->unordered_keys; };
+    if (std::ranges::any_of(subscribers_, unordered)) return;
     const auto key = as_text(facts_.columns.partition_key).value_or("");
     reasons_.push_back(
         {"behind_partition_key",
@@ -624,13 +626,18 @@ void ReasonList::add_jobs_ahead() {
     const auto& ahead = facts_.ahead;
     // Saying that a FIFO group's head is ahead would add nothing.
     if (job().state != JobState::due || ahead.value <= (facts_.fifo_head ? 1 : 0)) return;
+    std::string line = facts_.fifo_head ? "in its FIFO group" : "in " + queue_phrase();
+    if (facts_.keys_take_turns) {
+        const auto key = as_text(facts_.columns.partition_key);
+        line = fmt::format(
+            "among those {}, which take turns with the other keys of {}",
+            key ? "of partition key " + *key : "without a partition key", queue_phrase());
+    }
     reasons_.push_back(
         {"jobs_ahead",
          fmt::format(
-             "{}{} {} ahead of it in {}.",
-             ahead.accuracy == Count::Accuracy::exact ? "" : "At least ", ahead.value,
-             ahead.value == 1 ? "job is" : "jobs are",
-             facts_.fifo_head ? "its FIFO group" : queue_phrase()),
+             "{}{} {} ahead of it {}.", ahead.accuracy == Count::Accuracy::exact ? "" : "At least ",
+             ahead.value, ahead.value == 1 ? "job is" : "jobs are", line),
          fmt::format("Wait. {} shows whether the backlog shrinks.", command("stats --watch")),
          {{"ahead", to_string(ahead)}}});
 }

@@ -81,7 +81,8 @@ public:
 private:
     using Scan = SharedClaimCursor::Scan;
 
-    [[nodiscard]] ClaimResult claim_on(WatchedSession session, const std::stop_token& stop);
+    [[nodiscard]] ClaimResult claim_on(
+        WatchedSession session, const std::stop_token& stop, const KeyFilter& key = {});
     [[nodiscard]] ClaimResult claim_from(
         Scan& scan, WatchedSession& session, std::optional<ClaimedRow> found,
         const std::stop_token& stop);
@@ -94,13 +95,17 @@ private:
     [[nodiscard]] std::int64_t first_limit() const noexcept {
         return tries_each_key() ? initial_scan_limit : initial_eager_scan_limit;
     }
-    [[nodiscard]] Inputs claim_inputs(std::int64_t limit);
+    [[nodiscard]] Inputs claim_inputs(const Scan& scan, std::int64_t limit);
+    [[nodiscard]] const sql::AdvisoryPlan& plan_of(const Scan& scan) const {
+        return queue_.claim_plan<sql::AdvisoryPlan>(scan.key());
+    }
     void append_calls(const Scan& scan, std::int64_t limit, ClaimCalls& calls);
     [[nodiscard]] bool claims_in_two_steps() const { return suspects_row_ || !skipped_.empty(); }
     [[nodiscard]] bool suspect_row(const Error& error);
     [[nodiscard]] ClaimedRow lock_then_count(
-        db::Connection& connection, std::int64_t limit, const std::stop_token& stop);
-    [[nodiscard]] ClaimResult claim_first(const std::stop_token& stop);
+        const Scan& scan, db::Connection& connection, std::int64_t limit,
+        const std::stop_token& stop);
+    [[nodiscard]] ClaimResult claim_first(const std::stop_token& stop, const KeyFilter& key = {});
     [[nodiscard]] bool has_custom_unlock() const { return !queue_.table.key_lock().unlock.empty(); }
     [[nodiscard]] bool is_unlocked(const db::Results& results) const;
     void close_after_failed_unlock(WatchedSession& session, const Id& id) const;
@@ -111,7 +116,8 @@ private:
     }
     void release_key(db::Connection& connection, const Value& lock) const;
     [[nodiscard]] ClaimedRow read(db::Result& result);
-    void count_candidates(ClaimedRow& none, db::Connection& connection, std::int64_t limit) const;
+    void count_candidates(
+        const Scan& scan, ClaimedRow& none, db::Connection& connection, std::int64_t limit) const;
     [[nodiscard]] db::Call unlock(const Value& lock) const;
     [[nodiscard]] db::RunResult settle_on(
         db::Connection& session, const ClaimedJob& held, std::span<const db::Call> settling,
@@ -131,8 +137,8 @@ private:
     std::atomic<bool> suspects_row_{false}; // a claim failed, probably because of one row
 };
 
-Inputs AdvisoryClaims::claim_inputs(std::int64_t limit) {
-    auto inputs = queue_.inputs();
+Inputs AdvisoryClaims::claim_inputs(const Scan& scan, std::int64_t limit) {
+    auto inputs = queue_.inputs(scan.key());
     inputs.limit = limit;
     if (tries_each_key()) { // otherwise the server skips locked keys itself
         std::vector<Id> ids, locks;
@@ -148,9 +154,9 @@ Inputs AdvisoryClaims::claim_inputs(std::int64_t limit) {
 
 // Appends the statements that claim one row. The last of them returns the row.
 void AdvisoryClaims::append_calls(const Scan& scan, std::int64_t limit, ClaimCalls& calls) {
-    auto inputs = claim_inputs(limit);
+    auto inputs = claim_inputs(scan, limit);
     inputs.cursor = scan.after() ? &*scan.after() : nullptr;
-    append_claim(calls, plan_.claim, inputs);
+    append_claim(calls, plan_of(scan).claim, inputs);
 }
 
 ClaimedRow AdvisoryClaims::read(db::Result& result) {
@@ -199,16 +205,17 @@ bool AdvisoryClaims::suspect_row(const Error& error) {
 // A claim in two round trips, which identifies and skips rows that cannot be updated. It
 // counts the attempt only if this process is still alive after the first round trip.
 ClaimedRow AdvisoryClaims::lock_then_count(
-    db::Connection& connection, std::int64_t limit, const std::stop_token& stop) {
+    const Scan& scan, db::Connection& connection, std::int64_t limit, const std::stop_token& stop) {
     while (!stop.stop_requested()) {
-        auto inputs = claim_inputs(limit);
+        auto inputs = claim_inputs(scan, limit);
         skipped_.exclude_from(inputs);
         ClaimCalls calls;
-        append_claim(calls, plan_.two_steps.value().lock, inputs);
+        append_claim(calls, plan_of(scan).two_steps.value().lock, inputs);
         auto row = read(connection.run(calls, {.begin = true}).back());
         ClaimCalls update;
         inputs.id = row.content.id;
-        if (row.has_id) update.push_back(query::bind(plan_.two_steps->count_attempt, inputs));
+        if (row.has_id)
+            update.push_back(query::bind(plan_.two_steps.value().count_attempt, inputs));
         const auto counted = connection.try_run({update, {.commit = true}});
         if (counted.error && !is_rejected_update(queue_, *counted.error))
             throw Error(*counted.error);
@@ -223,10 +230,10 @@ ClaimedRow AdvisoryClaims::lock_then_count(
 }
 
 void AdvisoryClaims::count_candidates(
-    ClaimedRow& none, db::Connection& connection, std::int64_t limit) const {
-    const auto* method = std::get_if<sql::AdvisoryPlan::FilterFreeKeys>(&plan_.method);
+    const Scan& scan, ClaimedRow& none, db::Connection& connection, std::int64_t limit) const {
+    const auto* method = std::get_if<sql::AdvisoryPlan::FilterFreeKeys>(&plan_of(scan).method);
     if (method == nullptr) return; // the claim already returned the count
-    auto inputs = queue_.inputs();
+    auto inputs = queue_.inputs(scan.key());
     inputs.limit = limit;
     skipped_.exclude_from(inputs);
     auto result = connection.run(std::array{query::bind(method->count_candidates, inputs)});
@@ -241,7 +248,7 @@ std::optional<ClaimedRow> AdvisoryClaims::lock_first_free(
     std::int64_t limit = first_limit();
     bool two_steps = !found && claims_in_two_steps();
     while (found || !stop.stop_requested()) {
-        if (two_steps) found = lock_then_count(connection, limit, stop);
+        if (two_steps) found = lock_then_count(scan, connection, limit, stop);
         if (!found) {
             ClaimCalls calls;
             append_calls(scan, limit, calls);
@@ -249,7 +256,7 @@ std::optional<ClaimedRow> AdvisoryClaims::lock_first_free(
         }
         auto row = std::move(*std::exchange(found, std::nullopt));
         if (row.lock && row.has_id) return row;
-        if (!row.lock) count_candidates(row, connection, limit);
+        if (!row.lock) count_candidates(scan, row, connection, limit);
         if (row.lock) release_key(connection, *row.lock);
         if (row.lock && !two_steps && plan_.two_steps) {
             two_steps = true; // it is the job's last attempt, or a trigger ignored the update
@@ -266,13 +273,14 @@ std::optional<ClaimedRow> AdvisoryClaims::lock_first_free(
 
 // A failed claim closes its session, so a retry needs another one. Several retries may be needed,
 // because a concurrent claim that succeeds resets `suspects_row_`.
-ClaimResult AdvisoryClaims::claim_first(const std::stop_token& stop) {
+ClaimResult AdvisoryClaims::claim_first(const std::stop_token& stop, const KeyFilter& key) {
     constexpr int max_tries = 4;
     for (int tries = 1;; ++tries) {
         try {
             return db::retry_on_moved_row([&] {
                 return claim_on(
-                    {queue_.database.pool()->acquire_spare(acquire_mutex_, stop), monitor_}, stop);
+                    {queue_.database.pool()->acquire_spare(acquire_mutex_, stop), monitor_}, stop,
+                    key);
             });
         } catch (const Error& error) {
             if (suspect_row(error) && tries < max_tries) continue;
@@ -288,12 +296,12 @@ ClaimResult AdvisoryClaims::claim_first(const std::stop_token& stop) {
 ClaimResult AdvisoryClaims::claim(const ClaimRequest& request) {
     const auto& stop = request.stop;
     auto& pool = *queue_.database.pool();
-    auto claimed = claim_first(stop);
+    auto claimed = claim_first(stop, request.key);
     while (!claimed.rows.empty() && claimed.rows.size() < request.limit && !stop.stop_requested()) {
         try {
             auto connection = pool.try_acquire_spare();
             if (!connection) break;
-            auto next = claim_on({std::move(connection), monitor_}, stop);
+            auto next = claim_on({std::move(connection), monitor_}, stop, request.key);
             claimed.blocked |= next.blocked;
             claimed.full = next.full;
             if (next.rows.empty()) break;
@@ -305,9 +313,10 @@ ClaimResult AdvisoryClaims::claim(const ClaimRequest& request) {
     return claimed;
 }
 
-ClaimResult AdvisoryClaims::claim_on(WatchedSession session, const std::stop_token& stop) {
+ClaimResult AdvisoryClaims::claim_on(
+    WatchedSession session, const std::stop_token& stop, const KeyFilter& key) {
     for (;;) {
-        auto scan = cursor_.begin();
+        auto scan = cursor_.begin(key);
         auto claimed = claim_from(scan, session, std::nullopt, stop);
         if (!claimed.rows.empty() || !scan.after() || stop.stop_requested()) return claimed;
     }

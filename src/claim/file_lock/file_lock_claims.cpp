@@ -130,7 +130,7 @@ ClaimResult FileLockClaims::claim(const ClaimRequest& request) {
     Ids unclaimable(skipped.begin(), skipped.end());
     for (;;) {
         ClaimResult claimed;
-        auto scan = cursor_.begin();
+        auto scan = cursor_.begin(request.key);
         try {
             claim_from(scan, request.limit, stop, unclaimable, claimed);
         } catch (const Error&) {
@@ -146,7 +146,8 @@ ClaimResult FileLockClaims::claim(const ClaimRequest& request) {
 void FileLockClaims::claim_from(
     SharedClaimCursor::Scan& scan, std::size_t n, const std::stop_token& stop, Ids& unclaimable,
     ClaimResult& claimed) {
-    Candidates candidates(queue_, plan_.candidates, read_, scan.after());
+    const auto& plan = queue_.claim_plan<sql::FileLockPlan>(scan.key());
+    Candidates candidates(queue_, plan.candidates, read_, scan.after(), scan.key());
     const auto freed = in_flight_.freed();
     std::size_t skipped = 0;
     for (auto size = std::clamp(static_cast<std::int64_t>(n), smallest_page, largest_page);

@@ -70,7 +70,7 @@ public:
         ClaimCallbacks callbacks)
         : queue_(queue),
           plan_(plan),
-          unclaimable_rows_(queue, plan, claim_limits, callbacks.error),
+          unclaimable_rows_(queue, claim_limits, callbacks.error),
           callbacks_(std::move(callbacks)),
           leases_(renewer, queue, callbacks_),
           outcomes_(settler, queue, callbacks_, &leases_) {
@@ -85,6 +85,9 @@ public:
     void settle_batch(std::vector<FinishedJob> batch, bool flush_now) override;
     void release(ClaimedJob& held, bool unstarted) override;
     void wake(std::string_view) override { cursor_.request_rescan(); }
+    void recover_expired_jobs() override {
+        if (recovery_.poll()) cursor_.request_rescan();
+    }
     void abandon() noexcept override {
         leases_.abandon();
         outcomes_.abandon();
@@ -97,12 +100,14 @@ private:
     // One transaction of a claim, and the rows that it has leased so far.
     struct ClaimTransaction {
         db::Transaction& transaction;
+        const KeyFilter& key;
         Inputs inputs;
         Rows& rows;
         RunCall run = query::run_in(transaction);
     };
 
-    [[nodiscard]] Rows lease(const Cursor& cursor, std::size_t n, int suspect_threshold);
+    [[nodiscard]] Rows lease(
+        const KeyFilter& key, const Cursor& cursor, std::size_t n, int suspect_threshold);
     void lease_due(
         const Plan::UpdateReturning& method, ClaimTransaction& tx, const Cursor& cursor,
         std::size_t n) const;
@@ -144,20 +149,23 @@ std::string LeaseClaims::id_list(const Rows& rows) const {
 }
 
 // Leases up to `n` rows in one transaction.
-LeaseClaims::Rows LeaseClaims::lease(const Cursor& cursor, std::size_t n, int suspect_threshold) {
+LeaseClaims::Rows LeaseClaims::lease(
+    const KeyFilter& key, const Cursor& cursor, std::size_t n, int suspect_threshold) {
     Rows rows;
     const auto work = [&](db::Transaction& transaction) {
         rows.clear(); // discard the results of a rolled-back try
         // The clock is read only now, so that waiting for the connection does not shorten the
         // lease.
-        ClaimTransaction tx{transaction, queue_.inputs(), rows};
+        ClaimTransaction tx{transaction, key, queue_.inputs(key), rows};
         tx.inputs.expiry = queue_.lease_expiry(tx.inputs.now);
         tx.inputs.suspect_threshold = suspect_threshold;
         unclaimable_rows_.skipped().exclude_from(tx.inputs);
         if (group_cursor_)
             std::visit([&](const auto& method) { lease_heads(method, tx, n); }, plan_.method);
         else
-            std::visit([&](const auto& method) { lease_due(method, tx, cursor, n); }, plan_.method);
+            std::visit(
+                [&](const auto& method) { lease_due(method, tx, cursor, n); },
+                queue_.claim_plan<Plan>(key).method);
         return db::Results();
     };
     db::retry_on_conflict(
@@ -184,8 +192,8 @@ void LeaseClaims::lease_due(
     std::size_t n) const {
     for (const auto& statement : method.setup) tx.run(query::bind(statement, tx.inputs));
     if (!method.setup.empty()) tx.inputs.expiry = queue_.lease_expiry(queue_.clock.now());
-    const auto& scan = plan_.candidates.value();
-    Candidates due(queue_, scan, tx.run, cursor);
+    const auto& scan = queue_.claim_plan<Plan>(tx.key).candidates.value();
+    Candidates due(queue_, scan, tx.run, cursor, tx.key);
     due.exclude(unclaimable_rows_.skipped());
     while (tx.rows.size() < n) {
         Rows found;
@@ -308,12 +316,12 @@ void LeaseClaims::release_unread(const std::vector<ClaimedRow>& rows) noexcept t
 // A claim that starts mid-queue and finds too few jobs may have missed earlier rows. So it asks for
 // another claim (`full` or `rescan_at`), or repeats from the head at once if it found nothing.
 ClaimResult LeaseClaims::claim(const ClaimRequest& request) {
-    if (recovery_.poll()) cursor_.request_rescan();
+    recover_expired_jobs();
     std::size_t n = request.limit;
     if (unclaimable_heads_) {
         auto rows = queue_.gate->run([&] {
             return unclaimable_heads_->claim(
-                n, [&](std::size_t limit) { return lease({}, limit, 0); });
+                n, [&](std::size_t limit) { return lease({}, {}, limit, 0); });
         });
         const bool full = rows.size() >= n;
         return to_jobs(std::move(rows), full);
@@ -321,11 +329,11 @@ ClaimResult LeaseClaims::claim(const ClaimRequest& request) {
     for (;;) {
         std::unique_lock lock(claim_mutex_);
         if (request.stop.stop_requested()) return {};
-        auto scan = cursor_.begin();
+        auto scan = cursor_.begin(request.key);
         auto rows = queue_.gate->run([&] {
             return unclaimable_rows_.claim(
-                scan.after(), n, [&](const auto& cursor, std::size_t limit) {
-                    return lease(cursor, limit, request.suspect_threshold);
+                request.key, scan.after(), n, [&](const auto& cursor, std::size_t limit) {
+                    return lease(request.key, cursor, limit, request.suspect_threshold);
                 });
         });
         const bool full = rows.size() >= n;

@@ -47,7 +47,7 @@ private:
 ClaimResult RowLockClaims::claim(const ClaimRequest& request) {
     WatchedSession session(
         queue_.database.pool()->acquire_spare(acquire_mutex_, request.stop), monitor_);
-    auto locked = locks_.lock(*session);
+    auto locked = locks_.lock(*session, 1, false, request.key);
     return to_jobs(std::move(locked), std::move(session));
 }
 

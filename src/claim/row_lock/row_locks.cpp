@@ -20,16 +20,17 @@ RowLocks::RowLocks(const Queue& queue, const Plan& plan) : queue_(queue), plan_(
 ClaimCalls RowLocks::calls(const Scan& scan, std::size_t n) {
     ClaimCalls calls;
     if (uses<Plan::GroupWithHead>()) calls.push_back(group_cursor_->first_scan_call(n));
-    auto inputs = queue_.inputs();
+    auto inputs = queue_.inputs(scan.key());
     inputs.limit = static_cast<std::int64_t>(n);
     inputs.cursor = scan.after() ? &*scan.after() : nullptr;
-    append_claim(calls, plan_.claim, inputs);
+    append_claim(calls, queue_.claim_plan<Plan>(scan.key()).claim, inputs);
     return calls;
 }
 
-RowLocks::Locked RowLocks::lock(db::Connection& session, std::size_t n, bool in_transaction) {
+RowLocks::Locked RowLocks::lock(
+    db::Connection& session, std::size_t n, bool in_transaction, const KeyFilter& key) {
     for (;;) {
-        auto scan = cursor_.begin();
+        auto scan = cursor_.begin(key);
         bool full_scan = true;
         const auto try_lock = [&] {
             if (session.in_transaction() && !std::exchange(in_transaction, false))

@@ -35,7 +35,8 @@ public:
     // deadlocks. Pass `in_transaction` if the session already has an open transaction that holds no
     // locks.
     [[nodiscard]] Locked lock(
-        db::Connection& session, std::size_t n = 1, bool in_transaction = false);
+        db::Connection& session, std::size_t n = 1, bool in_transaction = false,
+        const KeyFilter& key = {});
 
     // The separate steps of lock(), for a claim that shares a round trip with a settlement.
     [[nodiscard]] Scan begin() { return cursor_.begin(); }

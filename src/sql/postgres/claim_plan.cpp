@@ -44,8 +44,8 @@ using SelectDue = Sql (*)(const TableSql&, const Sql& columns, const Sql& lockin
 // Calls `claim` to build a claim from the queue's head and, if possible, one from a cursor.
 ClaimQuery claim_query(const TableSql& t, const std::function<Statement(SelectDue)>& claim) {
     if (t.table.fifo()) return {postgres_fifo_setup(t), claim(postgres_due_heads)};
-    if (t.nullable(Role::priority) || t.nullable(Role::order_by) || t.table.keyed() ||
-        t.table.has_custom_claim())
+    if (t.nullable(Role::priority) || t.nullable(Role::order_by) || t.table.serializes_keys() ||
+        t.table.reads_by_key() || t.table.has_custom_claim())
         return {{}, claim(postgres_due_rows)};
     return {{}, claim(postgres_due_rows), claim(postgres_due_rows_after)};
 }

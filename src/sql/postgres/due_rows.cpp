@@ -94,6 +94,8 @@ Sql postgres_due_rows(const TableSql& t, const Sql& columns, const Sql& locking)
     const auto select = [&](const Sql& condition, DueTime time) {
         return select_due_ranges(t, columns, locking, {{condition, time}});
     };
+    // The key is matched as a range, so a narrower scan would still read to the end of the key.
+    if (t.table.reads_by_key()) return select("", DueTime::past_or_null);
     const bool nullable = t.sorts_by_due_time() && t.nullable(Role::retry_after);
     if (!t.scans_by_priority()) {
         if (!nullable || t.has(Role::priority)) return select("", DueTime::past_or_null);

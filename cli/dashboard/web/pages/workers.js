@@ -52,7 +52,11 @@ function workerTable(workers, info) {
             cell: ({ subscription }) =>
                 subscription.all_queues ? 'all queues' : queueLink(subscription.queue, info),
         },
-        { title: 'Status', cell: status },
+        {
+            title: 'Status',
+            cell: (row) =>
+                [status(row), row.subscription.fair && h('div.note.nowrap', 'fair between keys')],
+        },
         { title: 'Busy', cell: usage },
         { title: 'Heartbeat', cell: ({ process }) => time(process.heartbeat_at) },
         { title: 'Running jobs', kind: 'wide', cell: runningJobs },

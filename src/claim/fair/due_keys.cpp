@@ -1,0 +1,59 @@
+#include "claim/fair/due_keys.hpp"
+
+#include "base/value_conversions.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace rowq::detail::claim {
+
+DueKeys::Found DueKeys::at_front() const {
+    constexpr std::size_t max_jobs = 100;
+    auto inputs = queue_.inputs();
+    inputs.limit = max_jobs;
+    auto results = read(std::array{query::bind(plan_.front, inputs)});
+    Found found{{}, results.front().rows() < max_jobs};
+    for (Value& key : results.front().values) {
+        if (std::ranges::count(found.keys, key) == 0) found.keys.push_back(std::move(key));
+    }
+    return found;
+}
+
+// On MySQL a page is a number of rows, which may all have one key. So this reads several pages.
+DueKeys::Found DueKeys::next(std::size_t count) {
+    constexpr int max_pages = 4;
+    Found found;
+    std::size_t examined = 0;
+    for (int page = 0; page < max_pages && examined < count && !found.is_last; ++page)
+        examined += read_page(count, found);
+    return found;
+}
+
+// Returns the number of keys in the page.
+std::size_t DueKeys::read_page(std::size_t limit, Found& found) {
+    auto inputs = queue_.inputs();
+    inputs.limit = static_cast<std::int64_t>(limit);
+    inputs.key = after_.value_or(Null{});
+    ClaimCalls calls{query::bind(after_ ? plan_.next_page : plan_.first_page, inputs)};
+    if (!after_ && plan_.null_is_due) calls.push_back(query::bind(*plan_.null_is_due, inputs));
+    auto results = read(calls);
+    if (results.size() > 1 && as_integer(results.back().at(0, 0)) == 1) found.keys.emplace_back();
+    auto& page = results.front();
+    std::int64_t size = 0;
+    for (std::size_t row = 0; row < page.rows(); ++row) {
+        after_ = page.at(row, 0);
+        if (as_integer(page.at(row, 1)) == 1) found.keys.push_back(*after_);
+        size += as_integer(page.at(row, 2)).value_or(1);
+    }
+    found.is_last = size < inputs.limit;
+    if (found.is_last) after_.reset();
+    return page.rows();
+}
+
+db::Results DueKeys::read(std::span<const db::Call> calls) const {
+    return queue_.gate->run(
+        [&] { return queue_.database.read(calls, {.lock = std::chrono::milliseconds(250)}); });
+}
+
+} // namespace rowq::detail::claim

@@ -1,0 +1,101 @@
+// Builds the search for due partition keys. The claims come from the dialect's ordinary plan.
+#include "sql/key_plans.hpp"
+
+#include "sql/predicates.hpp"
+#include "sql/recommended_indexes.hpp"
+
+namespace rowq::detail::sql {
+
+namespace {
+
+Sql select_first(
+    const TableSql& t, const std::string& column, const std::vector<Sql>& conditions,
+    const std::string& order) {
+    return "(SELECT " + column + " FROM " + t.hinted(t.claim_index().index) + where(conditions) +
+           " ORDER BY " + order + " LIMIT 1)";
+}
+
+// Reads the most urgent priority, which is often the only one, as an index range that ends before
+// its delayed jobs.
+Statement select_front_keys(const TableSql& t) {
+    const auto scan = ordered_scan(t);
+    const Sql limit = " LIMIT " + Parameter::limit;
+    const auto select = [&](const Sql& condition) {
+        return "SELECT " + t.column(Role::partition_key) + " FROM " +
+               t.hinted(t.claim_index().index) + where({condition, scan.filter, is_claimable(t)}) +
+               (t.dialect.index_features().hints ? "" : scan.order_by) + limit;
+    };
+    if (!t.scans_by_priority()) return t.statement(select(""));
+    const std::string priority = t.column(Role::priority);
+    const Sql first = select_first(t, priority, {in_queue(t), is_pending(t)}, priority);
+    return t.statement(
+        "SELECT * FROM (" + select(priority + " = " + first) +
+        ") AS rowq_first UNION ALL SELECT * FROM (" + select(priority + " > " + first) +
+        ") AS rowq_rest" + limit);
+}
+
+// 1 if a job that meets `of_key` is due, otherwise 0. If the key has one priority and its first job
+// is delayed, two index lookups settle that, however many jobs follow.
+Sql key_is_due(const TableSql& t, const Sql& of_key) {
+    const std::string key = t.column(Role::partition_key);
+    const std::string order = key + ", " + t.claim_order();
+    Sql due =
+        "COALESCE(" + select_first(t, "1", {in_queue(t), of_key, is_claimable(t)}, order) + ", 0)";
+    if (!t.sorts_by_due_time() || t.nullable(Role::retry_after) || t.nullable(Role::priority))
+        return due;
+    const std::vector<Sql> pending{in_queue(t), of_key, is_pending(t)};
+    Sql all_delayed = select_first(t, t.column(Role::retry_after), pending, order) + " > " +
+                      t.time(Role::retry_after, Parameter::now);
+    if (t.has(Role::priority)) {
+        const std::string priority = t.column(Role::priority);
+        all_delayed << " AND " << select_first(t, priority, pending, order) << " = "
+                    << select_first(t, priority, pending, key + " DESC, " + priority + " DESC");
+    }
+    return "CASE WHEN " + all_delayed + " THEN 0 ELSE " + due + " END";
+}
+
+// A recursive query jumps from key to key with one index lookup each. MySQL cannot do that, because
+// its correlated subqueries scan no index range. It reads a number of rows instead, and the next
+// page skips the other rows of the last key.
+Statement select_key_page(const TableSql& t, const Sql& start) {
+    const std::string key = t.column(Role::partition_key);
+    const Sql select = "SELECT rowq_key, " + key_is_due(t, has_key(t, "rowq_key"));
+    if (t.dialect.index_features().hints)
+        return t.statement(
+            select + ", rowq_rows FROM (SELECT rowq_key, count(*) AS rowq_rows FROM (SELECT " +
+            key + " AS rowq_key FROM " + t.hinted(t.claim_index().index) +
+            where({in_queue(t), is_pending(t), key + start}) + " ORDER BY " + key + " LIMIT " +
+            Parameter::limit + ") AS rowq_page GROUP BY rowq_key) AS rowq_keys ORDER BY rowq_key");
+    const auto first = [&](const Sql& comparison) {
+        return select_first(t, key, {in_queue(t), is_pending(t), key + comparison}, key);
+    };
+    return t.statement(
+        "WITH RECURSIVE rowq_keys(rowq_key, rowq_number) AS (SELECT " + first(start) +
+        ", 1 UNION ALL SELECT " + first(" > rowq_key") +
+        ", rowq_number + 1 FROM rowq_keys WHERE rowq_key IS NOT NULL AND rowq_number < " +
+        Parameter::limit + ") " + select + ", 1 FROM rowq_keys WHERE rowq_key IS NOT NULL");
+}
+
+} // namespace
+
+std::optional<KeyPlans> key_plans(
+    const Dialect& dialect, const Table& table, const Catalog& catalog,
+    std::string_view dead_letter) {
+    if (!table.keyed() || table.has_custom_claim()) return std::nullopt;
+    const auto claim_plan = [&](KeyScope scope) {
+        return dialect.plan(table.with_key_scope(scope), catalog, dead_letter).claim;
+    };
+    const Table by_key = table.with_key_scope(KeyScope::each_key);
+    const TableSql t{dialect, by_key, catalog};
+    KeySearchPlan search{
+        select_front_keys({dialect, table, catalog}), select_key_page(t, " IS NOT NULL"),
+        select_key_page(t, " > " + Parameter::key)};
+    if (t.nullable(Role::partition_key))
+        search.null_is_due =
+            t.statement("SELECT " + key_is_due(t, t.column(Role::partition_key) + " IS NULL"));
+    return KeyPlans{
+        claim_plan(KeyScope::one_key), claim_plan(KeyScope::null_key), std::move(search),
+        key_index_advice(dialect, table, catalog)};
+}
+
+} // namespace rowq::detail::sql

@@ -1,0 +1,54 @@
+// rowq init --partition-key, and rowq work --fair.
+#include "cli/program_fixture.hpp"
+
+namespace rowq::test { namespace {
+
+class FairWork : public CliTest {
+protected:
+    void push_two_tenants() {
+        const auto pushed =
+            run("rowq init --table t --partition-key && for key in a a a b b b=c; do "
+                "rowq push --table t --partition-key $key $key || exit; done");
+        ASSERT_EQ(pushed.status, 0) << pushed.err;
+    }
+};
+
+ROWQ_CASES(FairWork, cases_of(ClaimStrategy::lease));
+
+// The commands are slow enough that nothing is prefetched.
+TEST_P(FairWork, takes_turns_on_the_table_of_init) {
+    push_two_tenants();
+    const auto worked = run(
+        "rowq work --table t --fair --weight a=2 --weight b=c=3 --drain --exec 'cat; sleep 0.01'");
+    EXPECT_EQ(worked.out, "aabb=cab");
+    EXPECT_EQ(worked.err.find("index"), std::string::npos) << worked.err;
+}
+
+class FairWorkOptions : public FairWork {};
+
+ROWQ_CASES(FairWorkOptions, cases_where([](const Case& c) {
+               return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(FairWorkOptions, come_from_the_config_file) {
+    push_two_tenants();
+    std::ofstream(folder / "rowq.toml")
+        << "[[subscription]]\ntable = 't'\nexec = 'cat; sleep 0.01'\n"
+           "fair = true\nkey_weights = { b = 2 }\n";
+    EXPECT_EQ(run("rowq work --config rowq.toml --drain").out, "abbb=caa");
+}
+
+TEST_P(FairWorkOptions, are_checked) {
+    const auto fails = [&](const std::string& arguments, const char* words) {
+        const auto ended = run("rowq " + arguments);
+        EXPECT_NE(ended.status, 0) << arguments;
+        EXPECT_NE(ended.err.find(words), std::string::npos) << ended.err;
+    };
+    fails("work --exec true --fair", "needs a partition key");
+    fails("work --exec true --weight a=2", "--fair");
+    fails("work --exec true --fair --weight a=0", "KEY=N");
+    fails("work --exec true --fair --weight a=1 --weight a=2", "already has a weight");
+    fails("init --partition-key", "no column partition_key");
+}
+
+}} // namespace rowq::test

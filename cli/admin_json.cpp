@@ -111,6 +111,7 @@ json AdminJson::of(const WorkerInfo& worker) const {
                     {"paused", one.paused},   {"running", json_array(one.running, running_json)}};
         if (one.fair) object["fair"] = true;
         put_text(object, "error", one.error);
+        put_text(object, "worker_pool", one.worker_pool);
         return object;
     };
     return {

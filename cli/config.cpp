@@ -285,6 +285,42 @@ CustomSql read_custom_sql(Entry& entry) {
     return custom;
 }
 
+void read_pool(Config& config, Entry& entry) {
+    const auto name = entry.text("name").value_or("");
+    const auto workers = entry.count("workers", max_workers);
+    if (name.empty() || !workers) entry.reject("a pool needs a name and workers");
+    if (!config.pools.emplace(name, static_cast<std::size_t>(*workers)).second)
+        entry.reject(fmt::format("pool {} is described twice", name));
+}
+
+// Pools are known by now, because toml++ visits a document's keys in alphabetical order.
+void read_pool_share(const Config& config, Entry& entry, WorkOptions& options) {
+    const auto name = entry.text("pool");
+    const auto priority = entry.get<std::int64_t>("pool_priority", "a whole number");
+    const auto weight = entry.count("pool_weight", max_rows);
+    if (!name && (priority || weight)) entry.reject("pool_priority and pool_weight need pool");
+    if (!name) return;
+    if (!config.pools.contains(*name))
+        entry.reject(fmt::format("there is no [[pool]] with the name \"{}\"", *name));
+    if (!std::in_range<int>(priority.value_or(0))) entry.reject("pool_priority is out of range");
+    options.pool = SharedWorkers{*name, config.pools.at(*name)};
+    options.share = {static_cast<int>(priority.value_or(0)), static_cast<int>(weight.value_or(1))};
+    if (entry.count("workers", max_workers)) options.share.max_workers = options.workers;
+}
+
+void read_post(Entry& entry, WorkOptions& options) {
+    options.post = {
+        entry.text("post"), entry.texts("headers"), entry.text("ca_file"),
+        entry.text("secret_file"), entry.text("secret_env")};
+    const auto& post = options.post;
+    if (!post.url && (!post.headers.empty() || post.ca_file || post.secret_file || post.secret_env))
+        entry.reject("headers, ca_file, secret_file and secret_env need post");
+    if (post.url && (entry.text("exec") || options.batch))
+        entry.reject("post sends one request per job, and cannot be combined with exec or batch");
+    if (post.secret_file && post.secret_env)
+        entry.reject("set secret_file or secret_env, but not both");
+}
+
 void read_subscription(Config& config, Entry& entry) {
     const auto table = entry.text("table");
     const auto route = entry.text("route");
@@ -302,8 +338,11 @@ void read_subscription(Config& config, Entry& entry) {
         .fifo_all = entry.flag("fifo_all"),
         .ordered_by_key = entry.flag("ordered_by_key"),
         .fifo_order = read_fifo_order(entry)};
-    if (options.exec.find_first_not_of(" \t\n") == std::string::npos)
-        entry.reject("a subscription needs the command that it runs: exec = \"..\"");
+    read_post(entry, options);
+    read_pool_share(config, entry, options);
+    if (!options.post.url && options.exec.find_first_not_of(" \t\n") == std::string::npos)
+        entry.reject(
+            "a subscription needs the command that it runs, or a URL: exec = \"..\" or post = \"..\"");
     options.batch_wait = entry.duration("batch_wait");
     if (options.batch_wait && !options.batch) entry.reject("batch_wait requires batch");
     if (auto custom = entry.section("sql")) options.sql = read_custom_sql(*custom);
@@ -327,7 +366,10 @@ void read_subscription(Config& config, Entry& entry) {
 
 using Read = void (*)(Config&, Entry&);
 constexpr std::pair<std::string_view, Read> kinds[]{
-    {"table", read_table}, {"route", read_route}, {"subscription", read_subscription}};
+    {"table", read_table},
+    {"route", read_route},
+    {"pool", read_pool},
+    {"subscription", read_subscription}};
 
 Config read_document(const std::string& file, const std::function<toml::table()>& parse) {
     toml::table document;
@@ -347,7 +389,7 @@ Config read_document(const std::string& file, const std::function<toml::table()>
             reject(
                 file, node.source(),
                 fmt::format(
-                    "unknown key \"{}\": expected [[table]], [[route]] or [[subscription]]",
+                    "unknown key \"{}\": expected [[table]], [[route]], [[pool]] or [[subscription]]",
                     key.str()));
         const auto* entries = node.as_array();
         if (entries == nullptr || !entries->is_homogeneous<toml::table>())

@@ -1,8 +1,11 @@
 // The contents of the --config TOML file: tables, routes and subscriptions.
 #pragma once
 
+#include "post/options.hpp"
+
 #include <rowq/custom_sql.hpp>
 #include <rowq/detail/description.hpp>
+#include <rowq/shared_workers.hpp>
 
 #include <chrono>
 #include <cstddef>
@@ -15,7 +18,7 @@ namespace rowq::cli {
 
 // The options of one `rowq work` subscription.
 struct WorkOptions {
-    std::string exec; // for sh -c
+    std::string exec; // for sh -c; empty if `post` has a URL
     std::optional<std::string> queue;
     std::size_t workers = 1;
     bool row_json = false;
@@ -33,6 +36,9 @@ struct WorkOptions {
     bool unordered_keys = false;
     bool fair = false;
     std::map<std::string, int> weights = {};
+    post::Options post = {};
+    std::optional<SharedWorkers> pool = {}; // replaces `workers`
+    PoolShare share = {};
 };
 
 struct Config {
@@ -49,6 +55,7 @@ struct Config {
     };
 
     std::map<std::string, detail::Description> tables;
+    std::map<std::string, std::size_t> pools; // the number of workers, by name
     std::vector<Route> routes;
     std::vector<Subscription> subscriptions;
 };

@@ -11,6 +11,8 @@ if(NOT ROWQ_METRICS)
     message(FATAL_ERROR "The CLI needs ROWQ_METRICS and the Debian package prometheus-cpp-dev.")
 endif()
 rowq_need(Boost libboost-dev CONFIG)
+rowq_need(CURL libcurl4-openssl-dev 7.80)
+rowq_need(OpenSSL libssl-dev COMPONENTS Crypto)
 
 # The only user of Boost. It includes no rowq header, so it is rarely recompiled.
 add_library(rowq_http STATIC ${PROJECT_SOURCE_DIR}/cli/http/server.cpp)
@@ -26,7 +28,7 @@ rowq_unity_by_folder(rowq_cli_core ${PROJECT_SOURCE_DIR}/cli)
 rowq_define_drivers(rowq_cli_core)
 target_include_directories(rowq_cli_core PUBLIC ${PROJECT_SOURCE_DIR}/cli)
 target_link_libraries(rowq_cli_core PUBLIC rowq_internal tomlplusplus::tomlplusplus rowq::metrics)
-target_link_libraries(rowq_cli_core PUBLIC rowq_http)
+target_link_libraries(rowq_cli_core PUBLIC rowq_http PRIVATE CURL::libcurl OpenSSL::Crypto)
 
 # The dashboard's files are compiled into the program.
 find_file(ROWQ_CHART_JS chart.min.js PATHS /usr/share/javascript/chart.js DOC "Chart.js 3.9")

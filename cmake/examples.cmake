@@ -46,3 +46,10 @@ endforeach()
 foreach(bridge ${rowq_bridges})
     rowq_example(${PROJECT_SOURCE_DIR}/examples/bridges/${bridge}.cpp rowq_bridge_${bridge})
 endforeach()
+if(TARGET rowq_cli)
+    add_test(NAME example.webhooks
+        COMMAND ${PROJECT_SOURCE_DIR}/cmake/in_empty_folder.sh
+            sh -c "PATH=\"$0:$PATH\" exec \"$1\"" $<TARGET_FILE_DIR:rowq_cli>
+            ${PROJECT_SOURCE_DIR}/examples/webhooks.sh)
+    set_tests_properties(example.webhooks PROPERTIES TIMEOUT 300 LABELS examples)
+endif()

@@ -79,7 +79,7 @@ endforeach()
 # The contract tests that exercise threads, object lifetimes and the drivers' buffers the most.
 set(core_tests advisory batches deferred failover file_locks handler_options lease_takeover leases
     metrics mysql_parameters operating partition_keys postgres_driver row_lock shutdown
-    sqlite_writer stopping transactions wake_ups)
+    sqlite_writer stopping transactions wake_ups worker_pools)
 list(TRANSFORM core_tests REPLACE ".+" "${PROJECT_SOURCE_DIR}/tests/contract/\\0_test.cpp")
 list(REMOVE_ITEM contract_tests ${core_tests})
 
@@ -95,7 +95,7 @@ endforeach()
 rowq_test_program(faults rowq_faults 1 ${faults_tests})
 if(TARGET rowq_cli)
     rowq_test_program(cli rowq_cli_tests 1 ${cli_tests})
-    target_link_libraries(rowq_cli_tests PRIVATE rowq_http)
+    target_link_libraries(rowq_cli_tests PRIVATE rowq_cli_core)
     add_dependencies(rowq_cli_tests rowq_cli)
 endif()
 
@@ -133,6 +133,9 @@ add_custom_target(benchmarks)
 add_dependencies(benchmarks rowq_process_measured_worker)
 # Each bench/NAME.cpp is a program, with further sources in bench/NAME/.
 file(GLOB programs CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/bench/*.cpp)
+if(NOT TARGET rowq_cli)
+    list(FILTER programs EXCLUDE REGEX "/http_handlers\\.cpp$")
+endif()
 foreach(source ${programs})
     cmake_path(GET source STEM name)
     file(GLOB parts CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/bench/${name}/*.cpp)
@@ -143,3 +146,7 @@ foreach(source ${programs})
     set_target_properties(rowq_${name} PROPERTIES
         OUTPUT_NAME ${name} RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bench)
 endforeach()
+if(TARGET rowq_cli)
+    target_link_libraries(rowq_http_handlers PRIVATE rowq_http)
+    add_dependencies(rowq_http_handlers rowq_cli)
+endif()

@@ -1,11 +1,13 @@
-// rowq work: runs a shell command for each job.
+// rowq work: runs a shell command or sends an HTTP request for each job.
 #include "commands/commands.hpp"
 #include "commands/fairness_options.hpp"
 #include "commands/work_listener.hpp"
 #include "commands/work_observer.hpp"
+#include "commands/work_queues.hpp"
 #include "config.hpp"
 #include "exec/shell_handler.hpp"
 #include "listen_option.hpp"
+#include "post/post_handler.hpp"
 
 #include <rowq/broker.hpp>
 
@@ -27,8 +29,9 @@ namespace {
 using namespace std::chrono_literals;
 
 struct WorkCommand {
-    bool has_exec = false;
+    bool has_handler = false; // --exec or --post
     WorkOptions options;
+    WorkQueues queues;
     std::chrono::milliseconds grace = 30s;
     std::optional<std::string> key;
     bool drain = false;
@@ -53,14 +56,15 @@ void enable_fifo(detail::Description& description, std::optional<FifoOrder> orde
     }
 }
 
-WorkSubscription from_command_line(const GlobalOptions& globals, const WorkCommand& command) {
+std::vector<WorkSubscription> from_command_line(
+    const GlobalOptions& globals, const WorkCommand& command) {
     const auto& options = command.options;
-    if (options.exec.find_first_not_of(" \t\n") == std::string::npos)
+    if (!options.post.url && options.exec.find_first_not_of(" \t\n") == std::string::npos)
         throw UsageError("--exec: the command is empty");
     if (command.key && command.key->empty()) throw UsageError("--key: the key is empty");
     if (!options.max_attempts && !options.dead_letter.empty())
         throw UsageError("--dead-letter needs --max-attempts");
-    if (options.fifo_all && options.queue)
+    if (options.fifo_all && !command.queues.names.empty())
         throw UsageError("--fifo-all reads every queue: leave --queue out, or use --fifo");
     auto description = describe(globals, command.key.value_or(""));
     if (command.fifo || options.fifo_all || (options.fifo_order && !options.ordered_by_key))
@@ -69,15 +73,22 @@ WorkSubscription from_command_line(const GlobalOptions& globals, const WorkComma
         !detail::Table(description).has_dead_state())
         throw UsageError(
             "--max-attempts needs --dead-letter, because the table has no failed_at column or dead status");
-    auto queue = options.fifo_all ? "" : resolve_queue(description, options.queue);
-    return {{detail::Access::make<Table<void>>(description), std::move(queue)}, options};
+    std::vector<WorkSubscription> subscriptions;
+    for (const auto& one : command.queues.options_of_each(options)) {
+        auto queue = one.fifo_all ? "" : resolve_queue(description, one.queue);
+        subscriptions.push_back(
+            {{detail::Access::make<Table<void>>(description), std::move(queue)}, one});
+    }
+    return subscriptions;
 }
 
 std::vector<WorkSubscription> from_file(const GlobalOptions& globals) {
     if (globals.config.empty())
-        throw UsageError("nothing to run: pass --exec, or --config with a [[subscription]]");
+        throw UsageError(
+            "nothing to run: pass --exec, --post, or --config with a [[subscription]]");
     if (globals.table_given)
-        throw UsageError("--table requires --exec: each [[subscription]] names its own table");
+        throw UsageError(
+            "--table requires --exec or --post: each [[subscription]] names its own table");
     std::vector<WorkSubscription> subscriptions;
     for (const auto& one : load_config(globals).subscriptions) {
         GlobalOptions with_table = globals;
@@ -103,6 +114,8 @@ WorkSubscription with_input_format(WorkSubscription work) {
     auto description = detail::Access::description(work.route.table);
     if (!detail::Table(description).has(detail::Role::payload)) work.options.row_json = true;
     description.row_json = work.options.row_json;
+    if (work.options.post.url && work.options.sql.fetch.empty())
+        post::add_creation_time_header(description);
     work.route.table = detail::Access::make<Table<void>>(description);
     return work;
 }
@@ -131,6 +144,27 @@ Subscription subscribe(Broker& broker, const WorkSubscription& work, const Shell
     return subscribe(broker, work, run_batch, Utf8Text{}).batch(*work.options.batch);
 }
 
+Subscription subscribe_to_post(
+    Broker& broker, const WorkSubscription& work, const WorkCommand& command,
+    const std::shared_ptr<WorkObserver>& observer) {
+    const detail::Table table(detail::Access::description(work.route.table));
+    if (!table.has_dead_state() && work.options.dead_letter.empty())
+        throw UsageError(fmt::format(
+            "{} has no failed_at column or dead status to keep the jobs that the server rejects: "
+            "describe one, or set --dead-letter and --max-attempts",
+            table.name()));
+    const auto handler = std::make_shared<post::PostHandler>(post::PostHandler::Config{
+        .options = work.options.post,
+        .table = table.name(),
+        .timeout = work.options.timeout,
+        .grace = command.grace,
+        .is_stopping = [observer] { return observer->stopping(); }});
+    const auto send = [handler](const ShellHandler::Payload& payload, const Delivery& delivery) {
+        return handler->run(payload ? *payload : std::string_view(), delivery);
+    };
+    return subscribe(broker, work, send, nullptr).on_failure(post::PostHandler::on_failure);
+}
+
 void add_subscription(
     Broker& broker, const WorkSubscription& work, const WorkCommand& command,
     const GlobalOptions& globals, const Watchdog& watchdog,
@@ -145,8 +179,10 @@ void add_subscription(
                    .timeout = options.timeout,
                    .stdout_to_stderr = globals.json,
                    .captures_stderr = table.records_failures()});
-    auto subscription = subscribe(broker, work, shell);
+    auto subscription = options.post.url ? subscribe_to_post(broker, work, command, observer)
+                                         : subscribe(broker, work, shell);
     subscription.workers(options.workers).drain(command.drain).sql(options.sql);
+    if (options.pool) subscription.workers(*options.pool, options.share);
     if (options.batch_wait) subscription.batch_wait(*options.batch_wait);
     if (options.ordered_by_key)
         subscription.ordered_by_key(options.fifo_order.value_or(FifoOrder::relaxed));
@@ -194,7 +230,7 @@ void serve_queues(
             observer->log(line);
     }
     const auto subscriptions =
-        command.has_exec ? std::vector{from_command_line(globals, command)} : from_file(globals);
+        command.has_handler ? from_command_line(globals, command) : from_file(globals);
     if (listener && command.backlog_refresh)
         watch_backlogs(*listener, subscriptions, *command.backlog_refresh);
     for (const auto& work : subscriptions)
@@ -235,18 +271,54 @@ void run(const GlobalOptions& globals, const WorkCommand& command) {
     }
 }
 
+// Adds --post, and lets it satisfy the options that need --exec. CLI11 cannot express "needs one
+// of", so the caller has to check the returned options.
+std::vector<const CLI::Option*> add_post_options(CLI::App& work, post::Options& options) {
+    auto* exec = work.get_option("--exec");
+    std::vector<const CLI::Option*> need_handler;
+    for (auto* option : work.get_options()) {
+        if (option->remove_needs(exec)) need_handler.push_back(option);
+    }
+    auto* url = work.add_option(
+                        "--post", options.url,
+                        "Send each job to this http or https URL instead of running a command")
+                    ->excludes("--exec", "--batch");
+    work.add_option(
+            "--header", options.headers,
+            "\"Name: value\" for each request, or @FILE with one per line; may be repeated")
+        ->allow_extra_args(false)
+        ->needs(url);
+    work.add_option(
+            "--ca-file", options.ca_file, "Trust these PEM certificates instead of the system's")
+        ->needs(url);
+    work.add_option(
+            "--secret-file", options.secret_file,
+            "Sign requests (Standard Webhooks) with the secret in this file")
+        ->needs(url);
+    work.add_option(
+            "--secret-env", options.secret_env,
+            "Sign requests with the secret in the environment variable of this name")
+        ->needs(url)
+        ->excludes("--secret-file");
+    return need_handler;
+}
+
 } // namespace
 
 void add_work(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<WorkCommand>();
-    auto* work = app.add_subcommand("work", "Run a command for each job, until stopped");
+    auto* work = app.add_subcommand(
+        "work", "Run a command or send an HTTP request for each job, until stopped");
     work->footer(
         "The command gets the payload on standard input, and ROWQ_ID, ROWQ_ATTEMPT, ROWQ_QUEUE and\nROWQ_HEADERS in its environment, and TRACEPARENT if the job has a trace context.\n"
         "Exit status 0 acks the job, 65 drops it and 75 retries it immediately. Any other status, or a\nsignal, retries it with backoff.\n"
         "With --batch, standard input has one JSON object per line, with id, attempt, queue,\n"
         "headers and payload. The exit status applies to the whole batch.\n"
-        "Without --exec, rowq runs all subscriptions in the --config file.\n"
-        "Example:\n  rowq work --exec './resize.sh' --queue images --workers 4 --max-attempts 5");
+        "With --post, the payload is the request's body. A 2xx status acks the job; 408, 429, 5xx and\n"
+        "network errors retry it; any other status makes it dead.\n"
+        "Without --exec or --post, rowq runs all subscriptions in the --config file.\n"
+        "Examples:\n  rowq work --exec './resize.sh' --queue images --workers 4 --max-attempts 5\n"
+        "  rowq work --post https://example.org/hook --queue urgent --queue bulk --workers 8");
     auto& options = command->options;
     auto* exec = work->add_option("--exec", options.exec, "The command, run by sh -c");
     const auto add = [work, exec](const char* name, auto& value, const char* text) {
@@ -257,8 +329,16 @@ void add_work(CLI::App& app, const GlobalOptions& globals) {
             name, [name, &value](const std::string& given) { value = parse_duration(name, given); },
             text);
     };
-    add("--queue", options.queue, "The queue to consume. Default: default");
-    add("--workers", options.workers, "Number of concurrent commands. Default: 1")
+    add("--queue", command->queues.names,
+        "The queue to consume. Default: default. If repeated, the queues share the workers,\n"
+        "and each is served only while those before it have no due jobs")
+        ->allow_extra_args(false);
+    add("--queue-weights", command->queues.weights,
+        "Serve the queues in these proportions instead, such as 3,1")
+        ->delimiter(',')
+        ->allow_extra_args(false)
+        ->check(CLI::Range(1, 1'000'000));
+    add("--workers", options.workers, "Number of concurrent commands or requests. Default: 1")
         ->check(CLI::Range(1, 10'000));
     add("--batch", options.batch, "Maximum number of jobs per command run")
         ->check(CLI::Range(1, 1'000'000));
@@ -273,7 +353,9 @@ void add_work(CLI::App& app, const GlobalOptions& globals) {
     add_duration(
         "--batch-wait", options.batch_wait, "Maximum wait for a batch to fill. Default: 0s")
         ->needs("--batch");
-    add_duration("--timeout", options.timeout, "Terminate a command that runs longer than this")
+    add_duration(
+        "--timeout", options.timeout,
+        "Terminate a command or request that takes longer. Default: none, or 30s with --post")
         ->needs(exec);
     add_duration("--poll", options.poll, "Poll interval while the queue is idle. Default: 1s")
         ->needs(exec);
@@ -329,8 +411,13 @@ void add_work(CLI::App& app, const GlobalOptions& globals) {
             },
             "The format of the log on standard error. Default: text")
         ->check(CLI::IsMember({"text", "json"}));
-    work->callback([&globals, command, exec] {
-        command->has_exec = exec->count() > 0;
+    const auto need_handler = add_post_options(*work, options.post);
+    work->callback([&globals, command, exec, need_handler] {
+        command->has_handler = exec->count() > 0 || command->options.post.url;
+        for (const auto* option : need_handler) {
+            if (option->count() > 0 && !command->has_handler)
+                throw UsageError(option->get_name() + " requires --exec or --post");
+        }
         run(globals, *command);
     });
 }

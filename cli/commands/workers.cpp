@@ -30,6 +30,11 @@ std::string subscription_state(const WorkerInfo& worker, const WorkerSubscriptio
     return subscription.error.empty() ? "active" : "failing";
 }
 
+std::string busy_workers_text(const WorkerSubscription& one) {
+    const auto text = fmt::format("{}/{}", one.busy, one.workers);
+    return one.worker_pool.empty() ? text : fmt::format("{} (pool {})", text, one.worker_pool);
+}
+
 // Returns the ids of the oldest running jobs, such as "7 (stuck), 9, 12, 5 more".
 std::string running_ids(const WorkerSubscription& subscription) {
     constexpr std::size_t max_shown = 3;
@@ -52,9 +57,8 @@ void print_workers(const std::vector<WorkerInfo>& workers, Timestamp now) {
             const auto stuck = std::ranges::count(one.running, true, &RunningJob::stuck);
             cells.push_back(
                 {worker.name, subscription_name(one), subscription_state(worker, one),
-                 fmt::format("{}/{}", one.busy, one.workers), std::to_string(stuck),
-                 ago(worker.started_at), ago(worker.heartbeat_at), worker.version,
-                 running_ids(one)});
+                 busy_workers_text(one), std::to_string(stuck), ago(worker.started_at),
+                 ago(worker.heartbeat_at), worker.version, running_ids(one)});
             if (!one.error.empty())
                 failures.push_back(fmt::format("{} cannot claim: {}", worker.name, one.error));
         }

@@ -19,6 +19,9 @@ struct SubscriptionHealth {
     std::size_t stuck = 0;         ///< jobs that ignore their stop token after a timeout
     bool paused = false;
     std::string error = {}; ///< why the last claim or poll failed; empty if it succeeded
+    /// The name of the pool whose workers it shares, if any. `busy` then includes the workers that
+    /// run other subscriptions' jobs, so do not add it up over the pool's subscriptions.
+    std::string worker_pool = {};
 };
 
 /// The use of the connection pool. All zero on SQLite.

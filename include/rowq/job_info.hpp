@@ -146,6 +146,7 @@ struct WorkerSubscription {
     std::vector<Id> undecodable = {};     ///< at most 100 jobs that it could not decode and skips
     bool unordered_keys = false;          ///< runs jobs with the same partition key side by side
     bool fair = false;                    ///< see Subscription::fair()
+    std::string worker_pool = {};         ///< see SubscriptionHealth::worker_pool
 
     /// Whether this subscription takes the jobs of a queue.
     [[nodiscard]] bool serves(std::string_view name) const noexcept {

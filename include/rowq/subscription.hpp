@@ -5,7 +5,9 @@
 #include <rowq/delivery.hpp>
 #include <rowq/fifo_order.hpp>
 #include <rowq/outcome.hpp>
+#include <rowq/shared_workers.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <map>
@@ -23,6 +25,8 @@ inline constexpr int max_key_weight = 1'000;
 
 struct SubscriptionOptions {
     std::size_t workers = 1;
+    std::optional<SharedWorkers> worker_pool;
+    PoolShare pool_share;
     std::optional<std::size_t> max_in_flight;
     std::optional<std::size_t> batch;
     std::chrono::milliseconds batch_wait{0};
@@ -60,6 +64,21 @@ public:
     /// @param count At least 1. Default: 1.
     Subscription& workers(std::size_t count) {
         options_->workers = count;
+        options_->worker_pool.reset();
+        return *this;
+    }
+    /// Takes the workers from a pool that other subscriptions of this broker share, by priority or
+    /// by weight. Jobs are claimed only for free workers, so nothing is prefetched.
+    ///
+    /// A running handler is never preempted. A delivery that a handler keeps does not occupy a
+    /// worker. See docs/worker-pools.md.
+    ///
+    /// @param pool All subscriptions that use its name must give the same count.
+    /// @param share Default: an equal share.
+    Subscription& workers(const SharedWorkers& pool, const PoolShare& share = {}) {
+        options_->workers = std::min(pool.count, share.max_workers.value_or(pool.count));
+        options_->worker_pool = pool;
+        options_->pool_share = share;
         return *this;
     }
 

@@ -156,7 +156,8 @@ std::size_t BrokerCore::needed_connections() const noexcept {
 
 // Runs the startup checks of a subscription, throws their errors and reports their warnings.
 std::unique_ptr<consume::Consumer> BrokerCore::open(
-    const consume::SubscriptionConfig& config, control::RegistrationCheck& registrations) try {
+    const consume::SubscriptionConfig& config, control::RegistrationCheck& registrations,
+    consume::SharedPools& pools) try {
     auto opened = claim::open_queue(
         *database_, *options_.clock, sql::dialect_for(database_->kind()),
         {.table = config.table,
@@ -177,7 +178,8 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
         consume::BrokerContext{
             *options_.observer, options_.middleware, *monitor_, *settler_, *renewer_, threads_,
             idle_workers_, [this] { stop_if_drained(); },
-            [this](std::string_view table, std::string_view queue) { wake(table, queue); }});
+            [this](std::string_view table, std::string_view queue) { wake(table, queue); }},
+        pools.find(config.options->worker_pool));
     consumer->reporter().report({.kind = Event::Kind::opened});
     for (const auto& warning : opened.warnings) consumer->reporter().warn(warning.text());
     return consumer;
@@ -194,7 +196,8 @@ void BrokerCore::start() {
     if (options_.pool_size == 0) database_->reserve(needed_connections());
     broker::Consumers opened;
     control::RegistrationCheck registrations(*database_);
-    for (const auto& config : subscriptions_) opened.push_back(open(config, registrations));
+    consume::SharedPools pools;
+    for (const auto& config : subscriptions_) opened.push_back(open(config, registrations, pools));
     const broker::Consumers none;
     control_.emplace(*database_, options_.remote_control ? opened : none);
     consumers_ = std::move(opened);
@@ -206,6 +209,7 @@ void BrokerCore::start() {
         };
         if (std::ranges::any_of(subscriptions_, has_timeout)) timeouts_.emplace(consumers_);
         router_->listen();
+        pools.start();
         for (std::size_t i = 0; i < consumers_.size(); ++i) {
             if (i >= max_concurrent_starts)
                 consumers_[i - max_concurrent_starts]->wait_for_first_claim(first_claim_timeout);

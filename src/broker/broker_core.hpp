@@ -64,7 +64,8 @@ private:
     using State = Health::State;
 
     [[nodiscard]] std::unique_ptr<consume::Consumer> open(
-        const consume::SubscriptionConfig& config, control::RegistrationCheck& registrations);
+        const consume::SubscriptionConfig& config, control::RegistrationCheck& registrations,
+        consume::SharedPools& pools);
     void stop_and_wait();
     void stop_if_drained() noexcept;
     [[nodiscard]] std::size_t needed_connections() const noexcept;

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <map>
+
 namespace rowq::detail::broker {
 
 Health judged(
@@ -11,9 +13,13 @@ Health judged(
     health.live = health.state != Health::State::stopped;
     if (health.state != Health::State::running)
         problems.push_back(fmt::format("the broker is {}", to_string(health.state)));
+    std::map<std::string_view, std::size_t> stuck_by_pool;
+    for (const auto& status : consumers)
+        stuck_by_pool[status.health.worker_pool] += status.stuck_workers;
     for (const auto& status : consumers) {
         const auto& one = health.subscriptions.emplace_back(status.health);
-        if (status.blocked) {
+        if (status.blocked ||
+            (status.pool_size > 0 && stuck_by_pool[one.worker_pool] >= status.pool_size)) {
             health.live = false;
             problems.push_back(
                 fmt::format("{} is blocked by stuck jobs: restart the process", one.subscription));

@@ -60,7 +60,8 @@ WorkerSubscription describe_subscription(const consume::Consumer& consumer) {
         .error = status.health.error,
         .undecodable = status.skipped,
         .unordered_keys = table.keyed() && !table.serializes_keys(),
-        .fair = table.fair()};
+        .fair = table.fair(),
+        .worker_pool = status.health.worker_pool};
     for (const auto& started : status.started) {
         const auto& job = consume::as_job(started);
         if (!job.ran() || job.lost()) continue;

@@ -34,6 +34,7 @@ SchedulerConfig scheduler_config(
         .fair = queue.table.fair(),
         .batch_shares_transaction = strategy == ClaimStrategy::row_lock && !claims.prefetches(),
         .drains = options.drain,
+        .shares_workers = options.worker_pool.has_value(),
         .poll_interval = options.poll_interval,
         .poison =
             {.max_attempts = strategy == ClaimStrategy::row_lock || !queue.table.has(Role::attempt)
@@ -52,7 +53,9 @@ std::size_t size_in_bytes(const Content& content) {
 
 } // namespace
 
-Consumer::Consumer(const SubscriptionConfig& config, claim::Queue queue, BrokerContext context)
+Consumer::Consumer(
+    const SubscriptionConfig& config, claim::Queue queue, BrokerContext context,
+    std::shared_ptr<SharedPool> pool)
     : config_(config),
       context_(std::move(context)),
       queue_(std::move(queue)),
@@ -63,6 +66,7 @@ Consumer::Consumer(const SubscriptionConfig& config, claim::Queue queue, BrokerC
           queue_, *config.options, delivery_history_, supervisor_, reporter_,
           shutdown_.get_token()),
       completer_(queue_, *config.options, *claims_, policy_, delivery_history_, reporter_, *this),
+      pool_(std::move(pool)),
       scheduler_(scheduler_config(config, queue_, *claims_), Time::clock::now()),
       workers_(
           {.max_workers = config.options->workers,
@@ -73,6 +77,8 @@ Consumer::Consumer(const SubscriptionConfig& config, claim::Queue queue, BrokerC
     completer_unused_ = unused.get_future();
     completer_handle_.reset(
         &completer_, [unused = std::move(unused)](Completer*) mutable { unused.set_value(); });
+    const std::lock_guard lock(mutex_);
+    if (pool_) pool_->add(scheduler_, workers_, config.options->pool_share);
 }
 
 Consumer::~Consumer() {
@@ -121,6 +127,7 @@ void Consumer::work() {
     for (;;) {
         const Time now = Time::clock::now();
         if (!idle_since) idle_since = now;
+        rebalance(now);
         auto action = scheduler_.next(now);
         if (std::holds_alternative<Scheduler::Exit>(action)) break;
         if (const auto* wait = std::get_if<Scheduler::Wait>(&action)) {
@@ -236,6 +243,7 @@ void Consumer::finish_claim(Lock& lock, const Scheduler::Claim& claim, ClaimRepl
 
     const bool idle = scheduler_.idle();
     const auto epoch = scheduler_.pacer().epoch();
+    rebalance(now); // other queues need not wait for the inspection
     lock.unlock();
     inspect_queue(idle, epoch);
     lock.lock();
@@ -269,6 +277,7 @@ void Consumer::warn_about_table_lock() const {
 }
 
 void Consumer::dispatch(Time now) noexcept {
+    rebalance(now);
     if (scheduler_.stopping())
         changed_.notify_all();
     else
@@ -374,6 +383,14 @@ Consumer::Status Consumer::status() const {
         std::ranges::count_if(status.started, [](const auto& job) { return as_job(job).stuck(); }));
     status.blocked = health.stuck > 0 && health.stuck == status.started.size() &&
                      (health.busy == health.workers || config_.reads_one_fifo_group());
+    if (pool_) {
+        health.worker_pool = config_.options->worker_pool.value().name;
+        health.busy =
+            health.workers - std::min(scheduler_.startable_tasks(), pool_->free_workers());
+        status.pool_size = pool_->size();
+        if (health.stuck == status.started.size() && health.stuck > 0)
+            status.stuck_workers = scheduler_.busy_workers();
+    }
     health.paused = scheduler_.paused();
     // A consumer that cannot claim now would keep an old error indefinitely.
     if (!health.paused && health.busy < health.workers) health.error = claim_error_.text();
@@ -434,7 +451,7 @@ void Consumer::release_stale() {
     Lock lock(mutex_);
     const Time now = Time::clock::now();
     scheduler_.release_stale(now);
-    if (scheduler_.next_start_time() <= now) dispatch(now);
+    if (rebalance(now) || scheduler_.next_start_time() <= now) dispatch(now);
     unlock_and_release(lock);
 }
 

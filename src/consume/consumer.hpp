@@ -8,6 +8,7 @@
 #include "consume/last_error.hpp"
 #include "consume/queue_inspector.hpp"
 #include "consume/scheduler.hpp"
+#include "consume/shared_pool.hpp"
 #include "consume/subscription_config.hpp"
 #include "consume/worker_pool.hpp"
 
@@ -45,7 +46,10 @@ public:
     using WakeEpoch = Scheduler::WakeEpoch;
 
     // `config` must outlive the consumer. `queue` has passed the startup checks.
-    Consumer(const SubscriptionConfig& config, claim::Queue queue, BrokerContext context);
+    // `pool` is null unless it shares its workers.
+    Consumer(
+        const SubscriptionConfig& config, claim::Queue queue, BrokerContext context,
+        std::shared_ptr<SharedPool> pool);
     ~Consumer() override;
     Consumer(const Consumer&) = delete;
     Consumer& operator=(const Consumer&) = delete;
@@ -63,8 +67,10 @@ public:
     struct Status {
         SubscriptionHealth health;
         JobList started;
-        std::vector<Id> skipped; // undecodable jobs that claims leave out
-        bool blocked = false;    // no job can start until a stuck one ends
+        std::vector<Id> skipped;       // undecodable jobs that claims leave out
+        bool blocked = false;          // no job can start until a stuck one ends
+        std::size_t pool_size = 0;     // of its shared pool, if any
+        std::size_t stuck_workers = 0; // its busy workers, if all its jobs are stuck
     };
     [[nodiscard]] Status status() const;
     [[nodiscard]] JobSupervisor& supervisor() noexcept { return supervisor_; }
@@ -120,6 +126,7 @@ private:
 
     void wake_locked(std::string_view group, bool may_be_early);
     void dispatch(Time now) noexcept; // needs the lock
+    bool rebalance(Time now) noexcept { return pool_ && pool_->rebalance(scheduler_, now); }
     void unlock_and_release(Lock& lock) noexcept;
 
     Advice on_settling(Job& job, Completer::Caller caller) override;
@@ -148,7 +155,9 @@ private:
     std::shared_ptr<Completer> completer_handle_;
     std::future<void> completer_unused_;
 
-    mutable std::mutex mutex_; // guards all that follows
+    std::shared_ptr<SharedPool> pool_;
+    std::mutex own_mutex_;
+    std::mutex& mutex_ = pool_ ? pool_->mutex() : own_mutex_; // guards all that follows
     std::condition_variable changed_;
     Scheduler scheduler_;
     WorkerPool workers_;

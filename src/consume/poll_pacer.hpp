@@ -72,6 +72,9 @@ public:
     // Whether a claim that began after the last wake-up found fewer jobs than it asked for.
     [[nodiscard]] bool is_idle() const noexcept { return state_ == State::idle; }
 
+    // Whether a full claim or a wake-up suggests that jobs are due.
+    [[nodiscard]] bool is_active() const noexcept { return state_ == State::active; }
+
     // Whether several consecutive claims each found as many jobs as they asked for.
     [[nodiscard]] bool has_backlog() const noexcept { return full_claims_ == backlog_threshold; }
 

@@ -21,6 +21,9 @@ constexpr std::chrono::seconds max_prefetch_wait{1};
 // limit because another session's lock can block those indefinitely.
 constexpr std::chrono::seconds max_settlement_wait{1};
 
+// How long a claim or settlement that does not return keeps the workers of a shared pool waiting.
+constexpr std::chrono::seconds max_slot_reservation{3};
+
 constexpr std::size_t saturating_sub(std::size_t a, std::size_t b) { return a - std::min(a, b); }
 
 } // namespace
@@ -61,14 +64,19 @@ Scheduler::Time Scheduler::next_action_time(Time now) const noexcept {
 
 Scheduler::Time Scheduler::next_start_time() const noexcept {
     const auto limit = config_.max_in_flight.value_or(config_.workers);
-    if (jobs_.ready_tasks() == 0 || (!batches() && jobs_.started_count() >= limit))
+    if (jobs_.ready_tasks() == 0 || !grant_.may_start ||
+        (!batches() && jobs_.started_count() >= limit))
         return Time::max();
     return rejected_.empty() ? Time{} : rejected_deadline_;
 }
 
+Scheduler::Time Scheduler::next_claim_time(Time now) const noexcept {
+    return grant_.claims == 0U ? Time::max() : next_claim_time_if_granted(now);
+}
+
 // Claims sent together with a settlement (chained claims) do not count towards the limit on
 // concurrent claims, because the settlement may be stuck waiting for a lock.
-Scheduler::Time Scheduler::next_claim_time(Time now) const noexcept {
+Scheduler::Time Scheduler::next_claim_time_if_granted(Time now) const noexcept {
     if (stopping_ || paused_) return Time::max();
     Time time = pacer_.next_claim(claims_);
     if (time == Time::max() || claim_budget() == 0) return Time::max();
@@ -98,7 +106,27 @@ std::size_t Scheduler::startable_tasks() const noexcept {
     return batches() ? free : std::min(free, free_slots());
 }
 
+// A queue that seems to have due jobs also wants slots while its next claim has to wait for the
+// current claim or settlement. Otherwise a less urgent queue would take them in the meantime.
+SlotUse Scheduler::slot_use(Time now) const noexcept {
+    const bool claiming = claims_ > 0 && now < last_claim_ + max_slot_reservation;
+    const bool settling =
+        jobs_.count(DeliveryPhase::settling) > 0 && now < last_settlement_ + max_slot_reservation;
+    const bool claims_soon = (claiming || settling) && !stopping_ && !paused_ &&
+                             pacer_.is_active() && pacer_.next_claim() <= now;
+    const std::size_t supply = jobs_.ready_tasks() + (claiming ? claims_ * slots_per_claim_ : 0);
+    SlotUse use{.held = busy_workers_ + supply, .granted = grant_.claims.value_or(0)};
+    if (!claims_soon && next_claim_time_if_granted(now) > now) return use;
+    const std::size_t usable =
+        config_.single_fifo_group ? saturating_sub(1, jobs_.started_count()) : startable_tasks();
+    use.wanted = saturating_sub(usable, supply);
+    // A poll, or a retry after an error, probably finds nothing and must not hold up the others.
+    if (!pacer_.is_active()) use.wanted = std::min<std::size_t>(use.wanted, 1);
+    return use;
+}
+
 std::size_t Scheduler::prefetch_target() const noexcept {
+    if (config_.shares_workers) return 0;
     if (config_.max_in_flight || batches() || !poison_.allows_prefetch()) return 0;
     return std::min(prefetch_.size(), config_.max_prefetch);
 }
@@ -114,8 +142,8 @@ std::size_t Scheduler::claim_budget() const noexcept {
 
     // Jobs blocked by their partition key count as prefetched, but we still claim for free workers.
     const std::size_t waiting = jobs_.partitions().waiting();
-    const bool fills_slots =
-        config_.max_in_flight && !prefetch_.was_reset() && poison_.allows_prefetch();
+    const bool fills_slots = config_.max_in_flight && !config_.shares_workers &&
+                             !prefetch_.was_reset() && poison_.allows_prefetch();
     const std::size_t demand =
         fills_slots ? free_slots() : startable_tasks() + saturating_sub(prefetch_target(), waiting);
     const std::size_t budget = std::min(saturating_sub(demand, supply), prefetch_.max_claim());
@@ -124,6 +152,12 @@ std::size_t Scheduler::claim_budget() const noexcept {
 
 Scheduler::Claim Scheduler::begin_claim(std::size_t limit, bool chained, Time now) {
     claimed_since_run_ = true;
+    if (grant_.claims) {
+        if (!batches()) limit = std::min(limit, *grant_.claims);
+        slots_per_claim_ = batches() ? 1 : limit;
+        *grant_.claims -= slots_per_claim_;
+        last_claim_ = now;
+    }
     ++(chained ? chained_claims_ : claims_);
     return {
         .limit = limit,
@@ -139,6 +173,7 @@ Scheduler::Claim Scheduler::begin_claim(std::size_t limit, bool chained, Time no
 std::optional<Scheduler::Claim> Scheduler::chain_claim(Time now) {
     if (stopping_ || paused_ || prefetches() || batches() || config_.fair || poison_.isolating(now))
         return std::nullopt;
+    if (config_.shares_workers) return std::nullopt; // the worker may be another queue's by then
     // With partition keys, the only claim allowed must not wait behind a blocked ack.
     if (config_.has_partition_keys && config_.workers > 1) return std::nullopt;
     if (!pacer_.has_backlog() || pacer_.next_claim() > now || jobs_.ready_tasks() > 0)

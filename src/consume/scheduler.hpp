@@ -5,6 +5,7 @@
 #include "consume/poison_policy.hpp"
 #include "consume/poll_pacer.hpp"
 #include "consume/prefetch_window.hpp"
+#include "consume/slot_arbiter.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -12,6 +13,7 @@
 #include <optional>
 #include <random>
 #include <set>
+#include <utility>
 #include <variant>
 
 namespace rowq::detail::consume {
@@ -29,6 +31,7 @@ struct SchedulerConfig {
     bool fair = false;               // the keys take turns, so prefetch little
     bool batch_shares_transaction = false;
     bool drains = false;
+    bool shares_workers = false; // belongs to a SharedPool
     std::chrono::milliseconds poll_interval{1'000};
     PoisonPolicy::Config poison = {};
     std::uint32_t seed = 1; // for jitter
@@ -91,6 +94,13 @@ public:
         batch_rolled_back, // pauses claims and shrinks batches, to find the job at fault
     };
 
+    // What a SharedPool allows. The default restricts nothing.
+    struct Grant {
+        std::optional<std::size_t> claims = {}; // for how many tasks; empty if no claim is due
+        bool may_start = true;
+        bool operator==(const Grant&) const = default;
+    };
+
     Scheduler(const SchedulerConfig& config, Time now);
 
     [[nodiscard]] Action next(Time now);
@@ -135,6 +145,10 @@ public:
     [[nodiscard]] bool isolating(Time now) const noexcept { return poison_.isolating(now); }
     [[nodiscard]] JobList take_releases() { return jobs_.take_releases(); }
 
+    [[nodiscard]] SlotUse slot_use(Time now) const noexcept;
+    // Returns whether the grant has changed.
+    bool set_grant(const Grant& grant) noexcept { return std::exchange(grant_, grant) != grant; }
+
     [[nodiscard]] const JobIndex& jobs() const noexcept { return jobs_; }
     [[nodiscard]] PollPacer& pacer() noexcept { return pacer_; }
     [[nodiscard]] const PollPacer& pacer() const noexcept { return pacer_; }
@@ -164,6 +178,7 @@ private:
     [[nodiscard]] std::size_t free_slots() const noexcept;
     [[nodiscard]] std::size_t prefetch_target() const noexcept;
     [[nodiscard]] std::size_t claim_budget() const noexcept;
+    [[nodiscard]] Time next_claim_time_if_granted(Time now) const noexcept;
     [[nodiscard]] Time next_isolated_claim_time() const noexcept;
     [[nodiscard]] Claim begin_claim(std::size_t limit, bool chained, Time now);
     [[nodiscard]] std::size_t count_before_suspect(
@@ -183,6 +198,9 @@ private:
     std::size_t claims_ = 0;         // claims in progress on workers that have no job
     std::size_t chained_claims_ = 0; // claims in progress that were sent with a settlement
     std::size_t next_batch_size_;
+    Grant grant_;
+    std::size_t slots_per_claim_ = 1; // of the latest claim; concurrent claims take one each
+    Time last_claim_{};               // when the latest claim began
     // Claimed jobs being released because of PoisonPolicy. A crash would still cost them an
     // attempt, so no job starts until they are released or `rejected_deadline_` has passed.
     std::set<const ScheduledJob*> rejected_;

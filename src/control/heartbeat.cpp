@@ -38,6 +38,7 @@ json subscription_to_json(const WorkerSubscription& one, Timestamp now) {
     put("all_queues", one.all_queues);
     put("workers", one.workers);
     put("busy", one.busy);
+    put("worker_pool", one.worker_pool);
     put("paused", one.paused);
     put("fifo_order", one.fifo_order);
     put("ordered_by_key", one.ordered_by_key);
@@ -63,6 +64,7 @@ WorkerSubscription subscription_from_json(const json& object, Timestamp now) {
     get("all_queues", one.all_queues);
     get("workers", one.workers);
     get("busy", one.busy);
+    get("worker_pool", one.worker_pool);
     get("paused", one.paused);
     get("fifo_order", one.fifo_order);
     get("ordered_by_key", one.ordered_by_key);

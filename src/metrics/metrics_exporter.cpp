@@ -35,9 +35,14 @@ void collect_health(const Health& health, Families& families) {
     for (const auto& one : health.subscriptions) {
         const Labels labels{
             {"table", label_value(one.table)}, {"queue", label_value(one.subscription)}};
-        families.gauge({"rowq_workers", "Handlers that may run at once."}, labels, one.workers);
+        const auto worker_labels =
+            one.worker_pool.empty()
+                ? labels
+                : detail::metrics::with_label(labels, "worker_pool", label_value(one.worker_pool));
         families.gauge(
-            {"rowq_workers_busy", "Workers that cannot take a job now."}, labels, one.busy);
+            {"rowq_workers", "Handlers that may run at once."}, worker_labels, one.workers);
+        families.gauge(
+            {"rowq_workers_busy", "Workers that cannot take a job now."}, worker_labels, one.busy);
         families.gauge(
             {"rowq_jobs_in_flight", "Jobs that are claimed and not yet settled."}, labels,
             one.in_flight);

@@ -63,6 +63,10 @@ Findings check_options(const Request& request, db::Kind kind) {
         findings.push_back({ErrorCode::invalid_config, std::string(message), std::string(hint)});
     };
     if (options.workers < 1) reject("a subscription needs at least one worker");
+    if (options.worker_pool && options.worker_pool->name.empty())
+        reject("a worker pool needs a name");
+    if (options.pool_share.weight < 1 || options.pool_share.weight > 1'000'000)
+        reject("the weight in a worker pool must be between 1 and 1,000,000");
     if (options.max_in_flight.value_or(options.workers) < options.workers)
         reject("max_in_flight must be at least the number of workers");
     if (options.batch && !request.batches)

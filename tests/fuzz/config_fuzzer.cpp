@@ -21,14 +21,16 @@ void fuzz(std::string_view input) {
         const cli::Config config = cli::read_config(path);
         for (const auto& subscription : config.subscriptions) {
             const auto& options = subscription.options;
-            require(!options.exec.empty(), "a subscription has a command");
+            require(
+                options.exec.empty() == options.post.url.has_value(),
+                "a subscription has a command or a URL");
             require(
                 options.workers > 0 && options.batch.value_or(1) > 0 &&
                     options.max_attempts.value_or(1) > 0,
                 "counts are positive");
             require(
-                options.max_attempts.has_value() != options.dead_letter.empty(),
-                "max_attempts comes with dead_letter");
+                options.max_attempts || options.dead_letter.empty(),
+                "dead_letter comes with max_attempts");
         }
     } catch (const std::runtime_error& error) {
         require(std::string_view(error.what()).starts_with(path + ":"), "the error names the file");

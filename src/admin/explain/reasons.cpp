@@ -562,7 +562,7 @@ void ReasonList::add_no_worker() {
 // Applies if every subscription is either failing or busy.
 void ReasonList::add_no_free_worker() {
     std::size_t workers = 0;
-    std::set<std::string> busy, stuck_jobs;
+    std::set<std::string> busy, stuck_jobs, pools;
     std::optional<Id> first_stuck;
     Evidence errors;
     for (const auto& [process, subscription] : subscribers_) {
@@ -573,6 +573,7 @@ void ReasonList::add_no_free_worker() {
         if (subscription->busy < subscription->workers) return;
         workers += subscription->workers;
         busy.insert(process->name);
+        if (!subscription->worker_pool.empty()) pools.insert(subscription->worker_pool);
         for (const auto& running : subscription->running) {
             if (!running.stuck) continue;
             stuck_jobs.insert(rowq::to_string(running.id));
@@ -593,15 +594,19 @@ void ReasonList::add_no_free_worker() {
     reasons_.push_back(
         {"workers_busy",
          fmt::format(
-             "{} of {} {} busy{}.",
+             "{} of {} {} busy{}.{}",
              workers == 1 ? "The only worker" : fmt::format("All {} workers", workers),
              queue_phrase(), workers == 1 ? "is" : "are",
-             first_stuck ? fmt::format(", {} with a stuck job", stuck_jobs.size()) : ""),
+             first_stuck ? fmt::format(", {} with a stuck job", stuck_jobs.size()) : "",
+             pools.empty() ? "" : " The queue shares workers with others, which may go first."),
          fmt::format(
              "{}; see {}.",
              first_stuck ? "Restart the processes with stuck jobs" : "Wait, or add workers",
              command("workers")),
-         known_facts({{"processes", comma_list(busy)}, {"stuck_jobs", comma_list(stuck_jobs)}}),
+         known_facts(
+             {{"processes", comma_list(busy)},
+              {"stuck_jobs", comma_list(stuck_jobs)},
+              {"worker_pools", comma_list(pools)}}),
          first_stuck});
 }
 

@@ -14,12 +14,17 @@ function status({ process, subscription }) {
     if (subscription.error) return badge('failing', 'bad');
     if (subscription.running.some((job) => job.stuck)) return badge('stuck', 'bad');
     if (subscription.paused) return badge('paused', 'warning');
+    if (subscription.worker_pool && subscription.running.length === 0)
+        return badge(subscription.busy < subscription.workers ? 'idle' : 'waiting', 'neutral');
     return subscription.busy > 0 ? badge('working', 'good') : badge('idle', 'neutral');
 }
 
-function usage({ subscription: { busy, workers } }) {
+function usage({ subscription: { busy, workers, worker_pool: pool } }) {
     const text = `${number(busy)} of ${number(workers)}`;
-    return h('span.usage', h('progress', { max: workers, value: busy, 'aria-label': text }), text);
+    return [
+        h('span.usage', h('progress', { max: workers, value: busy, 'aria-label': text }), text),
+        pool && h('div.note', `shared pool ${pool}`),
+    ];
 }
 
 function runningJobs({ subscription: { running, error } }) {

@@ -1,0 +1,157 @@
+#include "post/http_client.hpp"
+
+#include "global_options.hpp"
+#include "post/header_fields.hpp"
+
+#include <curl/curl.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <new>
+#include <stdexcept>
+#include <utility>
+
+namespace rowq::cli::post {
+
+namespace {
+
+// The state of one request, for libcurl's callbacks.
+struct Transfer {
+    static constexpr std::size_t max_kept_bytes = 1'024;
+    // A response is read to its end so that the connection can be reused, but no further than this.
+    static constexpr std::size_t max_read_bytes = 1U << 20U;
+
+    const std::function<bool()>& should_abort;
+    Reply reply = {};
+    std::size_t read_bytes = 0;
+
+    // Returns the result for libcurl, which ends the transfer unless it is `size`.
+    std::size_t count(std::size_t size) {
+        read_bytes += size;
+        return read_bytes <= max_read_bytes ? size : 0;
+    }
+
+    static std::size_t on_header(char* data, std::size_t, std::size_t size, void* self) try {
+        auto& transfer = *static_cast<Transfer*>(self);
+        if (const auto value = field_value({data, size}, "retry-after"))
+            transfer.reply.retry_after = *value;
+        return transfer.count(size);
+    } catch (const std::bad_alloc&) {
+        return 0;
+    }
+
+    static std::size_t on_body(char* data, std::size_t, std::size_t size, void* self) try {
+        auto& transfer = *static_cast<Transfer*>(self);
+        auto& body = transfer.reply.body;
+        body.append(data, std::min(size, max_kept_bytes - body.size()));
+        return transfer.count(size);
+    } catch (const std::bad_alloc&) {
+        return 0;
+    }
+
+    static int on_progress(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+        return static_cast<Transfer*>(self)->should_abort() ? 1 : 0;
+    }
+};
+
+template <class T>
+void set_curl_option(CURL* handle, CURLoption option, T value) {
+    if (const CURLcode code = curl_easy_setopt(handle, option, value); code != CURLE_OK)
+        throw std::runtime_error(fmt::format(
+            "libcurl rejects option {}: {}", static_cast<int>(option), curl_easy_strerror(code)));
+}
+
+auto curl_list_of(std::span<const std::string> lines) {
+    std::unique_ptr<curl_slist, void (*)(curl_slist*)> list(nullptr, curl_slist_free_all);
+    for (const auto& line : lines) {
+        auto* head = curl_slist_append(list.get(), line.c_str());
+        if (head == nullptr) throw std::bad_alloc();
+        if (!list) list.reset(head);
+    }
+    return list;
+}
+
+void check_post_url(const std::string& url) {
+    if (!url.starts_with("http://") && !url.starts_with("https://"))
+        throw UsageError("the URL to post to must start with http:// or https://");
+    const std::unique_ptr<CURLU, void (*)(CURLU*)> parts(curl_url(), curl_url_cleanup);
+    if (const auto code = curl_url_set(parts.get(), CURLUPART_URL, url.c_str(), 0);
+        code != CURLUE_OK)
+        throw UsageError(fmt::format(
+            "the URL to post to is malformed ({}); percent-encode special characters",
+            curl_url_strerror(code)));
+}
+
+} // namespace
+
+HttpClient::HttpClient(Config config) : config_(std::move(config)) {
+    if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
+        throw std::runtime_error("libcurl cannot be initialized");
+    check_post_url(config_.url);
+    idle_.push_back(take_handle()); // reports an unsupported option at startup
+}
+
+HttpClient::Handle HttpClient::take_handle() {
+    if (const std::lock_guard lock(mutex_); !idle_.empty()) {
+        auto handle = std::move(idle_.back());
+        idle_.pop_back();
+        return handle;
+    }
+    Handle handle(curl_easy_init(), curl_easy_cleanup);
+    if (!handle) throw std::bad_alloc();
+    const auto set = [&](CURLoption option, auto value) {
+        set_curl_option(handle.get(), option, value);
+    };
+    set(CURLOPT_URL, config_.url.c_str());
+    set(CURLOPT_NOSIGNAL, 1L);
+    set(CURLOPT_TCP_KEEPALIVE, 1L);
+    set(CURLOPT_TIMEOUT_MS, std::max<long>(config_.timeout.count(), 1)); // 0 would mean none
+    set(CURLOPT_HEADERFUNCTION, &Transfer::on_header);
+    set(CURLOPT_WRITEFUNCTION, &Transfer::on_body);
+    set(CURLOPT_XFERINFOFUNCTION, &Transfer::on_progress);
+    if (config_.ca_file) {
+        set(CURLOPT_CAINFO, config_.ca_file->c_str());
+        set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+    }
+    return handle;
+}
+
+// Once the status has arrived, it stands, even if reading the rest of the response fails.
+Reply HttpClient::post(
+    std::span<const std::string> headers, std::string_view body,
+    const std::function<bool()>& should_abort) {
+    Transfer transfer{should_abort};
+    std::array<char, CURL_ERROR_SIZE> error{};
+    const auto list = curl_list_of(headers);
+    auto handle = take_handle();
+    const auto set = [&](CURLoption option, auto value) {
+        set_curl_option(handle.get(), option, value);
+    };
+    set(CURLOPT_HTTPHEADER, list.get());
+    set(CURLOPT_POSTFIELDS, body.empty() ? "" : body.data());
+    set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body.size()));
+    for (const auto option : {CURLOPT_HEADERDATA, CURLOPT_WRITEDATA, CURLOPT_XFERINFODATA})
+        set(option, &transfer);
+    set(CURLOPT_ERRORBUFFER, error.data());
+    set(CURLOPT_NOPROGRESS, 0L);
+    const CURLcode code = curl_easy_perform(handle.get());
+    // libcurl may use these two while it closes the connection later.
+    set(CURLOPT_NOPROGRESS, 1L);
+    set(CURLOPT_ERRORBUFFER, static_cast<char*>(nullptr));
+
+    Reply& reply = transfer.reply;
+    curl_easy_getinfo(handle.get(), CURLINFO_RESPONSE_CODE, &reply.status);
+    if (reply.status < 200) {
+        reply.status = 0;
+        reply.aborted = code == CURLE_ABORTED_BY_CALLBACK;
+        reply.error = error[0] != '\0'   ? error.data()
+                      : code != CURLE_OK ? curl_easy_strerror(code)
+                                         : "the response has no final status";
+    }
+    const std::lock_guard lock(mutex_);
+    idle_.push_back(std::move(handle));
+    return std::move(reply);
+}
+
+} // namespace rowq::cli::post

@@ -1,0 +1,52 @@
+// Sends POST requests to one URL through libcurl. It knows nothing about queues.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace rowq::cli::post {
+
+struct Reply {
+    long status = 0;              // 0 if no final status arrived
+    std::string retry_after = {}; // the header's value
+    std::string body = {};        // only its start
+    std::string error = {};       // why there is no status; never contains credentials
+    bool aborted = false;
+};
+
+// Keeps one connection alive for each request that was in progress at the same time. Verifies TLS
+// certificates and follows no redirects. Thread safe.
+class HttpClient {
+public:
+    struct Config {
+        std::string url;
+        std::optional<std::string> ca_file;
+        std::chrono::milliseconds timeout; // for a whole request, including connecting
+    };
+
+    // Throws UsageError unless the URL is a valid http or https URL.
+    explicit HttpClient(Config config);
+
+    // Calls `should_abort` at least once a second; it must not throw.
+    [[nodiscard]] Reply post(
+        std::span<const std::string> headers, std::string_view body,
+        const std::function<bool()>& should_abort);
+
+private:
+    using Handle = std::unique_ptr<void, void (*)(void*)>;
+
+    [[nodiscard]] Handle take_handle();
+
+    Config config_;
+    std::mutex mutex_;
+    std::vector<Handle> idle_; // guarded by mutex_
+};
+
+} // namespace rowq::cli::post

@@ -1,0 +1,155 @@
+// Builds a job's request, and maps the response to an outcome.
+#include "post/post_handler.hpp"
+
+#include "base/backoff.hpp"
+#include "base/sanitize_text.hpp"
+#include "consume/retry_policy.hpp"
+#include "global_options.hpp"
+#include "post/header_fields.hpp"
+#include "post/response_rules.hpp"
+#include "table/description.hpp"
+
+#include <rowq/table.hpp>
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+#include <fstream>
+#include <sstream>
+#include <stdexcept>
+#include <utility>
+
+namespace rowq::cli::post {
+
+namespace {
+
+constexpr std::chrono::seconds default_post_timeout{30};
+
+// A response that is not a success. Without an outcome, the job is retried with backoff.
+struct NotDelivered : std::runtime_error {
+    NotDelivered(const std::string& text, std::optional<Outcome> chosen)
+        : std::runtime_error(text), outcome(chosen) {}
+
+    std::optional<Outcome> outcome;
+};
+
+std::chrono::sys_seconds unix_now() {
+    return std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+}
+
+std::string read_option_file(const std::string& path, std::string_view what) {
+    std::ostringstream text;
+    if (!(text << std::ifstream(path, std::ios::binary).rdbuf()))
+        throw UsageError(fmt::format("the {} file {} is empty or cannot be read", what, path));
+    return text.str();
+}
+
+std::vector<std::string> read_given_headers(const Options& options) {
+    std::vector<std::string> headers;
+    for (const auto& given : options.headers) {
+        if (!given.starts_with('@')) {
+            headers.push_back(given);
+            continue;
+        }
+        std::istringstream lines(read_option_file(given.substr(1), "header"));
+        for (std::string line; std::getline(lines, line);) {
+            if (!line.empty()) headers.push_back(line);
+        }
+    }
+    return headers;
+}
+
+std::optional<Signer> read_signer(const Options& options) {
+    if (options.secret_file) return Signer(read_option_file(*options.secret_file, "secret"));
+    if (!options.secret_env) return std::nullopt;
+    // The error omits the name, in case the user has passed the secret in its place.
+    const char* secrets = std::getenv(options.secret_env->c_str());
+    if (secrets == nullptr)
+        throw UsageError("the environment variable that should hold the signing secret is not set");
+    return Signer(secrets);
+}
+
+} // namespace
+
+PostHandler::PostHandler(Config config)
+    : config_(std::move(config)),
+      common_headers_(common_headers(read_given_headers(config_.options))),
+      signer_(read_signer(config_.options)),
+      client_(
+          {config_.options.url.value_or(""), config_.options.ca_file,
+           config_.timeout.value_or(default_post_timeout)}) {
+    const auto& ca_file = config_.options.ca_file;
+    if (ca_file && read_option_file(*ca_file, "CA").find("CERTIFICATE-----") == std::string::npos)
+        throw UsageError(fmt::format("the CA file {} has no certificate in PEM format", *ca_file));
+}
+
+std::vector<std::string> PostHandler::headers_of(
+    std::string_view body, const Delivery& delivery) const {
+    auto headers = common_headers_;
+    const auto add = [&](std::string_view name, std::string_view value) {
+        if (!value.empty()) headers.push_back(fmt::format("{}: {}", name, value));
+    };
+    // A row as JSON includes the attempt and the lease, so the key uses only its other columns.
+    const auto row_hash = detail::Access::state(delivery).content.row_json_hash;
+    const auto id = to_string(delivery.id());
+    const auto key = idempotency_key(
+        {config_.table, id, delivery.headers(),
+         row_hash ? std::string_view(std::to_string(*row_hash)) : body});
+    add("Idempotency-Key", key);
+    add("Rowq-Id", encode_field_value(id));
+    add("Rowq-Attempt", std::to_string(delivery.attempt()));
+    add("Rowq-Queue", encode_field_value(delivery.queue()));
+    add("Rowq-Partition-Key", encode_field_value(delivery.partition_key().value_or("")));
+    add("Rowq-Headers", encode_field_value(delivery.headers()));
+    const auto trace = delivery.trace(); // validated, so it is printable ASCII
+    add("traceparent", trace.traceparent);
+    add("tracestate", trace.tracestate);
+    if (!signer_) return headers;
+    const auto timestamp = unix_now().time_since_epoch().count();
+    add("webhook-id", key);
+    add("webhook-timestamp", std::to_string(timestamp));
+    add("webhook-signature", signer_->sign(key, timestamp, body));
+    return headers;
+}
+
+// The stop token fires as soon as shutdown begins, but a request may use the grace period.
+Outcome PostHandler::run(std::string_view body, const Delivery& delivery) {
+    std::optional<std::chrono::steady_clock::time_point> grace_deadline;
+    const auto reply = client_.post(headers_of(body, delivery), body, [&] {
+        if (delivery.lost() || delivery.cancelled()) return true;
+        const auto now = std::chrono::steady_clock::now();
+        if (!grace_deadline && config_.is_stopping()) grace_deadline = now + config_.grace;
+        return grace_deadline && now >= *grace_deadline;
+    });
+    // Reading the stop token makes a stopping broker release the job without using an attempt.
+    if (reply.aborted && delivery.stop_token().stop_requested())
+        throw std::runtime_error("the request was aborted");
+    if (reply.status == 0) throw std::runtime_error("no HTTP response: " + reply.error);
+
+    const auto status_class = classify_status(reply.status);
+    if (status_class == StatusClass::delivered) return ack();
+    // The body may quote the payload, so it goes into the job's row but not into the log.
+    const auto reason = fmt::format("HTTP status {}", reply.status);
+    if (!reply.body.empty())
+        detail::Access::state(delivery).failure_message =
+            reason + ": " + detail::printable(reply.body);
+    if (status_class == StatusClass::rejected) throw NotDelivered(reason, dead_letter());
+    const auto delay = parse_retry_after(reply.retry_after, unix_now());
+    throw NotDelivered(reason, delay ? std::optional(retry_after(*delay)) : std::nullopt);
+}
+
+Outcome PostHandler::on_failure(const std::exception& error, const Delivery& delivery) {
+    const auto* response = dynamic_cast<const NotDelivered*>(&error);
+    if (response != nullptr && response->outcome) return *response->outcome;
+    return detail::consume::after_failure({}, delivery.attempt(), detail::random_jitter());
+}
+
+void add_creation_time_header(detail::Description& description) {
+    const detail::Table table(description);
+    if (!table.has(detail::Role::created_at)) return;
+    const std::string column(table.column(detail::Role::created_at));
+    if (!table.is_header_column(column))
+        detail::add_column(description, detail::Role::header_column, column, true);
+}
+
+} // namespace rowq::cli::post

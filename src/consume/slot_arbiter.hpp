@@ -1,0 +1,47 @@
+// Divides the free workers of a shared pool among its subscriptions.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <vector>
+
+namespace rowq::detail::consume {
+
+// A slot is the right to one handler call. A subscription needs it before it claims the job.
+struct SlotUse {
+    std::size_t held = 0;    // for tasks that are running, ready or being claimed
+    std::size_t wanted = 0;  // how many more it could use
+    std::size_t granted = 0; // how many of those it may use
+};
+
+// Serves priorities strictly, and equal priorities by smooth weighted round robin. A member keeps a
+// grant until it uses it, no longer wants it, or a more urgent member does. A member that wants
+// nothing earns no credit, and no slot stays free while a member wants it.
+//
+// Does no I/O. Not thread safe.
+class SlotArbiter {
+public:
+    explicit SlotArbiter(std::size_t slots) noexcept : slots_(slots) {}
+
+    // Adds a member. Smaller priorities go first.
+    void add(int priority, int weight);
+
+    // Updates `granted`. `uses` has one element per member, in the order of the calls to add().
+    void grant(std::span<SlotUse> uses) noexcept;
+
+private:
+    struct Member {
+        std::size_t index;
+        int priority;
+        int weight;
+        std::int64_t credit = 0;
+    };
+
+    [[nodiscard]] static bool grant_one(std::span<Member> peers, std::span<SlotUse> uses) noexcept;
+
+    std::size_t slots_;
+    std::vector<Member> members_; // by priority
+};
+
+} // namespace rowq::detail::consume

@@ -1,0 +1,321 @@
+// rowq work --post against real servers, and its rules without I/O.
+#include "cli/program_fixture.hpp"
+#include "global_options.hpp"
+#include "http/server.hpp"
+#include "post/header_fields.hpp"
+#include "post/response_rules.hpp"
+#include "post/signing.hpp"
+#include "support/gate.hpp"
+
+#include <mutex>
+#include <set>
+
+namespace rowq::test { namespace {
+
+using namespace std::chrono_literals;
+
+constexpr const char* webhook_secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
+
+TEST(PostRules, classify_statuses) {
+    using cli::post::StatusClass;
+    for (const long status : {200, 204, 299})
+        EXPECT_EQ(cli::post::classify_status(status), StatusClass::delivered);
+    for (const long status : {408, 429, 500, 599})
+        EXPECT_EQ(cli::post::classify_status(status), StatusClass::try_again);
+    for (const long status : {300, 307, 400, 401, 404, 409, 499, 600})
+        EXPECT_EQ(cli::post::classify_status(status), StatusClass::rejected);
+}
+
+TEST(PostRules, parse_and_bound_retry_after) {
+    const auto delay = [](const char* value) {
+        const std::chrono::sys_seconds now{784'111'717s}; // 1994-11-06 08:48:37
+        return cli::post::parse_retry_after(value, now).value_or(-1s).count();
+    };
+    EXPECT_EQ(delay("120"), 120);
+    for (const char* date :
+         {"Sun, 06 Nov 1994 08:49:37 GMT", "Sunday, 06-Nov-94 08:49:37 GMT",
+          "Sun Nov  6 08:49:37 1994"})
+        EXPECT_EQ(delay(date), 60) << date;
+    for (const char* past : {"0", "Sat, 05 Nov 1994 08:49:37 GMT"}) EXPECT_EQ(delay(past), 1);
+    for (const char* far : {"3601", "99999999999999999999999", "Fri, 31 Dec 9999 23:59:59 GMT"})
+        EXPECT_EQ(delay(far), 3'600) << far;
+    for (const char* malformed : {"", "-5", "1.5", "soon"})
+        EXPECT_EQ(delay(malformed), -1) << malformed;
+}
+
+TEST(PostRules, encode_stored_text_and_check_given_headers) {
+    using namespace std::string_literals;
+    EXPECT_EQ(
+        cli::post::encode_field_value(" a b\r\n\0%\xc3\xa4 "s), "%20a b%0D%0A%00%25%C3%A4%20");
+    const auto common = [](const std::string& line) {
+        return cli::post::common_headers({&line, 1});
+    };
+    for (const char* line :
+         {"", "A", "A:", ": b", "A b: c", "A: b\r\nC: d", "Rowq-Id: 1", "CONTENT-LENGTH: 1"})
+        EXPECT_THROW(common(line), cli::UsageError) << line;
+    EXPECT_EQ(std::ranges::count(common("content-type: a/b"), "Content-Type: application/json"), 0);
+}
+
+TEST(PostRules, sign_like_the_reference_implementation) {
+    const std::string expected = "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=";
+    const auto sign = [](const std::string& secrets) {
+        return cli::post::Signer(secrets).sign(
+            "msg_p5jXN8AQM9LWM0D4loKWxJek", 1'614'265'330, R"({"test": 2432232314})");
+    };
+    EXPECT_EQ(sign(webhook_secret), expected);
+    EXPECT_EQ(
+        sign(std::string(webhook_secret) + "\n" + (webhook_secret + 6) + "\n"),
+        expected + " " + expected);
+    for (const char* bad :
+         {" ", "whsec_", "c2hvcnQ=", "MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLa!w",
+          "MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSwA"})
+        EXPECT_THROW(sign(bad), cli::UsageError) << bad;
+}
+
+TEST(PostRules, keep_idempotency_keys_the_same_across_versions) {
+    EXPECT_EQ(cli::post::idempotency_key({"ab", "c"}), "430fb1b4ac43316eca81fab27a1930ab");
+    EXPECT_NE(cli::post::idempotency_key({"ab", "c"}), cli::post::idempotency_key({"a", "bc"}));
+}
+
+// The server's answer depends on the payload.
+class Posting : public CliTest {
+protected:
+    [[nodiscard]] std::string url() const {
+        return "http://" + server_.endpoint().to_string() + "/hook";
+    }
+    [[nodiscard]] std::string post(const std::string& options, const std::string& to = "") const {
+        return "exec env no_proxy='*' " +
+               work("--post '" + (to.empty() ? url() : to) + "' " + options);
+    }
+    void push(const std::string& arguments) const {
+        ASSERT_EQ(run("rowq push -q " + arguments).status, 0);
+    }
+    [[nodiscard]] std::vector<cli::http::Request> requests() const {
+        const std::lock_guard lock(mutex_);
+        return requests_;
+    }
+    [[nodiscard]] std::string errors_of(const std::string& payload) {
+        return session().one("SELECT errors FROM rowq_jobs WHERE payload = '" + payload + "'");
+    }
+    [[nodiscard]] long long jobs_where(const std::string& condition) {
+        return session().number("SELECT count(*) FROM rowq_jobs WHERE " + condition);
+    }
+    static bool has(const std::string& text, std::string_view part) {
+        return text.find(part) != std::string::npos;
+    }
+    void TearDown() override { answer.open(); }
+
+    Gate answer;
+
+private:
+    cli::http::Response respond(const cli::http::Request& request) {
+        {
+            const std::lock_guard lock(mutex_);
+            requests_.push_back(request);
+        }
+        if (request.body == "slow") answer.wait();
+        if (request.body == "flaky" && request.header("rowq-attempt") == "1")
+            return {.status = 503};
+        if (request.body == "later") return {.status = 429, .headers = {{"Retry-After", "3000"}}};
+        if (request.body == "moved") return {.status = 307, .headers = {{"Location", "/other"}}};
+        if (request.body == "wrong")
+            return {.status = 422, .body = "no such user \x1b\xff" + std::string(5'000, 'x')};
+        return {.body = std::string(request.body == "chatty" ? 3'000'000 : 2, 'x')};
+    }
+
+    mutable std::mutex mutex_;
+    std::vector<cli::http::Request> requests_;
+    cli::http::Server server_{
+        {}, [this](const cli::http::Request& request) { return respond(request); }};
+};
+class PostingOnce : public Posting {};
+
+ROWQ_EVERY_CASE(Posting);
+ROWQ_CASES(PostingOnce, cases_where([](const Case& c) {
+               return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(Posting, maps_statuses_to_outcomes_and_keeps_the_key_across_attempts) {
+    ASSERT_EQ(
+        run(R"(printf 'fine\nflaky\nmoved\nwrong\nchatty\n' | rowq push -q --lines)").status, 0);
+    const auto ended = run(post("--drain --workers 2"));
+    ASSERT_EQ(ended.status, 0) << ended.err;
+    EXPECT_TRUE(has(ended.err, "3 done, 0 dropped, 1 retried, 2 dead")) << ended.err;
+    EXPECT_TRUE(has(ended.err, "HTTP status 422") && !has(ended.err, "no such user")) << ended.err;
+    EXPECT_EQ(jobs_where("failed_at IS NOT NULL"), 2);
+    EXPECT_TRUE(has(errors_of("wrong"), "HTTP status 422: no such user ??xxx"))
+        << errors_of("wrong");
+    EXPECT_LT(errors_of("wrong").size(), 1'500U);
+    std::set<std::string> keys;
+    for (const auto& request : requests()) {
+        EXPECT_EQ(request.path, "/hook");
+        EXPECT_TRUE(has(request.header("rowq-headers").value_or(""), "created_at"));
+        keys.insert(request.header("idempotency-key").value_or(""));
+    }
+    EXPECT_EQ(requests().size(), 6U);
+    EXPECT_EQ(keys.size(), 5U);
+}
+
+TEST_P(PostingOnce, sends_metadata_and_a_signature_but_no_injected_header) {
+    const std::string queue = R"( --queue $'a\r\nEvil: 1' )";
+    const std::string trace = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
+    push(queue + "--header type=Paid --traceparent " + trace + " '{\"a\": 1}'");
+    folder.write("secret", std::string(webhook_secret) + "\n");
+    folder.write("headers", "Authorization: Bearer token\n\nX-One: 1\n");
+    const auto ended =
+        run(post(queue + "--drain --secret-file secret --header @headers --header 'X-Two: 2, 3'"));
+    ASSERT_EQ(ended.status, 0) << ended.err;
+    const auto request = requests().at(0);
+    EXPECT_EQ(request.method + " " + request.body, "POST {\"a\": 1}");
+    const auto id = request.header("idempotency-key").value_or("");
+    const auto timestamp = std::stoll(request.header("webhook-timestamp").value_or(""));
+    for (const auto& [name, value] : cli::http::Fields{
+             {"rowq-id", "1"},
+             {"rowq-attempt", "1"},
+             {"rowq-queue", "a%0D%0AEvil: 1"},
+             {"traceparent", trace},
+             {"content-type", "application/json"},
+             {"authorization", "Bearer token"},
+             {"x-one", "1"},
+             {"x-two", "2, 3"},
+             {"webhook-id", id},
+             {"webhook-signature",
+              cli::post::Signer(webhook_secret).sign(id, timestamp, request.body)}})
+        EXPECT_EQ(request.header(name).value_or("(missing)"), value) << name;
+    EXPECT_FALSE(request.header("evil"));
+    EXPECT_TRUE(has(request.header("rowq-headers").value_or(""), R"("type":"Paid")"));
+}
+
+TEST_P(PostingOnce, gives_an_equal_job_with_a_reused_id_another_key) {
+    for (const std::string day : {"01", "02"}) {
+        session().run(
+            "INSERT INTO rowq_jobs (id, payload, created_at) VALUES (1, 'fine', '2020-01-" + day +
+            " 00:00:00')");
+        ASSERT_EQ(run(post("--drain")).status, 0);
+    }
+    EXPECT_NE(
+        requests().at(0).header("idempotency-key"), requests().at(1).header("idempotency-key"));
+}
+
+TEST_P(PostingOnce, keeps_the_key_of_a_row_as_json_across_attempts) {
+    push("fine");
+    session().run("CREATE TABLE copy AS SELECT * FROM rowq_jobs");
+    ASSERT_EQ(run(post("--drain --row-json")).status, 0);
+    session().run("UPDATE copy SET attempt = 2; INSERT INTO rowq_jobs SELECT * FROM copy");
+    ASSERT_EQ(run(post("--drain --row-json")).status, 0);
+    EXPECT_NE(requests().at(0).body, requests().at(1).body);
+    EXPECT_EQ(
+        requests().at(0).header("idempotency-key"), requests().at(1).header("idempotency-key"));
+}
+
+TEST_P(PostingOnce, honours_retry_after) {
+    push("later");
+    const auto worker = start(post(""));
+    EXPECT_TRUE(eventually([&] {
+        return jobs_where("attempt = 2 AND retry_after > datetime('now', '+40 minutes')") == 1;
+    }));
+}
+
+TEST_P(PostingOnce, retries_after_a_timeout_or_a_refused_connection_without_revealing_credentials) {
+    push("slow");
+    const auto timed_out = run(post("--drain --timeout 50ms --max-attempts 1"));
+    EXPECT_TRUE(has(timed_out.err, "timed out")) << timed_out.err;
+    push("fine");
+    const auto refused =
+        run(post("--drain -v --max-attempts 2", "http://ada:hunter2@127.0.0.1:1/?token=hunter2"));
+    EXPECT_TRUE(has(refused.err, "1 retried, 1 dead")) << refused.err;
+    EXPECT_TRUE(has(errors_of("fine"), "no HTTP response"));
+    EXPECT_FALSE(has(refused.err + errors_of("fine"), "hunter2"));
+}
+
+TEST_P(PostingOnce, lets_a_request_use_the_grace_period_and_then_releases_its_job) {
+    push("slow");
+    const auto impatient = start(post("--grace 0s --timeout 1h"));
+    ASSERT_TRUE(eventually([&] { return requests().size() == 1; }));
+    impatient->signal(SIGTERM);
+    EXPECT_EQ(impatient->wait().status, 0);
+    ASSERT_EQ(jobs_where("attempt = 1 AND errors IS NULL"), 1);
+
+    const auto patient = start(post("-v --grace 1h --timeout 1h 2>log"));
+    ASSERT_TRUE(eventually([&] { return requests().size() == 2; }));
+    patient->signal(SIGTERM);
+    ASSERT_TRUE(eventually_logs("stopping"));
+    answer.open();
+    EXPECT_EQ(patient->wait().status, 0);
+    EXPECT_EQ(jobs_where("1 = 1"), 0);
+}
+
+TEST_P(PostingOnce, aborts_the_request_of_a_cancelled_job) {
+    push("slow");
+    const auto worker = start(post("--timeout 1h"));
+    ASSERT_TRUE(eventually([&] { return requests().size() == 1; }));
+    static_cast<void>(run("rowq cancel 1 --wait 0s"));
+    EXPECT_TRUE(eventually([&] { return jobs_where("failed_at IS NOT NULL") == 1; }));
+}
+
+TEST_P(PostingOnce, verifies_certificates_and_keeps_the_connection_alive) {
+    folder.write("server.py", R"(
+import http.server, ssl
+class Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        with open("clients", "a") as clients: print(self.client_address[1], file=clients)
+        self.send_response(204)
+        self.end_headers()
+server = http.server.HTTPServer(("127.0.0.1", 0), Handler)
+tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+tls.load_cert_chain("cert.pem", "key.pem")
+server.socket = tls.wrap_socket(server.socket, server_side=True)
+print(server.server_port, flush=True)
+server.serve_forever()
+)");
+    ASSERT_EQ(
+        run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=test "
+            "-addext subjectAltName=IP:127.0.0.1 -keyout key.pem -out cert.pem")
+            .status,
+        0);
+    const auto server = start("exec python3 server.py >port");
+    ASSERT_TRUE(eventually_says("port", 1));
+    const auto deliver = [&](const std::string& host, const std::string& options) {
+        return run(post(
+            "--drain --max-attempts 1 " + options, "https://" + host + ":" + lines("port").at(0)));
+    };
+    push("untrusted");
+    EXPECT_EQ(deliver("127.0.0.1", "").status, 0);
+    push("misnamed");
+    EXPECT_EQ(deliver("localhost", "--ca-file cert.pem").status, 0);
+    for (const char* payload : {"untrusted", "misnamed"})
+        EXPECT_TRUE(has(errors_of(payload), "certificate")) << errors_of(payload);
+    EXPECT_TRUE(lines("clients").empty());
+
+    ASSERT_EQ(run("seq 3 | rowq push -q --lines").status, 0);
+    const auto trusted = deliver("127.0.0.1", "--ca-file cert.pem");
+    ASSERT_EQ(lines("clients").size(), 3U) << trusted.err;
+    EXPECT_EQ(lines("clients").front(), lines("clients").back());
+}
+
+TEST_P(PostingOnce, refuses_what_cannot_work) {
+    push("fine");
+    const auto refused = [&](const std::string& command_line, std::string_view text) {
+        const auto ended = run(command_line + " --drain");
+        EXPECT_NE(ended.status, 0) << command_line;
+        EXPECT_TRUE(has(ended.err, text) && !has(ended.err, "hunter2"))
+            << command_line << ended.err;
+    };
+    refused(post("", "ftp://ada:hunter2@host"), "http:// or https://");
+    refused(post("", "http://ada:hunter2/@host"), "malformed");
+    refused(post("--exec true"), "excludes");
+    refused(post("--batch 2"), "excludes");
+    refused(post("--header 'Authorization hunter2'"), "header 1 is malformed");
+    refused(post("--ca-file missing"), "CA file missing");
+    refused(post("--secret-env hunter2"), "is not set");
+    refused("rowq work --workers 2", "--workers requires --exec or --post");
+    folder.write("flat.toml", "[[table]]\nname = 'rowq_jobs'\nid = 'id'\npayload = 'payload'\n");
+    refused(post("--config flat.toml"), "no failed_at column or dead status");
+    folder.write("both.toml", "[[subscription]]\nexec = 'true'\npost = 'http://host'\n");
+    refused("rowq work --config both.toml", "both.toml:1:1: post sends one request per job");
+    EXPECT_TRUE(requests().empty());
+}
+
+}} // namespace rowq::test

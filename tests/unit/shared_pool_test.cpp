@@ -1,0 +1,144 @@
+// How schedulers behave in a shared pool, without threads or a clock.
+#include "consume/shared_pool.hpp"
+
+#include <gtest/gtest.h>
+
+#include <deque>
+#include <string>
+
+namespace rowq::detail::consume { namespace {
+
+using namespace std::chrono_literals;
+
+class SharedPoolTest : public testing::Test {
+protected:
+    // `high` may be a FIFO group. Both use leases.
+    void start(std::size_t size, PoolShare high_share, PoolShare low_share, bool fifo = false) {
+        pool_.emplace(size);
+        SchedulerConfig config{.workers = size, .max_prefetch = 100, .shares_workers = true};
+        pool_->add(low.emplace(config, now), no_workers_, low_share);
+        config.single_fifo_group = fifo;
+        pool_->add(high.emplace(config, now), no_workers_, high_share);
+        pool_->start();
+    }
+    void start_by_priority(std::size_t size, bool fifo = false) {
+        start(size, {.priority = 0}, {.priority = 1}, fifo);
+    }
+
+    Scheduler::Action next(Scheduler& scheduler) {
+        pool_->rebalance(scheduler, now);
+        return scheduler.next(now);
+    }
+    bool waits(Scheduler& scheduler) {
+        return std::holds_alternative<Scheduler::Wait>(next(scheduler));
+    }
+    Scheduler::Claim claim(Scheduler& scheduler) {
+        return std::get<Scheduler::Claim>(next(scheduler));
+    }
+    JobList run(Scheduler& scheduler) { return std::get<Scheduler::Run>(next(scheduler)).jobs; }
+    void deliver(Scheduler& scheduler, const Scheduler::Claim& request, std::size_t jobs) {
+        Scheduler::ClaimResult result{.full = jobs == request.limit};
+        for (std::size_t i = 0; i < jobs; ++i) {
+            Content& row = rows_.emplace_back();
+            row.id = static_cast<std::int64_t>(rows_.size());
+            result.jobs.push_back(std::make_shared<PooledJob>(row, false));
+        }
+        scheduler.claim_succeeded(request, std::move(result), now);
+    }
+    // The job's settlement stays pending.
+    void finish(Scheduler& scheduler, const JobList& task) const {
+        scheduler.job_settling(*task.front(), false, now);
+        scheduler.task_finished(task, 1us);
+    }
+
+    Scheduler::Time now{1h};
+    std::optional<Scheduler> high, low;
+
+private:
+    struct PooledJob final : ScheduledJob {
+        using ScheduledJob::ScheduledJob;
+        [[nodiscard]] bool lost() const noexcept override { return false; }
+    };
+    std::deque<Content> rows_;
+    ThreadPool threads_;
+    std::atomic<std::size_t> idle_ = 0;
+    WorkerPool no_workers_{{0, false}, threads_, idle_, [] {}};
+    std::optional<SharedPool> pool_;
+};
+
+TEST_F(SharedPoolTest, a_lower_queue_gets_only_what_a_claim_of_the_higher_one_leaves) {
+    start_by_priority(3);
+    EXPECT_TRUE(waits(*low));
+    const auto request = claim(*high);
+    EXPECT_EQ(request.limit, 3U);
+    EXPECT_TRUE(waits(*low));
+    deliver(*high, request, 1);
+    EXPECT_EQ(claim(*low).limit, 2U);
+}
+
+TEST_F(SharedPoolTest, a_wake_up_or_a_due_poll_takes_the_next_free_worker) {
+    for (const bool notified : {true, false}) {
+        start_by_priority(1);
+        deliver(*high, claim(*high), 0);
+        deliver(*low, claim(*low), 1);
+        const auto task = run(*low);
+        if (notified) high->wake();
+        now += notified ? 0s : 1s;
+        EXPECT_TRUE(waits(*high));
+        finish(*low, task);
+        EXPECT_TRUE(waits(*low));
+        EXPECT_EQ(claim(*high).limit, 1U);
+    }
+}
+
+TEST_F(SharedPoolTest, a_claim_that_hangs_gives_its_workers_up_and_its_jobs_wait) {
+    start_by_priority(1);
+    const auto hanging = claim(*high);
+    now += 3s;
+    deliver(*low, claim(*low), 1);
+    const auto task = run(*low);
+    deliver(*high, hanging, 1);
+    EXPECT_TRUE(waits(*high));
+    finish(*low, task);
+    EXPECT_TRUE(waits(*low));
+    EXPECT_EQ(run(*high).size(), 1U);
+}
+
+TEST_F(SharedPoolTest, a_failing_queue_retries_with_one_worker) {
+    start_by_priority(4);
+    high->claim_failed(claim(*high), Scheduler::ClaimFailure::error, now);
+    now += PollPacer::first_backoff;
+    EXPECT_EQ(claim(*high).limit, 1U);
+    EXPECT_EQ(claim(*low).limit, 3U);
+}
+
+TEST_F(SharedPoolTest, a_fifo_group_keeps_one_worker_while_its_job_settles_but_not_for_long) {
+    start_by_priority(2, true);
+    deliver(*high, claim(*high), 1);
+    finish(*high, run(*high));
+    const auto request = claim(*low);
+    EXPECT_EQ(request.limit, 1U);
+    deliver(*low, request, 1);
+    static_cast<void>(run(*low));
+    EXPECT_TRUE(waits(*low));
+    now += 3s;
+    EXPECT_EQ(claim(*low).limit, 1U);
+}
+
+TEST_F(SharedPoolTest, backlogged_queues_run_in_proportion_to_their_weights_without_prefetching) {
+    start(1, {.weight = 3}, {.weight = 1});
+    std::string turns;
+    for (int attempt = 0; attempt < 100 && turns.size() < 8; ++attempt) {
+        Scheduler& one = attempt % 2 == 0 ? *high : *low;
+        const auto action = next(one);
+        const auto* request = std::get_if<Scheduler::Claim>(&action);
+        if (request == nullptr) continue;
+        deliver(one, *request, request->limit);
+        finish(one, run(one));
+        EXPECT_EQ(one.jobs().ready_tasks(), 0U);
+        turns += &one == &*high ? 'h' : 'l';
+    }
+    EXPECT_EQ(turns, "hlhhhlhh");
+}
+
+}} // namespace rowq::detail::consume

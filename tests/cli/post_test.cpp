@@ -219,7 +219,7 @@ TEST_P(PostingOnce, honours_retry_after) {
 TEST_P(PostingOnce, retries_after_a_timeout_or_a_refused_connection_without_revealing_credentials) {
     push("slow");
     const auto timed_out = run(post("--drain --timeout 50ms --max-attempts 1"));
-    EXPECT_TRUE(has(timed_out.err, "timed out")) << timed_out.err;
+    EXPECT_TRUE(has(timed_out.err, "no HTTP response")) << timed_out.err;
     push("fine");
     const auto refused =
         run(post("--drain -v --max-attempts 2", "http://ada:hunter2@127.0.0.1:1/?token=hunter2"));

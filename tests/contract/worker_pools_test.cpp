@@ -96,14 +96,13 @@ TEST_P(WorkerPools, leave_the_jobs_of_a_waiting_queue_to_other_processes) {
     proceed.open();
 }
 
-// The claims of "high" fail, because its filter names a column that has been dropped.
+// The claims of "failing" fail once the column in its filter is gone.
 TEST_P(WorkerPoolRules, a_paused_failing_or_capped_queue_does_not_starve_the_others) {
     session().run("ALTER TABLE jobs ADD doomed integer");
     auto console = broker();
     migrate(console, {.table = "jobs"});
     Admin(console, jobs()).pause("paused");
     fill("paused", 2);
-    fill("capped", 5);
     const SharedWorkers pool{"main", 2};
     auto worker = broker();
     serve(worker, "paused").workers(pool);
@@ -116,9 +115,11 @@ TEST_P(WorkerPoolRules, a_paused_failing_or_capped_queue_does_not_starve_the_oth
     session().run(
         postgres() ? "ALTER TABLE jobs RENAME doomed TO gone" : "ALTER TABLE jobs DROP doomed");
     ASSERT_TRUE(eventually([&] { return !worker.health().subscriptions.at(1).error.empty(); }));
+    for (const long long id : {5, 6, 7}) add({.id = id, .queue = "capped"});
+    ASSERT_TRUE(eventually([&] { return started > 0; }));
     for (const long long id : {11, 12, 13}) add({.id = id, .queue = "low"});
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 3));
-    EXPECT_TRUE(eventually([&] { return started == 1; }));
+    EXPECT_EQ(started, 1);
     proceed.open();
 }
 

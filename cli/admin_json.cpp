@@ -79,6 +79,7 @@ json AdminJson::of(const JobInfo& job) const {
 
 json AdminJson::of(const JobDetails& details) const {
     auto object = of(details.job);
+    if (details.unique_key) object["unique_key"] = *details.unique_key;
     for (const auto& [name, value] : details.columns) object["columns"][name] = column(value);
     object["errors"] = json_array(details.job.errors, [](const RecordedFailure& failure) {
         json entry{

@@ -345,6 +345,8 @@ void read_subscription(Config& config, Entry& entry) {
             "a subscription needs the command that it runs, or a URL: exec = \"..\" or post = \"..\"");
     options.batch_wait = entry.duration("batch_wait");
     if (options.batch_wait && !options.batch) entry.reject("batch_wait requires batch");
+    options.keep_done = entry.duration("keep_done");
+    options.keep_dead = entry.duration("keep_dead");
     if (auto custom = entry.section("sql")) options.sql = read_custom_sql(*custom);
     options.unordered_keys = entry.flag("unordered_keys");
     options.fair = entry.flag("fair");

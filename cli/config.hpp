@@ -39,6 +39,8 @@ struct WorkOptions {
     post::Options post = {};
     std::optional<SharedWorkers> pool = {}; // replaces `workers`
     PoolShare share = {};
+    std::optional<std::chrono::milliseconds> keep_done = {};
+    std::optional<std::chrono::milliseconds> keep_dead = {};
 };
 
 struct Config {

@@ -21,12 +21,13 @@ std::chrono::milliseconds parse_duration(std::string_view option, const std::str
                           : unit == "s" ? 1e3
                           : unit == "m" ? 60e3
                           : unit == "h" ? 3'600e3
+                          : unit == "d" ? 86'400e3
                                         : 0;
     const bool starts_as_number =
         !text.empty() && (text[0] == '.' || (text[0] >= '0' && text[0] <= '9'));
     if (!starts_as_number || hexadecimal || factor == 0 || !std::isfinite(count))
-        throw UsageError(
-            fmt::format("{}: \"{}\" is not a duration; write 500ms, 30s, 5m or 2h", option, text));
+        throw UsageError(fmt::format(
+            "{}: \"{}\" is not a duration; write 500ms, 30s, 5m, 2h or 7d", option, text));
     if (count * factor > 3.2e12)
         throw UsageError(
             fmt::format("{}: \"{}\" exceeds the limit of about 100 years", option, text));

@@ -38,6 +38,10 @@ struct PushCommand {
     bool has_payload_argument = false;
     bool null_payload = false;
     bool lines = false;
+    std::optional<std::string> unique;
+    bool unique_lines = false;
+    std::string on_conflict;
+    std::string unique_for;
 };
 
 // Stores invalid UTF-8 or content with NUL bytes as binary. As text, other readers might truncate
@@ -85,6 +89,47 @@ std::string id_line(const GlobalOptions& globals, const Id& id) {
     if (!globals.json) return to_string(id) + '\n';
     const auto object = std::visit([](const auto& key) { return nlohmann::json{{"id", key}}; }, id);
     return object.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + '\n';
+}
+
+std::string result_line(const GlobalOptions& globals, const PushResult& result) {
+    const auto outcome = to_string(result.outcome);
+    if (!globals.json) return fmt::format("{} {}\n", to_string(result.id), outcome);
+    auto object = std::visit(
+        [](const auto& key) {
+            return nlohmann::json{{"id", key}};
+        },
+        result.id);
+    object["outcome"] = outcome;
+    return object.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + '\n';
+}
+
+// Empty unless the push is unique. Its `push` member is left for the caller to set.
+std::optional<UniqueOptions> unique_options(const PushCommand& command) {
+    if (!command.unique && !command.unique_lines) {
+        if (command.on_conflict.empty() && command.unique_for.empty()) return std::nullopt;
+        throw UsageError("--on-conflict and --unique-for need --unique KEY or --unique-lines");
+    }
+    UniqueOptions options;
+    if (command.on_conflict == "replace") options.on_conflict = OnConflict::replace;
+    if (command.on_conflict == "follow") options.on_conflict = OnConflict::follow;
+    if (!command.unique_for.empty())
+        options.window = parse_duration("--unique-for", command.unique_for);
+    return options;
+}
+
+std::vector<std::string> keys_of_lines(LineSpool& lines) {
+    std::vector<std::string> keys;
+    for (std::size_t i = 0; i < lines.size(); ++i) {
+        const auto line = lines.line(i);
+        const auto tab = line.find('\t');
+        if (tab == std::string::npos)
+            throw UsageError(fmt::format(
+                "--unique-lines: line {} has no tab between its key and its payload, so nothing "
+                "was pushed",
+                i + 1));
+        keys.push_back(line.substr(0, tab));
+    }
+    return keys;
 }
 
 std::pair<std::string, std::string> split_assignment(const char* option, const std::string& text) {
@@ -177,6 +222,7 @@ void print_pushed_ids(LineSpool& ids) try {
 
 void run(const GlobalOptions& globals, const PushCommand& command) {
     auto options = push_options(command);
+    auto unique = unique_options(command);
     const auto route = resolve_route(globals, command.route, command.queue);
     const detail::Table table(detail::Access::description(route.table));
     const bool is_row = !table.has(detail::Role::payload);
@@ -184,7 +230,11 @@ void run(const GlobalOptions& globals, const PushCommand& command) {
     auto lines = command.lines ? spool_standard_input(command) : LineSpool();
     const auto single = single_job(command, is_row);
     const std::size_t count = command.lines ? lines.size() : 1;
+    const auto keys = command.unique_lines ? keys_of_lines(lines)
+                      : command.unique     ? std::vector(count, *command.unique)
+                                           : std::vector<std::string>();
     const auto job = [&](std::size_t row) {
+        if (command.unique_lines) return lines.line(row).substr(keys[row].size() + 1);
         return command.lines ? lines.line(row) : std::string(single);
     };
 
@@ -201,11 +251,19 @@ void run(const GlobalOptions& globals, const PushCommand& command) {
         return command.null_payload ? detail::single_value(Null{}) : encode_payload(job(row));
     };
     LineSpool output; // printed only after the commit
+    const bool prints = globals.json || !globals.quiet;
     try {
-        publisher.push(count, encode, options, [&](std::size_t row, const Id& id) {
-            if (row == 0) output = LineSpool();
-            if (globals.json || !globals.quiet) output.append(id_line(globals, id));
-        });
+        if (unique) {
+            unique->push = options;
+            for (const auto& result : publisher.push_unique({}, keys, encode, *unique)) {
+                if (prints) output.append(result_line(globals, result));
+            }
+        } else {
+            publisher.push(count, encode, options, [&](std::size_t row, const Id& id) {
+                if (row == 0) output = LineSpool();
+                if (prints) output.append(id_line(globals, id));
+            });
+        }
     } catch (const Error& error) {
         if (detail::is_missing_value(error))
             report_missing_columns(
@@ -221,7 +279,7 @@ void add_push(CLI::App& app, const GlobalOptions& globals) {
     const auto command = std::make_shared<PushCommand>();
     auto* push = app.add_subcommand("push", "Enqueue a payload, or standard input; prints the ids");
     push->footer(
-        "Example:\n  rowq push '{\"to\": \"ada@example.org\"}' --delay 5m\n  ls *.jpg | rowq push --lines --queue images");
+        "Example:\n  rowq push '{\"to\": \"ada@example.org\"}' --delay 5m\n  ls *.jpg | rowq push --lines --queue images\n  rowq push 42 --unique reindex-42 --on-conflict replace --delay 10s");
     auto* payload = push->add_option(
         "PAYLOAD", command->payload,
         "The job's payload, or a JSON object of columns if the table has no payload column; "
@@ -260,7 +318,23 @@ void add_push(CLI::App& app, const GlobalOptions& globals) {
         "--lines", command->lines, "Enqueue one job per line of standard input, atomically");
     push->add_flag("--null-payload", command->null_payload, "Enqueue a job whose payload is NULL")
         ->excludes(payload, lines);
+    auto* unique = push->add_option(
+        "--unique", command->unique,
+        "A key that only one unfinished job of the queue may have; prints the id and what happened");
+    push->add_flag(
+            "--unique-lines", command->unique_lines,
+            "Like --lines, but each line is a unique key, a tab and the payload")
+        ->excludes(unique, "--null-payload");
+    push->add_option(
+            "--on-conflict", command->on_conflict,
+            "If the key is taken: keep that job, replace it unless it runs, or follow it with one\n"
+            "more job if it runs. Default: keep")
+        ->check(CLI::IsMember({"keep", "replace", "follow"}));
+    push->add_option(
+        "--unique-for", command->unique_for,
+        "Keep the key taken for this long, even after its job has finished");
     push->callback([&globals, command, payload] {
+        command->lines |= command->unique_lines;
         command->has_payload_argument = payload->count() > 0;
         run(globals, *command);
     });

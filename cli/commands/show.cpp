@@ -39,6 +39,7 @@ void show_as_text(const JobDetails& job, const detail::Table& table, Timestamp n
     if (!row.queue.empty()) show_field("queue", width, row.queue);
     if (row.attempt) show_field("attempt", width, std::to_string(*row.attempt));
     if (row.due_at) show_field("due", width, format_relative_time(*row.due_at - now));
+    if (job.unique_key) show_field("unique", width, *job.unique_key);
     if (row.worker) show_field("worker", width, *row.worker);
 
     print_line("\nCOLUMNS");

@@ -190,6 +190,8 @@ void add_subscription(
     if (options.fair) subscription.fair(options.weights);
     if (options.lease) subscription.lease(*options.lease);
     if (options.poll) subscription.poll_interval(*options.poll);
+    if (options.keep_done) subscription.keep_done(*options.keep_done);
+    if (options.keep_dead) subscription.keep_dead(*options.keep_dead);
     if (options.max_attempts) subscription.max_attempts(*options.max_attempts);
     if (!options.dead_letter.empty()) subscription.dead_letter(options.dead_letter);
 }
@@ -358,6 +360,10 @@ void add_work(CLI::App& app, const GlobalOptions& globals) {
         "Terminate a command or request that takes longer. Default: none, or 30s with --post")
         ->needs(exec);
     add_duration("--poll", options.poll, "Poll interval while the queue is idle. Default: 1s")
+        ->needs(exec);
+    add_duration("--keep-done", options.keep_done, "Delete done jobs at this age. Default: never")
+        ->needs(exec);
+    add_duration("--keep-dead", options.keep_dead, "Delete dead jobs at this age. Default: never")
         ->needs(exec);
     add_duration(
         "--grace", command->grace,

@@ -171,6 +171,7 @@ class Notifier;
 [[nodiscard]] std::weak_ptr<db::Database> database_of(Broker& broker);
 [[nodiscard]] std::shared_ptr<const Clock> clock_of(Broker& broker);
 [[nodiscard]] std::weak_ptr<notify::Notifier> notifier_of(Broker& broker);
+[[nodiscard]] std::weak_ptr<Observer> observer_of(Broker& broker);
 [[nodiscard]] const std::vector<std::shared_ptr<Middleware>>& middleware_of(Broker& broker);
 // Calls Broker::wake() on every broker in this process.
 void wake_process(std::string_view table, std::string_view queue);

@@ -60,6 +60,7 @@ struct JobInfo {
 struct JobDetails {
     JobInfo job = {};
     std::vector<std::pair<std::string, Value>> columns = {}; ///< names and values, as stored
+    std::optional<std::string> unique_key = {};              ///< see Publisher::push_unique()
 };
 
 /// A number of jobs. Admin bounds its work on large tables, so a count may be inexact.

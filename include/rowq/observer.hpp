@@ -46,6 +46,10 @@ struct Event {
         cancelled,
         timed_out, ///< job `row` exceeded Subscription::timeout(), and its stop token has fired
         stuck,     ///< the handler of job `row` still runs, long after it timed out
+        pruned,    ///< retention deleted `count` jobs; `text` is "done" or "dead"
+        /// A push with unique keys had the PushOutcome named in `text` for `count` jobs. In the
+        /// application's transaction, this is reported before the commit.
+        unique_push,
     };
 
     Kind kind = Kind::opened;           ///< what happened

@@ -9,6 +9,7 @@
 #include <rowq/routes.hpp>
 #include <rowq/table.hpp>
 #include <rowq/tx.hpp>
+#include <rowq/unique.hpp>
 #include <rowq/value.hpp>
 
 #include <chrono>
@@ -58,6 +59,15 @@ public:
     [[nodiscard]] std::vector<Id> push(
         NativeSession session, std::size_t count, const EncodeJob& encode,
         const PushOptions& options);
+    // Where a push with unique keys writes. Default: in a new transaction.
+    struct Destination {
+        TxState* tx = nullptr;
+        std::optional<NativeSession> session = {};
+    };
+    // Encodes only the jobs that it inserts, in ascending order.
+    [[nodiscard]] std::vector<PushResult> push_unique(
+        const Destination& to, std::span<const std::string> keys, const EncodeJob& encode,
+        const UniqueOptions& options);
     void wake() const;
     [[nodiscard]] InsertStatement insert_statement(const PushOptions& options) const;
 
@@ -65,6 +75,7 @@ private:
     struct State;
     struct Request;
     class Push;
+    class KeyedPush;
     std::unique_ptr<State> state_;
 };
 
@@ -166,6 +177,50 @@ public:
         return push_many(session, std::span(jobs.begin(), jobs.size()), options);
     }
 
+    /// Enqueues a job unless an unfinished job of this queue has the same key; see OnConflict. A
+    /// duplicate is a result, not an error. Needs the control tables.
+    ///
+    /// @param key 1 to 255 bytes of UTF-8 without zero bytes. Case-sensitive.
+    /// @throws Error `schema` without the control tables, `invalid_config` for an invalid key or
+    ///   options that the table does not support; otherwise as push().
+    PushResult push_unique(
+        const std::string& key, const T& job, const UniqueOptions& options = {}) {
+        return unique_one({}, key, job, options);
+    }
+    /// Like push_unique(), for several jobs in one transaction. Returns one result per job.
+    ///
+    /// If a key repeats, its first job counts, or its last with OnConflict::replace. The others
+    /// are reported as duplicates.
+    std::vector<PushResult> push_many_unique(
+        const std::vector<UniqueJob<T>>& jobs, const UniqueOptions& options = {}) {
+        return unique_many({}, jobs, options);
+    }
+    /// Like push_unique(), in a handler's transaction, which must be on the broker's database.
+    PushResult push_unique(
+        Tx& tx, const std::string& key, const T& job, const UniqueOptions& options = {}) {
+        return unique_one({.tx = &detail::Access::state(tx)}, key, job, options);
+    }
+    /// Like push_many_unique(), in a handler's transaction.
+    std::vector<PushResult> push_many_unique(
+        Tx& tx, const std::vector<UniqueJob<T>>& jobs, const UniqueOptions& options = {}) {
+        return unique_many({.tx = &detail::Access::state(tx)}, jobs, options);
+    }
+    /// Like push_unique(), on your own connection to the broker's database; see push(session, job).
+    /// Other pushes of the key wait for your commit. Also reads through the broker's connections.
+    template <detail::SupportedSession Session>
+    PushResult push_unique(
+        Session&& session, const std::string& key, const T& job,
+        const UniqueOptions& options = {}) {
+        return unique_one(destination(session), key, job, options);
+    }
+    /// Like push_many_unique(), on your own connection.
+    template <detail::SupportedSession Session>
+    std::vector<PushResult> push_many_unique(
+        Session&& session, const std::vector<UniqueJob<T>>& jobs,
+        const UniqueOptions& options = {}) {
+        return unique_many(destination(session), jobs, options);
+    }
+
     /// Makes this queue's subscriptions poll immediately, as push() does. Does not block.
     ///
     /// Call it after your own commit on MySQL and MariaDB to avoid waiting for the next poll. On
@@ -187,6 +242,25 @@ public:
 private:
     [[nodiscard]] detail::PublisherCore::EncodeJob encoded(std::span<const T> jobs) const {
         return [this, jobs](std::size_t i) { return encode_(jobs[i]); };
+    }
+
+    using Destination = detail::PublisherCore::Destination;
+    template <class Session>
+    [[nodiscard]] static Destination destination(Session& session) {
+        return {.session = detail::SessionOf<std::remove_cvref_t<Session>>::of(session)};
+    }
+    [[nodiscard]] PushResult unique_one(
+        const Destination& to, const std::string& key, const T& job, const UniqueOptions& options) {
+        return core_.push_unique(to, {&key, 1}, encoded({&job, 1}), options).front();
+    }
+    [[nodiscard]] std::vector<PushResult> unique_many(
+        const Destination& to, const std::vector<UniqueJob<T>>& jobs,
+        const UniqueOptions& options) {
+        std::vector<std::string> keys;
+        keys.reserve(jobs.size());
+        for (const auto& one : jobs) keys.push_back(one.key);
+        const auto encode = [&](std::size_t i) { return encode_(jobs[i].job); };
+        return core_.push_unique(to, keys, encode, options);
     }
 
     detail::PublisherCore core_;

@@ -48,6 +48,8 @@ struct SubscriptionOptions {
     bool fair = false;
     std::map<std::string, int> weights;
     CustomSql custom;
+    std::optional<std::chrono::milliseconds> keep_done;
+    std::optional<std::chrono::milliseconds> keep_dead;
 };
 } // namespace detail
 
@@ -174,6 +176,21 @@ public:
     /// @param destination A queue name, or a table name if there is no queue column. Default: none.
     Subscription& dead_letter(std::string_view destination) {
         options_->dead_letter = destination;
+        return *this;
+    }
+
+    /// Deletes this queue's done jobs in the background once they ended `age` ago. Requires a
+    /// table that keeps done jobs and records a time; see docs/retention.md.
+    /// @param age 0 to 100 years. Default: they are never deleted.
+    Subscription& keep_done(std::chrono::milliseconds age) {
+        options_->keep_done = age;
+        return *this;
+    }
+
+    /// Like keep_done(), for dead jobs, including cancelled ones. Cannot be combined with
+    /// dead_letter() or FifoOrder::strict.
+    Subscription& keep_dead(std::chrono::milliseconds age) {
+        options_->keep_dead = age;
         return *this;
     }
 

@@ -1,5 +1,6 @@
 #include "admin/job_lookup.hpp"
 
+#include "admin/unique_key_lookup.hpp"
 #include "base/value_conversions.hpp"
 #include "query/bind.hpp"
 #include "sql/job_queries.hpp"
@@ -117,6 +118,10 @@ std::optional<JobDetails> find_job(const JobTables& tables, const Id& id) {
             if (&column == view.t.find(Role::id) && view.t.table.has_binary_ids() && details.job.id)
                 value = rowq::to_string(*details.job.id);
             details.columns.emplace_back(column.name, std::move(value));
+        }
+        if (details.job.id && !view.is_dead_letter_table) {
+            if (auto found = find_unique_key(tables.target(), *details.job.id))
+                details.unique_key = std::move(found->key);
         }
         return details;
     }

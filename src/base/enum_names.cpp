@@ -2,6 +2,7 @@
 #include <rowq/admin.hpp>
 #include <rowq/health.hpp>
 #include <rowq/outcome.hpp>
+#include <rowq/unique.hpp>
 
 #include <algorithm>
 #include <array>
@@ -38,6 +39,11 @@ std::string_view to_string(Severity severity) noexcept {
 std::string_view to_string(CancelResult result) noexcept {
     return enum_name(
         result, std::array{"cancelled"sv, "deleted"sv, "requested"sv, "finished"sv, "not_found"sv});
+}
+
+std::string_view to_string(PushOutcome outcome) noexcept {
+    return enum_name(
+        outcome, std::array{"inserted"sv, "duplicate"sv, "replaced"sv, "queued_behind"sv});
 }
 
 std::string_view to_string(JobState state) noexcept { return enum_name(state, job_state_names); }

@@ -69,6 +69,9 @@ std::shared_ptr<const Clock> clock_of(Broker& broker) {
 std::weak_ptr<notify::Notifier> notifier_of(Broker& broker) {
     return detail::Access::core(broker).notifier();
 }
+std::weak_ptr<Observer> observer_of(Broker& broker) {
+    return detail::Access::core(broker).observer();
+}
 const std::vector<std::shared_ptr<Middleware>>& middleware_of(Broker& broker) {
     return detail::Access::core(broker).middleware();
 }

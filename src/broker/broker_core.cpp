@@ -93,6 +93,7 @@ BrokerCore::~BrokerCore() {
     // These call into the consumers, so they must stop before the consumers are destroyed.
     timeouts_.reset();
     control_.reset();
+    retention_.reset();
     if (monitor_) monitor_->stop();
     // Consumers wake each other, so join all of them before destroying any.
     for (const auto& consumer : consumers_) consumer->join();
@@ -198,6 +199,7 @@ void BrokerCore::start() {
     control::RegistrationCheck registrations(*database_);
     consume::SharedPools pools;
     for (const auto& config : subscriptions_) opened.push_back(open(config, registrations, pools));
+    retention_.emplace(*database_, opened);
     const broker::Consumers none;
     control_.emplace(*database_, options_.remote_control ? opened : none);
     consumers_ = std::move(opened);
@@ -226,6 +228,7 @@ void BrokerCore::start() {
     state_ = State::running;
     router_->start_polling();
     control_->start();
+    retention_->start();
 }
 
 void BrokerCore::run() {
@@ -256,6 +259,7 @@ void BrokerCore::stop_and_wait() {
     }
     request_stop();
     control_->announce_shutdown();
+    retention_->request_stop();
     for (const auto& consumer : consumers_) consumer->stop_scheduling();
     options_.observer->on({.kind = Event::Kind::stopping});
     const auto deadline = std::chrono::steady_clock::now() + std::min(options_.grace, max_grace);
@@ -276,6 +280,7 @@ void BrokerCore::stop_and_wait() {
     router_->stop();
     notifier_->finish();
     control_->stop();
+    retention_->stop();
     database_->close();
     state_ = State::stopped;
     options_.observer->on({.kind = Event::Kind::stopped, .count = released});

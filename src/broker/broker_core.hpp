@@ -2,6 +2,7 @@
 #pragma once
 
 #include "broker/control_agent.hpp"
+#include "broker/retention_agent.hpp"
 #include "broker/timeout_monitor.hpp"
 #include "broker/wake_router.hpp"
 #include "claim/lease/lease_renewer.hpp"
@@ -58,6 +59,7 @@ public:
     [[nodiscard]] const std::shared_ptr<notify::Notifier>& notifier() const noexcept {
         return notifier_;
     }
+    [[nodiscard]] const auto& observer() const noexcept { return options_.observer; }
     [[nodiscard]] const auto& middleware() const noexcept { return options_.middleware; }
 
 private:
@@ -93,6 +95,7 @@ private:
     std::optional<broker::WakeRouter> router_;                       // set before started_
     std::optional<broker::ControlAgent> control_;                    // set before started_
     std::optional<broker::TimeoutMonitor> timeouts_;
+    std::optional<broker::RetentionAgent> retention_;
 };
 
 } // namespace rowq::detail

@@ -7,6 +7,8 @@
 #include "control/heartbeat.hpp"
 #include "control/job_canceller.hpp"
 
+#include <rowq/broker.hpp>
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -80,6 +82,10 @@ WorkerSubscription describe_subscription(const consume::Consumer& consumer) {
 TableAgent::TableAgent(std::vector<consume::Consumer*> consumers)
     : consumers_(std::move(consumers)),
       shared_(queue_.database, queue_.table.name(), agent_limits(queue_.database)),
+      unique_keys_(
+          queue_.database, consumers_.front()->config().table, queue_.clock,
+          agent_limits(queue_.database),
+          [this](const std::string& queue) { wake_process(queue_.table.name(), queue); }),
       identity_{
           .id = format_uuid(as_chars(generate_uuid())),
           .name = worker_name(),
@@ -141,6 +147,7 @@ void TableAgent::write_state(Time now, bool stopping) {
     if (!available_) return;
     attempt("write a heartbeat", [&] { send_heartbeat(now, stopping); });
     if (!requests_.empty()) attempt("cancel a job", [&] { complete_requests(); });
+    attempt("update rowq_unique_keys", [&] { unique_keys_.sweep(now); });
     if (now < next_pruning_) return;
     next_pruning_ = now + pruning_interval;
     attempt("delete old heartbeats", [&] { shared_.prune(); });

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "consume/consumer.hpp"
+#include "control/key_sweeper.hpp"
 #include "control/shared_state.hpp"
 
 #include <set>
@@ -42,6 +43,7 @@ private:
     std::vector<consume::Consumer*> consumers_;
     const claim::Queue& queue_ = consumers_.front()->queue();
     control::SharedState shared_;
+    control::KeySweeper unique_keys_;
     bool available_ = false;
     Time next_search_{};
     std::optional<bool> queues_ignore_case_; // found out when first needed

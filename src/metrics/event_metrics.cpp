@@ -106,11 +106,22 @@ private:
 EventMetrics::EventMetrics() = default;
 EventMetrics::~EventMetrics() = default;
 
+// Unique pushes get no queue label, because a process may push to any number of queues.
 void EventMetrics::record(const Event& event) {
-    if (!event.table.empty())
+    if (event.kind == Event::Kind::unique_push)
+        count_by_text(event, "");
+    else if (event.kind == Event::Kind::pruned)
+        count_by_text(event, event.subscription);
+    else if (!event.table.empty())
         series_of(event.table, event.subscription).record(event);
     else if (event.kind == Event::Kind::error)
         broker_errors_.Increment();
+}
+
+void EventMetrics::count_by_text(const Event& event, std::string_view queue) {
+    const std::lock_guard lock(by_text_mutex_);
+    by_text_[{event.kind, label_value(event.table), label_value(queue), std::string(event.text)}] +=
+        static_cast<double>(event.count);
 }
 
 EventMetrics::Series& EventMetrics::series_of(
@@ -134,6 +145,18 @@ void EventMetrics::collect(Families& families) const {
         for (const auto& [name, series] : subscriptions) series->collect(families);
     }
     families.counter(errors_metric, {}, broker_errors_.Value());
+    const std::lock_guard by_text_lock(by_text_mutex_);
+    for (const auto& [key, count] : by_text_) {
+        const auto& [kind, table, queue, text] = key;
+        if (kind == Event::Kind::pruned)
+            families.counter(
+                {"rowq_jobs_pruned_total", "Done and dead jobs that retention deleted."},
+                {{"table", table}, {"queue", queue}, {"state", text}}, count);
+        else
+            families.counter(
+                {"rowq_unique_pushes_total", "Jobs that were pushed with a unique key."},
+                {{"table", table}, {"outcome", text}}, count);
+    }
 }
 
 } // namespace rowq::detail::metrics

@@ -10,9 +10,11 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <shared_mutex>
 #include <string>
 #include <string_view>
+#include <tuple>
 
 namespace rowq::detail::metrics {
 
@@ -32,10 +34,16 @@ private:
 
     [[nodiscard]] Series& series_of(std::string_view table, std::string_view subscription);
 
+    void count_by_text(const Event& event, std::string_view queue);
+
     mutable std::shared_mutex mutex_;
     // By table and subscription. The maps are guarded by mutex_, and nothing is ever removed.
     ByName<ByName<std::unique_ptr<Series>>> series_;
     prometheus::Counter broker_errors_; // errors that belong to no subscription
+
+    mutable std::mutex by_text_mutex_;
+    // By kind, table, queue and Event::text.
+    std::map<std::tuple<Event::Kind, std::string, std::string, std::string>, double> by_text_;
 };
 
 } // namespace rowq::detail::metrics

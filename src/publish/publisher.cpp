@@ -8,6 +8,7 @@
 #include "publish/column_values.hpp"
 #include "publish/multi_row_inserts.hpp"
 #include "publish/publish_middleware.hpp"
+#include "publish/publisher_state.hpp"
 #include "query/bind.hpp"
 #include "sql/dialect.hpp"
 #include "sql/insert.hpp"
@@ -39,54 +40,6 @@ constexpr std::chrono::hours max_push_delay(24 * 36'525);
 constexpr std::size_t max_chunk_bytes = 1U << 19U;
 
 } // namespace
-
-// The jobs and options of one push.
-struct PublisherCore::Request {
-    std::size_t count;
-    const EncodeJob& encode;
-    const PushOptions& options;
-    IdSink sink = {};                          // empty: the ids are collected and returned
-    std::optional<db::Call> notification = {}; // runs after the inserts, in the same transaction
-};
-
-struct PublisherCore::State {
-    [[nodiscard]] Error with_context(const Error& error) const {
-        return error.at(table.name(), queue.empty() ? table.name() : queue);
-    }
-    [[noreturn]] void reject(std::string_view text) const {
-        throw with_context({ErrorCode::invalid_config, text});
-    }
-
-    [[nodiscard]] std::shared_ptr<db::Database> open() const;
-    [[nodiscard]] ColumnValues check(const PushOptions& options, std::size_t jobs) const;
-    // A callback that runs the given work in one transaction.
-    using RunTransaction = std::function<void(db::Database&, const db::Database::Work&)>;
-    std::vector<Id> write(const Request& request, const RunTransaction& run);
-    [[nodiscard]] std::function<void()> wake_callback() const;
-
-    // Returns insert(options), called inside the middleware if there is any.
-    template <class Insert>
-    std::vector<Id> publish(std::size_t count, const PushOptions& options, const Insert& insert) {
-        if (middleware.empty() || count == 0) return insert(options);
-        process.check("publisher");
-        static_cast<void>(open()); // middleware is not called once its broker is gone
-        return middleware.run(
-            {table.name(), queue, count, table.has(Role::headers), options}, insert);
-    }
-
-    std::weak_ptr<db::Database> broker_database; // owned by the broker
-    std::shared_ptr<const Clock> clock;
-    std::weak_ptr<notify::Notifier> notifier;
-    Table table;
-    std::string queue;
-    bool row_mode;
-    PublishMiddleware middleware;
-    // Set once a push has shown that the server reports ids. Until then, ids are checked before the
-    // commit.
-    std::atomic<bool> returns_ids{false};
-    InsertCache inserts{table};
-    db::OwningProcess process = {};
-};
 
 std::shared_ptr<db::Database> PublisherCore::State::open() const {
     if (auto database = broker_database.lock()) return database;
@@ -270,21 +223,30 @@ std::optional<Id> PublisherCore::Push::id_of(
     return std::to_string(id);
 }
 
+std::vector<Id> PublisherCore::State::insert(
+    db::Database& database, const Request& request, const ColumnValues& columns,
+    const RunTransaction& run) {
+    return Push(*this, sql::dialect_for(database.kind()), request, columns).execute(database, run);
+}
+
 std::vector<Id> PublisherCore::State::write(const Request& request, const RunTransaction& run) {
     const auto columns = check(request.options, request.count);
     const auto database = open();
     if (request.count == 0) return {};
     try {
-        return Push(*this, sql::dialect_for(database->kind()), request, columns)
-            .execute(*database, run);
+        return insert(*database, request, columns, run);
     } catch (const Error& error) {
-        const auto code = error.code() == ErrorCode::database ? ErrorCode::publish : error.code();
-        const auto text =
-            is_missing_value(error)
-                ? "a NOT NULL column has no value; supply one with PushOptions::columns (--set)"
-                : error.text();
-        throw with_context({code, "publishing failed: " + text, error.details()});
+        throw as_failure(error);
     }
+}
+
+Error PublisherCore::State::as_failure(const Error& error) const {
+    const auto code = error.code() == ErrorCode::database ? ErrorCode::publish : error.code();
+    const auto text =
+        is_missing_value(error)
+            ? "a NOT NULL column has no value; supply one with PushOptions::columns (--set)"
+            : error.text();
+    return with_context({code, "publishing failed: " + text, error.details()});
 }
 
 std::function<void()> PublisherCore::State::wake_callback() const {
@@ -298,7 +260,8 @@ PublisherCore::PublisherCore(
     Broker& broker, const Description& description, std::string_view queue, bool row_mode)
     : state_(new State{
           database_of(broker), clock_of(broker), notifier_of(broker), Table(description),
-          std::string(queue), row_mode, PublishMiddleware(middleware_of(broker))}) {
+          std::string(queue), row_mode, PublishMiddleware(middleware_of(broker)),
+          observer_of(broker)}) {
     const Table& table = state_->table;
     if (table.has(Role::queue) && queue.empty())
         state_->reject("the table has a queue column: specify the queue to publish to");

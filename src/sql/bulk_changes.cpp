@@ -112,6 +112,18 @@ std::vector<Sql> end_time_tests(const JobView& view, JobState state, Timestamp e
     return tests;
 }
 
+Sql is_deletable(const JobView& view, const JobFilter& filter, std::optional<Timestamp> ended_by) {
+    std::vector<Sql> conditions{matches_filter(view, filter)};
+    if (!filter.state)
+        conditions.push_back("(" + has_job_state(view, JobState::running) + ") IS NOT TRUE");
+    if (ended_by && filter.state) {
+        const auto tests = end_time_tests(view, *filter.state, *ended_by);
+        conditions.push_back(
+            tests.empty() ? "false" : "COALESCE(" + separated(tests, ", ") + ", false)");
+    }
+    return conjunction(conditions);
+}
+
 } // namespace
 
 BulkStatements retry_statements(const JobView& view, const JobFilter& filter) {
@@ -135,17 +147,20 @@ bool records_end_time(const JobView& view, JobState state) {
     return !end_time_tests(view, state, {}).empty();
 }
 
+Statement deletion_page(
+    const JobView& view, const JobFilter& filter, Timestamp ended_by, bool after_cursor) {
+    const TableSql& t = view.t;
+    return t.statement(
+        "SELECT " + t.id + ", CASE WHEN " + is_deletable(view, filter, ended_by) +
+        " THEN 1 ELSE 0 END FROM " + t.name +
+        where({after_cursor ? t.id + " > " + Parameter::cursor_id : Sql()}) + " ORDER BY " + t.id +
+        " LIMIT " + Parameter::limit);
+}
+
 BulkStatements delete_statements(
     const JobView& view, const JobFilter& filter, std::optional<Timestamp> ended_by) {
-    std::vector<Sql> conditions{matches_filter(view, filter)};
-    if (!filter.state)
-        conditions.push_back("(" + has_job_state(view, JobState::running) + ") IS NOT TRUE");
-    if (ended_by && filter.state) {
-        const auto tests = end_time_tests(view, *filter.state, *ended_by);
-        conditions.push_back(
-            tests.empty() ? "false" : "COALESCE(" + separated(tests, ", ") + ", false)");
-    }
-    auto statements = bulk_change(view.t, conjunction(conditions), {"DELETE FROM " + view.t.name});
+    auto statements =
+        bulk_change(view.t, is_deletable(view, filter, ended_by), {"DELETE FROM " + view.t.name});
     statements.changes_due_jobs = filter.state.value_or(JobState::due) == JobState::due;
     return statements;
 }

@@ -32,6 +32,11 @@ struct BulkStatements {
 [[nodiscard]] BulkStatements delete_statements(
     const JobView& view, const JobFilter& filter, std::optional<Timestamp> ended_by = {});
 
+// Selects the next `limit` rows in id order, optionally after Parameter::cursor_id: the id, and
+// whether delete_statements() applies to the row.
+[[nodiscard]] Statement deletion_page(
+    const JobView& view, const JobFilter& filter, Timestamp ended_by, bool after_cursor);
+
 struct RedriveRules {
     bool skips_cancelled = false;
     // Whether the caller moves all jobs to a queue. Otherwise a dead letter returns to the queue in

@@ -2,6 +2,7 @@
 
 #include "db/mysql_literal.hpp"
 #include "sql/text.hpp"
+#include "sql/unique_keys.hpp"
 
 #include <fmt/format.h>
 
@@ -63,7 +64,42 @@ std::vector<Migration> ControlSql::migrations() const {
              "succeeded bigint NOT NULL", "retried bigint NOT NULL", "dead bigint NOT NULL",
              "waits bigint NOT NULL", "total_wait_ms bigint NOT NULL",
              "max_wait_ms bigint NOT NULL", "PRIMARY KEY (table_name, minute_ms, queue)"})});
+    add(unique_keys_table, create_unique_keys(table));
     return steps;
+}
+
+// Binary columns, because MySQL's binary collation still ignores trailing spaces.
+std::vector<std::string> ControlSql::create_unique_keys(const std::string& table_name) const {
+    const auto exact = pick("text", "varbinary(255)", "text") + " NOT NULL";
+    const auto id = pick("text", "varbinary(767)", "text");
+    const std::string number = " bigint NOT NULL DEFAULT 0";
+    std::vector columns{
+        table_name,
+        "queue " + exact,
+        "unique_key " + exact,
+        "revision" + number,
+        "job_id " + id,
+        "job_fingerprint" + number,
+        "next_id " + id,
+        "next_fingerprint" + number,
+        "next_due_us" + number,
+        "held_until_us" + number,
+        "window_end_us" + number,
+        "check_us" + number,
+        std::string("PRIMARY KEY (unique_key, queue, table_name)")};
+    std::vector<std::string> statements{""};
+    const bool is_sqlite = kind_ == db::Kind::sqlite; // qualifies the index instead of the table
+    for (const std::string column : {"job_id", "check_us"}) {
+        const auto index = fmt::format("{}_{}", unique_keys_table, column);
+        if (is_mysql())
+            columns.push_back(fmt::format("INDEX {} ({})", index, column));
+        else
+            statements.push_back(fmt::format(
+                "CREATE INDEX IF NOT EXISTS {} ON {} ({})", is_sqlite ? qualified(index) : index,
+                is_sqlite ? std::string(unique_keys_table) : qualified(unique_keys_table), column));
+    }
+    statements.front() = create(unique_keys_table, columns);
+    return statements;
 }
 
 // Only PostgreSQL has a search path. MySQL hides tables on which the user has no privilege.

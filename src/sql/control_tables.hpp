@@ -63,6 +63,7 @@ private:
     [[nodiscard]] std::string select_if_exists(std::string_view table) const;
     [[nodiscard]] std::string create(
         std::string_view table, const std::vector<std::string>& columns) const;
+    [[nodiscard]] std::vector<std::string> create_unique_keys(const std::string& table_name) const;
 
     db::Kind kind_;
     const Dialect& dialect_;

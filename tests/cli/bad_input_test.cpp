@@ -161,7 +161,7 @@ TEST_P(BadInput, configured_subscriptions_and_routes) {
 }
 
 TEST_P(BadInput, options) {
-    for (const std::string garbage : {"5", "0x10s", "soon", "-3s", "1e999h", "5d", "''"}) {
+    for (const std::string garbage : {"5", "0x10s", "soon", "-3s", "1e999h", "5w", "''"}) {
         refused("rowq push x --delay=" + garbage, 2, "--delay");
         refused("rowq work --exec true --lease=" + garbage, 2, "--lease");
     }

@@ -4,6 +4,7 @@
 #include "metrics/backlog_series.hpp"
 #include "support/matrix.hpp"
 
+#include <rowq/control.hpp>
 #include <rowq/metrics.hpp>
 
 #include <prometheus/text_serializer.h>
@@ -91,6 +92,16 @@ TEST_P(Scrapes, count_events_and_pass_them_on) {
     EXPECT_GT(scraped(text, queue_series("rowq_job_wait_seconds_sum", "q")), 1e8); // due since 2020
     EXPECT_GT(scraped(text, queue_series("rowq_claim_seconds_sum", "q")), 0);
     EXPECT_EQ(scraped(text, "rowq_live"), 0);
+}
+
+TEST_P(Scrapes, count_unique_pushes_and_pruned_jobs) {
+    migrate(*observed);
+    const auto kept = jobs({.processed_at = true});
+    Publisher<std::string>(*observed, kept, "q").push_many_unique({{"k", "a"}, {"k", "b"}});
+    EXPECT_EQ(value(R"(rowq_unique_pushes_total{table="jobs",outcome="duplicate"})"), 1);
+    observed->subscribe(kept, "q", [](const std::string&) {}).keep_done(0s);
+    observed->start();
+    EXPECT_TRUE(becomes(queue_series("rowq_jobs_pruned_total", "q", R"(state="done")"), 1));
 }
 
 TEST_P(Scrapes, report_the_backlog_and_do_not_read_it_again_soon) {

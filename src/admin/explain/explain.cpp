@@ -74,6 +74,9 @@ void FactGatherer::gather() {
         notes_.add(
             "Could not check for pauses and workers, because the control tables are missing or "
             "unreadable: run `rowq migrate`, or grant access to them.");
+    notes_.attempt("read the job's unique key", [&] {
+        facts_.unique_key = find_unique_key(target, facts_.id);
+    });
     locks_.inspect_table(facts_);
     if (state == JobState::due) locks_.inspect_job(target, facts_);
     if ((state == JobState::due || state == JobState::delayed) && !facts_.columns.queue_is_null)

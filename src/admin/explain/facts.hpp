@@ -2,6 +2,7 @@
 #pragma once
 
 #include "admin/live_state.hpp"
+#include "admin/unique_key_lookup.hpp"
 
 #include <rowq/fifo_order.hpp>
 
@@ -84,6 +85,7 @@ struct JobFacts {
     std::optional<Id> running_with_lock_key = {};
     std::optional<Id> running_with_partition_key = {};
     std::optional<FifoHead> fifo_head = {};
+    std::optional<JobKey> unique_key = {};
     Count ahead = {};
     bool keys_take_turns = false; // `ahead` counts only the jobs with the same partition key
 };

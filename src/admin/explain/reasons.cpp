@@ -376,6 +376,15 @@ bool ReasonList::add_excluded() {
 
 void ReasonList::add_delay() {
     if (job().state != JobState::delayed) return;
+    if (const auto& key = facts_.unique_key; key && key->held_for)
+        return reasons_.push_back(
+            {"behind_twin",
+             fmt::format(
+                 "The job waits until job {}, which has the same unique key, has finished.",
+                 rowq::to_string(*key->held_for)),
+             fmt::format("Wait, or run it now with {}.", command("retry", facts_.id)),
+             {{"unique_key", key->key}},
+             key->held_for});
     const auto due = job().due_at.value_or(facts_.now);
     const auto when =
         fmt::format("in {}, at {}", rounded_duration(due - facts_.now), time_in_seconds(due));

@@ -67,6 +67,7 @@ const detailsCard = (job, info) =>
         ['Queue', info.has_queues && queueLink(job.queue, info)],
         ['Attempt', job.attempt],
         ['Due', job.due && time(job.due)],
+        ['Unique key', job.unique_key],
         ['Worker', job.worker],
         ['Table', info.table],
     ]));

@@ -1,0 +1,60 @@
+// The options and results of a push with a unique key. See docs/unique-jobs.md.
+#pragma once
+
+#include <rowq/push_options.hpp>
+#include <rowq/value.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace rowq {
+
+/// What a push does if an unfinished job of its queue, the *twin*, has the same key.
+enum class OnConflict : std::uint8_t {
+    keep, ///< inserts nothing, whether the twin waits or runs
+    /// Deletes a waiting twin and inserts the new job (debounce). If the twin runs, the new job
+    /// waits until it has finished.
+    replace,
+    /// Inserts nothing if the twin waits. If it runs, the new job waits until it has finished.
+    follow,
+};
+
+/// Options for Publisher::push_unique().
+struct UniqueOptions {
+    /// Anything but `keep` requires a `retry_after` column or a FIFO table.
+    OnConflict on_conflict = OnConflict::keep;
+    /// Keeps the key taken for this long after the push, even if the job finishes or is deleted
+    /// earlier. 0 to 100 years. Requires OnConflict::keep. Default: only while it is unfinished.
+    std::chrono::microseconds window{0};
+    PushOptions push = {}; ///< the options of the new job
+};
+
+/// An element of Publisher::push_many_unique().
+template <class T>
+struct UniqueJob {
+    std::string key; ///< 1 to 255 bytes of UTF-8 without zero bytes; case-sensitive
+    T job;
+};
+
+/// What a push with a unique key did.
+enum class PushOutcome : std::uint8_t {
+    inserted,      ///< the key was free
+    duplicate,     ///< nothing was inserted
+    replaced,      ///< the new job took the place of a waiting twin
+    queued_behind, ///< the new job waits for a twin that is running
+};
+
+/// Returns the enumerator's name, such as "queued_behind".
+[[nodiscard]] std::string_view to_string(PushOutcome outcome) noexcept;
+
+/// The result of a push with a unique key.
+struct PushResult {
+    Id id = {}; ///< the new job, or the twin of a duplicate
+    PushOutcome outcome = PushOutcome::inserted;
+
+    bool operator==(const PushResult&) const = default;
+};
+
+} // namespace rowq

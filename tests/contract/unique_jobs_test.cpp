@@ -1,0 +1,424 @@
+// Unique jobs: conflict policies against waiting and running twins, and concurrent pushes.
+#if ROWQ_WITH_POSTGRES && ROWQ_WITH_MYSQL && ROWQ_WITH_SQLITE
+
+#include "support/matrix.hpp"
+
+#include <rowq/admin.hpp>
+#include <rowq/control.hpp>
+#include <rowq/native/mysql.hpp>
+#include <rowq/native/postgres.hpp>
+#include <rowq/native/sqlite.hpp>
+
+#include <algorithm>
+#include <atomic>
+#include <latch>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+namespace rowq::test { namespace {
+
+using namespace std::chrono_literals;
+
+class UniqueJobs : public QueueTest {
+protected:
+    using Texts = std::vector<std::string>;
+    using enum PushOutcome;
+
+    void SetUp() override {
+        QueueTest::SetUp();
+        if (IsSkipped() || HasFatalFailure()) return;
+        pushing.emplace(database().url(), options().pool_size(8));
+        migrate(*pushing);
+        publisher.emplace(*pushing, jobs(), "q");
+    }
+
+    PushResult push(const std::string& payload, OnConflict policy = OnConflict::keep) {
+        return publisher->push_unique("key", payload, {policy});
+    }
+    PushResult push_on(Session& own, const std::string& payload, OnConflict policy) {
+        const auto send = [&](auto* handle) {
+            return publisher->push_unique(handle, "key", payload, {policy});
+        };
+        if (postgres()) return send(static_cast<PGconn*>(own.handle()));
+        if (sqlite()) return send(static_cast<sqlite3*>(own.handle()));
+        return send(static_cast<MYSQL*>(own.handle()));
+    }
+    // Takes the snapshot too.
+    void begin(Session& own, const std::string& level) const {
+        if (sqlite())
+            own.run("BEGIN IMMEDIATE");
+        else if (postgres())
+            own.run("BEGIN ISOLATION LEVEL " + level + "; SELECT 1");
+        else
+            own.run(
+                "SET TRANSACTION ISOLATION LEVEL " + level +
+                "; START TRANSACTION WITH CONSISTENT SNAPSHOT");
+    }
+    [[nodiscard]] Texts levels() const {
+        if (sqlite()) return {"SERIALIZABLE"};
+        Texts all{"READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"};
+        if (mysql()) all.emplace_back("READ UNCOMMITTED");
+        return all;
+    }
+    [[nodiscard]] Texts payloads() {
+        return session().column("SELECT payload FROM jobs ORDER BY id");
+    }
+    [[nodiscard]] long long keys() {
+        return session().number("SELECT count(*) FROM rowq_unique_keys");
+    }
+
+    // Calls `act` with the numbers below `threads`, all at once.
+    static void concurrently(std::size_t threads, const std::function<void(std::size_t)>& act) {
+        std::latch start(static_cast<std::ptrdiff_t>(threads));
+        std::vector<std::jthread> all;
+        for (std::size_t i = 0; i < threads; ++i)
+            all.emplace_back([&, i] {
+                start.arrive_and_wait();
+                try {
+                    act(i);
+                } catch (const std::exception& error) {
+                    ADD_FAILURE() << error.what();
+                }
+            });
+    }
+    void expect_one_job(const std::vector<PushResult>& results) {
+        EXPECT_EQ(count(), 1);
+        EXPECT_EQ(std::ranges::count(results, inserted, &PushResult::outcome), 1);
+        EXPECT_EQ(std::ranges::count(results, results[0].id, &PushResult::id), std::ssize(results));
+    }
+    void race_in_transactions(std::size_t sessions) {
+        std::vector<std::unique_ptr<Session>> own;
+        for (std::size_t i = 0; i < sessions; ++i) own.push_back(database().connect());
+        session().run("CREATE TABLE orders (n integer)");
+        for (const auto& level : levels()) {
+            SCOPED_TRACE(level);
+            session().run("DELETE FROM jobs; DELETE FROM orders");
+            if (!sqlite()) { // all snapshots predate the winner's commit
+                for (const auto& one : own) begin(*one, level);
+            }
+            std::vector<PushResult> results(sessions);
+            concurrently(sessions, [&](std::size_t i) {
+                if (sqlite()) begin(*own[i], level);
+                results[i] = push_on(*own[i], "a", OnConflict::keep);
+                own[i]->run("INSERT INTO orders VALUES (1); COMMIT");
+            });
+            expect_one_job(results);
+            EXPECT_EQ(session().number("SELECT count(*) FROM orders"), std::ssize(own));
+        }
+    }
+
+    std::optional<Broker> pushing;
+    std::optional<Publisher<std::string>> publisher;
+};
+
+ROWQ_EVERY_CASE(UniqueJobs);
+
+TEST_P(UniqueJobs, policies_apply_to_a_waiting_twin) {
+    const auto first = push("a");
+    EXPECT_EQ(first.outcome, inserted);
+    EXPECT_EQ(push("b"), (PushResult{first.id, duplicate}));
+    EXPECT_EQ(push("c", OnConflict::follow), (PushResult{first.id, duplicate}));
+    const auto second = push("d", OnConflict::replace);
+    EXPECT_EQ(second.outcome, replaced);
+    EXPECT_EQ(push("e"), (PushResult{second.id, duplicate}));
+    EXPECT_EQ(payloads(), Texts{"d"});
+    EXPECT_EQ(recorder->count(Event::Kind::unique_push), 5U);
+}
+
+TEST_P(UniqueJobs, one_follower_waits_for_a_running_twin) {
+    Gate gate;
+    std::mutex mutex;
+    Texts log;
+    const auto note = [&](const std::string& text) {
+        const std::lock_guard lock(mutex);
+        log.push_back(text);
+    };
+    const auto first = push("a");
+    Broker worker = broker();
+    const auto handler = [&](const std::string& payload) {
+        note("start " + payload);
+        if (payload == "a") gate.wait();
+        note("end " + payload);
+    };
+    worker.subscribe(jobs(), "q", handler).workers(2).poll_interval(often);
+    worker.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+
+    EXPECT_EQ(push("b"), (PushResult{first.id, duplicate}));
+    const auto second = push("c", OnConflict::replace);
+    EXPECT_EQ(second.outcome, queued_behind);
+    EXPECT_EQ(push("d", OnConflict::follow), (PushResult{second.id, duplicate}));
+    const auto third = push("e", OnConflict::replace);
+    EXPECT_EQ(third.outcome, replaced);
+    EXPECT_EQ(payloads(), (Texts{"a", "e"}));
+
+    const Admin admin(*pushing, jobs());
+    EXPECT_EQ(admin.find(first.id).value().unique_key, "key");
+    EXPECT_EQ(admin.find(third.id).value().unique_key, "key");
+    const auto reason = admin.explain(third.id).reasons.front();
+    EXPECT_EQ(reason.code, "behind_twin");
+    EXPECT_EQ(reason.blocking_job, first.id);
+
+    publisher->push("later"); // the free worker would have taken the follower first
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    gate.open();
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3));
+    worker.stop();
+    EXPECT_EQ(log, (Texts{"start a", "start later", "end later", "end a", "start e", "end e"}));
+    EXPECT_EQ(push("f").outcome, inserted);
+    EXPECT_EQ(recorder->troubles(), "");
+}
+
+TEST_P(UniqueJobs, a_handler_pushes_its_own_key_in_its_transaction) {
+    push("a");
+    std::vector<PushOutcome> outcomes;
+    Texts seen;
+    Broker worker = broker();
+    Publisher<std::string> own(worker, jobs(), "q");
+    const auto handler = [&](const std::string& payload, Tx& tx) {
+        seen.push_back(payload);
+        if (payload != "a") return;
+        outcomes.push_back(own.push_unique(tx, "key", "b").outcome);
+        outcomes.push_back(own.push_unique(tx, "key", "c", {OnConflict::replace}).outcome);
+        outcomes.push_back(own.push_unique(tx, "key", "d", {OnConflict::replace}).outcome);
+        outcomes.push_back(own.push_unique(tx, "key", "e", {OnConflict::follow}).outcome);
+    };
+    worker.subscribe(jobs(), "q", handler).poll_interval(often);
+    worker.start();
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
+    worker.stop();
+    EXPECT_EQ(outcomes, (std::vector{duplicate, queued_behind, replaced, duplicate}));
+    EXPECT_EQ(seen, (Texts{"a", "d"}));
+}
+
+TEST_P(UniqueJobs, an_open_transaction_neither_blocks_nor_replaces_a_running_twin) {
+    const auto own = database().connect();
+    if (sqlite() && row_lock()) {
+        begin(*own, "");
+        const auto error = error_of([&] { push_on(*own, "a", OnConflict::replace); });
+        EXPECT_EQ(error.value().code(), ErrorCode::invalid_config);
+        return;
+    }
+    Gate gate;
+    push("a");
+    Broker worker = broker();
+    worker.subscribe(jobs(), "q", [&](const std::string&) { gate.wait(); });
+    worker.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    begin(*own, "SERIALIZABLE");
+    EXPECT_EQ(push_on(*own, "b", OnConflict::keep).outcome, duplicate);
+    EXPECT_EQ(push_on(*own, "c", OnConflict::follow).outcome, queued_behind);
+    gate.open();
+    EXPECT_TRUE(sqlite() || eventually_settled(Outcome::Kind::ack));
+    own->run("ROLLBACK");
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    EXPECT_EQ(count(), 0);
+}
+
+// The handler must see the last payload, however the pushes interleave with the claims.
+TEST_P(UniqueJobs, replacing_under_load_never_loses_the_last_payload_or_overlaps) {
+    std::atomic<int> running = 0, last = 0;
+    Broker worker = broker();
+    const auto handler = [&](const std::string& payload) {
+        EXPECT_EQ(++running, 1);
+        EXPECT_GT(std::stoi(payload), last.exchange(std::stoi(payload)));
+        std::this_thread::sleep_for(3ms);
+        --running;
+    };
+    worker.subscribe(jobs(), "q", handler).workers(3).poll_interval(often);
+    worker.start();
+    for (int i = 1; i <= 30; ++i) push(std::to_string(i), OnConflict::replace);
+    ASSERT_TRUE(eventually([&] { return count() == 0; }));
+    worker.stop();
+    EXPECT_EQ(last, 30);
+    EXPECT_EQ(recorder->troubles(), "");
+}
+
+class UniqueKeys : public UniqueJobs {};
+ROWQ_CASES(UniqueKeys, cases_of(ClaimStrategy::lease));
+
+TEST_P(UniqueKeys, sixty_four_concurrent_pushes_leave_one_job) {
+    for (const auto policy : {OnConflict::keep, OnConflict::follow, OnConflict::replace}) {
+        session().run("DELETE FROM jobs");
+        std::vector<PushResult> results(64);
+        concurrently(results.size(), [&](std::size_t i) { results[i] = push("a", policy); });
+        if (policy != OnConflict::replace) expect_one_job(results);
+        EXPECT_EQ(count(), 1);
+    }
+}
+
+TEST_P(UniqueKeys, eight_transactions_leave_one_job_at_every_isolation_level) {
+    race_in_transactions(8);
+}
+
+TEST_P(UniqueKeys, sixty_four_transactions_leave_one_job_at_every_isolation_level) {
+    race_in_transactions(64);
+}
+
+TEST_P(UniqueKeys, an_old_snapshot_does_not_mistake_a_finished_twin) {
+    if (sqlite()) GTEST_SKIP() << "a writer has no old snapshot";
+    const auto own = database().connect();
+    push("a");
+    begin(*own, "REPEATABLE READ");
+    session().run("DELETE FROM jobs");
+    EXPECT_EQ(push_on(*own, "b", OnConflict::keep).outcome, inserted);
+    EXPECT_EQ(push_on(*own, "c", OnConflict::keep).outcome, duplicate);
+    own->run("COMMIT");
+    EXPECT_EQ(payloads(), Texts{"b"});
+
+    begin(*own, "REPEATABLE READ");
+    push("d", OnConflict::replace);
+    const auto error = error_of([&] { push_on(*own, "e", OnConflict::replace); });
+    EXPECT_EQ(error && error->cause() == ErrorCause::conflict, postgres());
+    own->run("SELECT 1; COMMIT");
+    EXPECT_EQ(payloads(), Texts{postgres() ? "d" : "e"});
+}
+
+TEST_P(UniqueKeys, are_exact_and_scoped_to_the_queue) {
+    for (const char* key : {"a", "A", "a ", "ä", "'\\"})
+        EXPECT_EQ(publisher->push_unique(key, "x").outcome, inserted) << key;
+    EXPECT_EQ(publisher->push_unique("ä", "x").outcome, duplicate);
+    Publisher<std::string> other(*pushing, jobs(), "other");
+    EXPECT_EQ(other.push_unique("a", "x").outcome, inserted);
+    EXPECT_EQ(other.push_unique(std::string(255, 'k'), "x").outcome, inserted);
+}
+
+TEST_P(UniqueKeys, a_bulk_push_keeps_its_order_and_merges_repeated_keys) {
+    const std::vector<UniqueJob<std::string>> batch{{"z", "1"}, {"a", "2"}, {"z", "3"}, {"m", "4"}};
+    const auto old = publisher->push_unique("m", "0");
+    auto results = publisher->push_many_unique(batch);
+    EXPECT_EQ(results[2], (PushResult{results[0].id, duplicate}));
+    EXPECT_EQ(results[3], (PushResult{old.id, duplicate}));
+    EXPECT_EQ(payloads(), (Texts{"0", "1", "2"}));
+    results = publisher->push_many_unique(batch, {OnConflict::replace});
+    EXPECT_EQ(results[0], (PushResult{results[2].id, duplicate}));
+    EXPECT_EQ(results[2].outcome, replaced);
+    EXPECT_EQ(payloads(), (Texts{"2", "3", "4"}));
+}
+
+TEST_P(UniqueKeys, bulk_pushes_in_opposite_orders_do_not_deadlock) {
+    concurrently(2, [&](std::size_t thread) {
+        std::vector<UniqueJob<std::string>> batch;
+        for (int i = 0; i < 210; ++i) batch.push_back({std::to_string(i), "x"});
+        if (thread == 1) std::ranges::reverse(batch);
+        publisher->push_many_unique(batch);
+    });
+    EXPECT_EQ(count(), 210);
+    EXPECT_EQ(pushing->conflicts(), 0U);
+}
+
+TEST_P(UniqueKeys, a_window_outlasts_its_job) {
+    const auto first = publisher->push_unique("key", "a", {.window = 24h});
+    session().run("DELETE FROM jobs");
+    EXPECT_EQ(push("b"), (PushResult{first.id, duplicate}));
+    session().run("UPDATE rowq_unique_keys SET window_end_us = 1");
+    EXPECT_EQ(push("c").outcome, inserted);
+}
+
+TEST_P(UniqueKeys, a_job_that_reuses_the_id_is_not_a_twin) {
+    const auto first = push("a");
+    session().run("DELETE FROM jobs");
+    add({.id = std::get<std::int64_t>(first.id), .payload = "unrelated"});
+    EXPECT_EQ(push("b", OnConflict::replace).outcome, inserted);
+    EXPECT_EQ(payloads(), (Texts{"unrelated", "b"}));
+}
+
+TEST_P(UniqueKeys, a_dead_letter_frees_the_key_and_a_redrive_ignores_twins) {
+    for (const char* payload : {"a", "b"}) {
+        EXPECT_EQ(push(payload).outcome, inserted);
+        Broker worker = broker();
+        worker.subscribe(jobs(), "q", [](const std::string&) { return dead_letter(); })
+            .max_attempts(1)
+            .dead_letter("dead")
+            .drain();
+        worker.run();
+    }
+    const Admin admin(*pushing, jobs(), {.dead_letter = "dead"});
+    EXPECT_EQ(admin.redrive({}, {}, "q"), 2);
+    EXPECT_EQ(to_string(push("c").id), session().one("SELECT id FROM jobs WHERE payload = 'b'"));
+    EXPECT_EQ(count("queue = 'q'"), 2);
+}
+
+TEST_P(UniqueKeys, workers_delete_keys_that_nothing_needs) {
+    publisher->push_unique("finished", "x");
+    publisher->push_unique("window", "x", {.window = 24h});
+    session().run("DELETE FROM jobs");
+    publisher->push_unique("waiting", "x", {.push = {.delay = 24h}});
+    session().run("UPDATE rowq_unique_keys SET check_us = 1");
+    Broker worker = broker();
+    worker.subscribe(jobs(), "q", [](const std::string&) {});
+    worker.start();
+    ASSERT_TRUE(eventually([&] { return keys() == 2; })) << recorder->troubles();
+    EXPECT_EQ(publisher->push_unique("window", "x").outcome, duplicate);
+    EXPECT_EQ(publisher->push_unique("waiting", "x").outcome, duplicate);
+}
+
+TEST_P(UniqueKeys, what_cannot_work_is_refused) {
+    const auto code = [](const auto& act) { return error_of(act).value().code(); };
+    const auto invalid = ErrorCode::invalid_config;
+    for (const auto& key : Texts{"", "\xff", std::string(256, 'k')})
+        EXPECT_EQ(code([&] { publisher->push_unique(key, "x"); }), invalid);
+    EXPECT_EQ(code([&] { publisher->push_unique("k", "x", {OnConflict::replace, 1s}); }), invalid);
+    Publisher<std::string> undelayed(*pushing, jobs({.retry_after = false}), "q");
+    EXPECT_EQ(code([&] { undelayed.push_unique("k", "x", {OnConflict::follow}); }), invalid);
+    if (sqlite()) {
+        session().run("CREATE TABLE reusing (id INTEGER PRIMARY KEY, payload TEXT)");
+        Publisher<std::string> reusing(
+            *pushing, table("reusing").id("id", generated).payload("payload"));
+        EXPECT_EQ(code([&] { reusing.push_unique("k", "x"); }), invalid);
+    }
+    session().run("DROP TABLE rowq_unique_keys");
+    const auto error = error_of([&] { push("a"); });
+    EXPECT_NE(error.value().text().find("rowq migrate"), std::string::npos);
+    EXPECT_EQ(count(), 0);
+}
+
+TEST_P(UniqueKeys, work_with_binary_ids_and_without_a_queue_column) {
+    session().run(
+        "CREATE TABLE events (id " + of("bytea", "BLOB", "binary(16)") +
+        " PRIMARY KEY, due bigint NOT NULL, payload json)");
+    const auto events =
+        table("events").id("id", binary_uuid).retry_after(epoch_seconds("due")).payload("payload");
+    Publisher<std::string> outbox(*pushing, events);
+    const auto first = outbox.push_unique("key", "[1]");
+    EXPECT_EQ(outbox.push_unique("key", "[2]"), (PushResult{first.id, duplicate}));
+    EXPECT_EQ(outbox.push_unique("key", "[3]", {OnConflict::replace}).outcome, replaced);
+    EXPECT_EQ(session().column("SELECT payload FROM events"), Texts{"[3]"});
+}
+
+class UniqueKeysOnPostgres : public UniqueJobs {};
+ROWQ_CASES(UniqueKeysOnPostgres, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::row_lock;
+           }));
+
+TEST_P(UniqueKeysOnPostgres, a_lost_race_does_not_abort_a_serializable_handler) {
+    const auto rival = database().connect();
+    begin(*rival, "READ COMMITTED");
+    const auto winner = push_on(*rival, "a", OnConflict::keep);
+    add({.id = 100, .queue = "source"});
+    std::optional<PushResult> result;
+    Broker worker = broker();
+    worker.subscribe(
+        jobs({.isolation = Isolation::serializable}), "source", [&](const std::string&, Tx& tx) {
+            tx.run("SELECT 1");
+            result = publisher->push_unique(tx, "key", "b");
+            tx.run("SELECT 2");
+        });
+    worker.start();
+    ASSERT_TRUE(eventually([&] {
+        return session().number("SELECT count(*) FROM pg_stat_activity WHERE datname = "
+                                "current_database() AND wait_event = 'transactionid'") == 1;
+    }));
+    rival->run("COMMIT");
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack));
+    worker.stop();
+    EXPECT_EQ(result, (PushResult{winner.id, duplicate}));
+    EXPECT_EQ(recorder->count(Event::Kind::failed), 0U) << recorder->troubles();
+}
+
+}} // namespace rowq::test
+
+#endif

@@ -16,7 +16,7 @@ Sql select_first(
 }
 
 // Reads the most urgent priority, which is often the only one, as an index range that ends before
-// its delayed jobs.
+// its delayed jobs. MariaDB would read the whole queue for the other priorities, so it does not.
 Statement select_front_keys(const TableSql& t) {
     const auto scan = ordered_scan(t);
     const Sql limit = " LIMIT " + Parameter::limit;
@@ -25,7 +25,7 @@ Statement select_front_keys(const TableSql& t) {
                t.hinted(t.claim_index().index) + where({condition, scan.filter, is_claimable(t)}) +
                (t.dialect.index_features().hints ? "" : scan.order_by) + limit;
     };
-    if (!t.scans_by_priority()) return t.statement(select(""));
+    if (!t.scans_by_priority() || t.dialect.index_features().hints) return t.statement(select(""));
     const std::string priority = t.column(Role::priority);
     const Sql first = select_first(t, priority, {in_queue(t), is_pending(t)}, priority);
     return t.statement(
@@ -38,7 +38,7 @@ Statement select_front_keys(const TableSql& t) {
 // is delayed, two index lookups settle that, however many jobs follow.
 Sql key_is_due(const TableSql& t, const Sql& of_key) {
     const std::string key = t.column(Role::partition_key);
-    const std::string order = key + ", " + t.claim_order();
+    const std::string order = (sorts_by_key(t) ? key + ", " : "") + t.claim_order();
     Sql due =
         "COALESCE(" + select_first(t, "1", {in_queue(t), of_key, is_claimable(t)}, order) + ", 0)";
     if (!t.sorts_by_due_time() || t.nullable(Role::retry_after) || t.nullable(Role::priority))
@@ -48,24 +48,28 @@ Sql key_is_due(const TableSql& t, const Sql& of_key) {
                       t.time(Role::retry_after, Parameter::now);
     if (t.has(Role::priority)) {
         const std::string priority = t.column(Role::priority);
+        const std::string reverse = (sorts_by_key(t) ? key + " DESC, " : "") + priority + " DESC";
         all_delayed << " AND " << select_first(t, priority, pending, order) << " = "
-                    << select_first(t, priority, pending, key + " DESC, " + priority + " DESC");
+                    << select_first(t, priority, pending, reverse);
     }
     return "CASE WHEN " + all_delayed + " THEN 0 ELSE " + due + " END";
 }
 
-// A recursive query jumps from key to key with one index lookup each. MySQL cannot do that, because
-// its correlated subqueries scan no index range. It reads a number of rows instead, and the next
-// page skips the other rows of the last key.
-Statement select_key_page(const TableSql& t, const Sql& start) {
+// MySQL cannot jump from key to key, because its correlated subqueries scan no index range. It
+// reads a number of rows instead, and the next page skips the other rows of the last key.
+Statement select_keys_of_rows(const TableSql& t, const Sql& start) {
     const std::string key = t.column(Role::partition_key);
-    const Sql select = "SELECT rowq_key, " + key_is_due(t, has_key(t, "rowq_key"));
-    if (t.dialect.index_features().hints)
-        return t.statement(
-            select + ", rowq_rows FROM (SELECT rowq_key, count(*) AS rowq_rows FROM (SELECT " +
-            key + " AS rowq_key FROM " + t.hinted(t.claim_index().index) +
-            where({in_queue(t), is_pending(t), key + start}) + " ORDER BY " + key + " LIMIT " +
-            Parameter::limit + ") AS rowq_page GROUP BY rowq_key) AS rowq_keys ORDER BY rowq_key");
+    return t.statement(
+        "SELECT rowq_key, max(rowq_due), count(*) FROM (SELECT " + key +
+        " AS rowq_key, CASE WHEN " + is_claimable(t) + " THEN 1 ELSE 0 END AS rowq_due FROM " +
+        t.hinted(t.claim_index().index) + where({in_queue(t), is_pending(t), key + start}) +
+        " ORDER BY " + key + " LIMIT " + Parameter::limit +
+        ") AS rowq_page GROUP BY rowq_key ORDER BY rowq_key");
+}
+
+// Jumps from key to key with one index lookup each.
+Statement select_keys_recursively(const TableSql& t, const Sql& start) {
+    const std::string key = t.column(Role::partition_key);
     const auto first = [&](const Sql& comparison) {
         return select_first(t, key, {in_queue(t), is_pending(t), key + comparison}, key);
     };
@@ -73,7 +77,8 @@ Statement select_key_page(const TableSql& t, const Sql& start) {
         "WITH RECURSIVE rowq_keys(rowq_key, rowq_number) AS (SELECT " + first(start) +
         ", 1 UNION ALL SELECT " + first(" > rowq_key") +
         ", rowq_number + 1 FROM rowq_keys WHERE rowq_key IS NOT NULL AND rowq_number < " +
-        Parameter::limit + ") " + select + ", 1 FROM rowq_keys WHERE rowq_key IS NOT NULL");
+        Parameter::limit + ") SELECT rowq_key, " + key_is_due(t, has_key(t, "rowq_key")) +
+        ", 1 FROM rowq_keys WHERE rowq_key IS NOT NULL");
 }
 
 } // namespace
@@ -87,12 +92,16 @@ std::optional<KeyPlans> key_plans(
     };
     const Table by_key = table.with_key_scope(KeyScope::each_key);
     const TableSql t{dialect, by_key, catalog};
+    const bool by_rows = dialect.index_features().hints;
+    const auto select_key_page = by_rows ? select_keys_of_rows : select_keys_recursively;
     KeySearchPlan search{
         select_front_keys({dialect, table, catalog}), select_key_page(t, " IS NOT NULL"),
         select_key_page(t, " > " + Parameter::key)};
     if (t.nullable(Role::partition_key))
         search.null_is_due =
             t.statement("SELECT " + key_is_due(t, t.column(Role::partition_key) + " IS NULL"));
+    if (by_rows)
+        search.key_is_due = t.statement("SELECT " + key_is_due(t, has_key(t, Parameter::key)));
     return KeyPlans{
         claim_plan(KeyScope::one_key), claim_plan(KeyScope::null_key), std::move(search),
         key_index_advice(dialect, table, catalog)};

@@ -206,6 +206,8 @@ struct KeySearchPlan {
     Statement first_page;
     Statement next_page;                       // starts after Parameter::key
     std::optional<Statement> null_is_due = {}; // selects 1 or 0; set if the key may be NULL
+    // Set if a page may cover only some jobs of its last key. Like `null_is_due`, for Parameter::key.
+    std::optional<Statement> key_is_due = {};
 };
 
 // For claims of one partition key. Both plans have the same alternatives as QueuePlan::claim.

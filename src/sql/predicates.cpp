@@ -88,11 +88,14 @@ Sql in_queue(const TableSql& t, std::string_view group) {
 
 // If one key has most of the jobs, PostgreSQL would answer "key = x" by filtering the queue's claim
 // index, and read all those jobs to find another key. Only the key index can serve a sorted range.
+bool sorts_by_key(const TableSql& t) {
+    return t.table.reads_by_key() && t.dialect.index_features().prefers_primary_key &&
+           t.claim_index().index != nullptr;
+}
+
 Sql has_key(const TableSql& t, const Sql& value) {
     const std::string key = t.column(Role::partition_key);
-    if (t.dialect.index_features().prefers_primary_key && t.claim_index().index != nullptr)
-        return key + " BETWEEN " + value + " AND " + value;
-    return key + " = " + value;
+    return sorts_by_key(t) ? key + " BETWEEN " + value + " AND " + value : key + " = " + value;
 }
 
 Sql in_subscription_queue(const TableSql& t) {
@@ -120,8 +123,7 @@ OrderedScan ordered_scan(const TableSql& t, std::string_view group) {
     const Sql value = queue_value(group);
     std::string prefix = as_range || !group.empty() ? t.column(Role::queue) + ", " : "";
     if (range == Role::status) prefix += t.column(Role::status) + ", ";
-    if (t.table.reads_by_key() && t.claim_index().index != nullptr)
-        prefix += t.column(Role::partition_key) + ", ";
+    if (sorts_by_key(t)) prefix += t.column(Role::partition_key) + ", ";
     return {
         queue_matches(t, as_range ? " BETWEEN " + value + " AND " + value : " = " + value),
         " ORDER BY " + prefix + t.claim_order()};

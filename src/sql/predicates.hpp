@@ -13,8 +13,9 @@ enum class DueTime : std::uint8_t { past_or_null, past, null, any };
 // Condition: the row is in the FIFO group `group` or, by default, in the queue Parameter::queue.
 // If the table's KeyScope names a partition key, the row also has that key.
 [[nodiscard]] Sql in_queue(const TableSql& t, std::string_view group = {});
-// Condition: the row has the partition key `value`. For tables with a KeyScope, in statements that
-// sort by the key first.
+// Whether statements that read one partition key must sort by the key before the claim order.
+[[nodiscard]] bool sorts_by_key(const TableSql& t);
+// Condition: the row has the partition key `value`. For tables with a KeyScope.
 [[nodiscard]] Sql has_key(const TableSql& t, const Sql& value);
 // Condition: the row is in the subscription's queue. Empty unless ordered_by_key() is set.
 [[nodiscard]] Sql in_subscription_queue(const TableSql& t);

@@ -1,4 +1,5 @@
 // Claims of one partition key, and subscriptions whose keys take turns.
+#include "claim/fair/due_keys.hpp"
 #include "claim/fair/key_quota.hpp"
 #include "support/claiming.hpp"
 #include "support/matrix.hpp"
@@ -303,6 +304,25 @@ TEST_P(FairLeases, explain_counts_only_the_jobs_of_the_same_key) {
         reasons(7).starts_with("workers_busy 1 job is ahead of it among those of partition key b"))
         << reasons(7);
     gate.open();
+}
+
+TEST_P(FairLeases, a_small_search_step_looks_past_the_delayed_jobs_of_a_key) {
+    add_jobs("'a'", 10);
+    add_jobs("'b'", 10);
+    add_jobs("NULL", 1);
+    session().run(
+        "UPDATE jobs SET retry_after = " + literal(far_future) +
+        " WHERE id <> 20;"
+        "UPDATE jobs SET priority = 1 WHERE id = 20");
+    const Claiming claims(database(), tenants());
+    detail::claim::DueKeys search(claims.queue());
+    std::vector<Value> keys;
+    for (bool is_last = false; !is_last;) {
+        const auto found = search.next(1);
+        keys.insert(keys.end(), found.keys.begin(), found.keys.end());
+        is_last = found.is_last;
+    }
+    EXPECT_TRUE(keys == std::vector<Value>{std::string("b")});
 }
 
 class FairOnPostgres : public TenantTest {};

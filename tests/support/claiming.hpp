@@ -40,6 +40,8 @@ public:
     void settle(HeldPtr held, Outcome::Kind outcome = Outcome::Kind::ack);
     void release(HeldPtr held);
 
+    [[nodiscard]] const detail::claim::Queue& queue() const noexcept { return queue_; }
+
     // Signals that a job has become available.
     void wake() { claims_->wake(""); }
 

@@ -41,13 +41,19 @@ std::size_t DueKeys::read_page(std::size_t limit, Found& found) {
     if (results.size() > 1 && as_integer(results.back().at(0, 0)) == 1) found.keys.emplace_back();
     auto& page = results.front();
     std::int64_t size = 0;
+    bool is_due = false;
     for (std::size_t row = 0; row < page.rows(); ++row) {
-        after_ = page.at(row, 0);
-        if (as_integer(page.at(row, 1)) == 1) found.keys.push_back(*after_);
+        inputs.key = page.at(row, 0);
+        is_due = as_integer(page.at(row, 1)) == 1;
+        if (is_due) found.keys.push_back(inputs.key);
         size += as_integer(page.at(row, 2)).value_or(1);
     }
     found.is_last = size < inputs.limit;
-    if (found.is_last) after_.reset();
+    if (!found.is_last && !is_due && plan_.key_is_due) {
+        const auto checked = read(std::array{query::bind(*plan_.key_is_due, inputs)});
+        if (as_integer(checked.front().at(0, 0)) == 1) found.keys.push_back(inputs.key);
+    }
+    after_ = found.is_last ? std::nullopt : std::optional(std::move(inputs.key));
     return page.rows();
 }
 

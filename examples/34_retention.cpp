@@ -15,6 +15,8 @@ int main() {
     using namespace std::chrono;
     support::sql("CREATE TABLE jobs (id INTEGER PRIMARY KEY, payload TEXT NOT NULL,"
                  " processed_at TEXT, failed_at TEXT);"
+                 "CREATE INDEX jobs_claim ON jobs (id)"
+                 " WHERE processed_at IS NULL AND failed_at IS NULL;"
                  "INSERT INTO jobs VALUES (1, 'done', datetime('now', '-10 days'), NULL),"
                  " (2, 'dead', NULL, datetime('now', '-10 days'))");
 

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
+#include <utility>
 
 namespace rowq::detail::broker {
 
@@ -73,7 +73,7 @@ Pruner::Progress Pruner::step() {
     const auto page =
         std::move(queue_.database.read({&call, 1}, {.lock = pruning_lock_timeout}).front());
 
-    cursor_.reset();
+    auto page_start = std::exchange(cursor_, std::nullopt);
     std::vector<Id> expired;
     for (std::size_t i = 0; i < page.rows(); ++i) {
         const auto id = query::decode_id(select, page.at(i, 0));
@@ -82,7 +82,16 @@ Pruner::Progress Pruner::step() {
         if (page.rows() == std::size_t{pruned_page_rows}) cursor_ = query::Position{.id = *id};
     }
     if (expired.empty()) return {0, !cursor_};
-    const auto deleted = remove(sql::delete_statements(view(), filter, ended_by), expired);
+    std::size_t deleted = 0;
+    try {
+        deleted = remove(sql::delete_statements(view(), filter, ended_by), expired);
+    } catch (const Error& error) {
+        // SQLite's only lock covers all rows, so the next page would fare no better.
+        if (error.cause() == ErrorCause::lock_not_available &&
+            queue_.database.kind() == db::Kind::sqlite)
+            cursor_ = std::move(page_start);
+        throw;
+    }
     if (deleted > 0)
         reporter().report(
             {.kind = Event::Kind::pruned, .count = deleted, .text = rowq::to_string(state_)});

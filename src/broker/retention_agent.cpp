@@ -75,8 +75,10 @@ Pruner::Duration RetentionAgent::step(Task& task, const std::stop_token& stop) {
     } catch (...) {
         const auto& reporter = task.pruner.reporter();
         const auto error = reporter.to_error(std::current_exception(), "pruning");
-        if (!stop.stop_requested() && error.cause() != ErrorCause::lock_not_available)
-            reporter.report_error(error);
+        task.due = Time::clock::now(); // lets the other pruners go first
+        if (stop.stop_requested() || error.cause() == ErrorCause::lock_not_available)
+            return max_rest;
+        reporter.report_error(error);
     }
     const auto wait = std::min<Pruner::Duration>(task.pruner.interval(), max_wait_after_error);
     task.due = Time::clock::now() + with_pruning_jitter(wait);

@@ -22,6 +22,7 @@
 
 #include "duration.hpp"
 #include "global_options.hpp"
+#include "limit_text.hpp"
 #include "table/description.hpp"
 
 #include <rowq/subscription.hpp>
@@ -267,6 +268,29 @@ void read_route(Config& config, Entry& entry) {
         {name ? *name : *prefix, prefix.has_value(), *table, queue.value_or("")});
 }
 
+void read_limit(Config& config, Entry& entry) {
+    Config::DeclaredLimit declared{
+        entry.text("table").value_or(GlobalOptions().table),
+        entry.text("queue"),
+        {.per_key = entry.flag("per_key"), .concurrency = entry.count("concurrency", max_limit)}};
+    Limit& limit = declared.limit;
+    try {
+        if (const auto rate = entry.text("rate")) limit.rate = parse_rate("rate", *rate);
+    } catch (const UsageError& error) {
+        entry.reject(error.what());
+    }
+    const auto burst = entry.count("burst", max_limit);
+    if (burst && !limit.rate) entry.reject("burst needs a rate, such as rate = \"100/m\"");
+    if (limit.rate) limit.rate->burst = burst;
+    if (!limit.concurrency && !limit.rate) entry.reject("a limit needs concurrency, rate or both");
+    for (const auto& other : config.limits) {
+        if (other.table == declared.table && other.limit.per_key == limit.per_key &&
+            other.queue.value_or("default") == declared.queue.value_or("default"))
+            entry.reject("this limit is declared twice: put concurrency and rate in one [[limit]]");
+    }
+    config.limits.push_back(std::move(declared));
+}
+
 CustomSql read_custom_sql(Entry& entry) {
     const auto text = [&](std::string_view key) { return entry.text(key).value_or(""); };
     CustomSql custom{
@@ -371,6 +395,7 @@ constexpr std::pair<std::string_view, Read> kinds[]{
     {"table", read_table},
     {"route", read_route},
     {"pool", read_pool},
+    {"limit", read_limit},
     {"subscription", read_subscription}};
 
 Config read_document(const std::string& file, const std::function<toml::table()>& parse) {
@@ -391,7 +416,7 @@ Config read_document(const std::string& file, const std::function<toml::table()>
             reject(
                 file, node.source(),
                 fmt::format(
-                    "unknown key \"{}\": expected [[table]], [[route]], [[pool]] or [[subscription]]",
+                    "unknown key \"{}\": expected [[table]], [[route]], [[pool]], [[limit]] or [[subscription]]",
                     key.str()));
         const auto* entries = node.as_array();
         if (entries == nullptr || !entries->is_homogeneous<toml::table>())

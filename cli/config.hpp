@@ -5,6 +5,7 @@
 
 #include <rowq/custom_sql.hpp>
 #include <rowq/detail/description.hpp>
+#include <rowq/limit.hpp>
 #include <rowq/shared_workers.hpp>
 
 #include <chrono>
@@ -55,9 +56,15 @@ struct Config {
         std::optional<std::string> route; // an alternative to table and queue
         WorkOptions options;
     };
+    struct DeclaredLimit {
+        std::string table;
+        std::optional<std::string> queue; // replaces the queue of `limit`; see resolve_queue()
+        Limit limit;
+    };
 
     std::map<std::string, detail::Description> tables;
     std::map<std::string, std::size_t> pools; // the number of workers, by name
+    std::vector<DeclaredLimit> limits;
     std::vector<Route> routes;
     std::vector<Subscription> subscriptions;
 };

@@ -88,6 +88,7 @@ int run(int argc, char** argv) {
     rowq::cli::add_explain(app, globals);
     rowq::cli::add_pause(app, globals);
     rowq::cli::add_resume(app, globals);
+    rowq::cli::add_limit(app, globals);
     rowq::cli::add_ls(app, globals);
     rowq::cli::add_show(app, globals);
     rowq::cli::add_stats(app, globals);

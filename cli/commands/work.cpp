@@ -1,6 +1,7 @@
 // rowq work: runs a shell command or sends an HTTP request for each job.
 #include "commands/commands.hpp"
 #include "commands/fairness_options.hpp"
+#include "commands/limit.hpp"
 #include "commands/work_listener.hpp"
 #include "commands/work_observer.hpp"
 #include "commands/work_queues.hpp"
@@ -233,6 +234,7 @@ void serve_queues(
     }
     const auto subscriptions =
         command.has_handler ? from_command_line(globals, command) : from_file(globals);
+    declare_configured_limits(globals, broker);
     if (listener && command.backlog_refresh)
         watch_backlogs(*listener, subscriptions, *command.backlog_refresh);
     for (const auto& work : subscriptions)

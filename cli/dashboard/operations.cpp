@@ -4,6 +4,8 @@
 #include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
 #include "dashboard/refusal.hpp"
+#include "global_options.hpp"
+#include "limit_text.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -136,6 +138,32 @@ json resume_queue(const Admin& admin, const json& arguments) {
     return {{"changed", admin.resume(text_of(arguments, "queue"))}};
 }
 
+json list_limits(const Admin& admin, const json&) {
+    json limits = json::array();
+    for (const auto& status : admin.limits()) limits.push_back(limit_json(status));
+    return {{"limits", std::move(limits)}};
+}
+
+json set_limit(const Admin& admin, const json& arguments) try {
+    Limit limit{text_of(arguments, "queue").value_or(""), arguments.value("per_key", false)};
+    if (arguments.contains("concurrency"))
+        limit.concurrency = arguments.at("concurrency").get<std::int64_t>();
+    if (const auto rate = text_of(arguments, "rate")) limit.rate = parse_rate("rate", *rate);
+    if (arguments.contains("burst")) {
+        if (!limit.rate) throw invalid_request("a burst needs a rate");
+        limit.rate->burst = arguments.at("burst").get<std::int64_t>();
+    }
+    admin.set_limit(limit);
+    return limit_json(limit);
+} catch (const UsageError& error) {
+    throw invalid_request(error.what());
+}
+
+json remove_limit(const Admin& admin, const json& arguments) {
+    const auto queue = text_of(arguments, "queue").value_or("");
+    return {{"changed", admin.remove_limit(queue, arguments.value("per_key", false))}};
+}
+
 json cancel_job(const Admin& admin, const json& arguments) {
     return {{"result", to_string(admin.cancel(id_of(arguments)))}};
 }
@@ -173,6 +201,7 @@ Operation find_operation(std::string_view id) {
         {"listErrors", list_errors}, {"listWorkers", list_workers}, {"runDoctor", run_doctor},
         {"pause", pause_queue},      {"resume", resume_queue},      {"cancelJob", cancel_job},
         {"deleteJob", delete_job},   {"retryJobs", retry_jobs},     {"redriveJobs", redrive_jobs},
+        {"listLimits", list_limits}, {"setLimit", set_limit},       {"removeLimit", remove_limit},
         {"cancelJobs", cancel_jobs}, {"deleteJobs", delete_jobs}};
     for (const auto& operation : operations) {
         if (operation.first == id) return operation.second;

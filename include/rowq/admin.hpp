@@ -4,6 +4,7 @@
 #include <rowq/any_table.hpp>
 #include <rowq/diagnosis.hpp>
 #include <rowq/job_info.hpp>
+#include <rowq/limit.hpp>
 
 #include <chrono>
 #include <cstdint>
@@ -157,6 +158,24 @@ public:
 
     /// Lists the pauses in effect. Empty without control tables.
     [[nodiscard]] std::vector<Pause> pauses() const;
+
+    /// Limits a queue across all processes, within 2 s and until remove_limit(). Replaces the limit
+    /// with the same `queue` and `per_key`. Running jobs finish. Needs the control tables.
+    ///
+    /// Brokers with `remote_control(false)` ignore [limits](docs/limits.md).
+    void set_limit(const Limit& limit) const;
+
+    /// Like set_limit(), for a program's startup. Does nothing if the limit exists and was last
+    /// declared with these values, so a restart does not undo an operator's change.
+    /// @return Whether it set the limit.
+    bool declare_limit(const Limit& limit) const;
+
+    /// Removes a limit, within 2 s. Needs the control tables.
+    /// @return False if there was none.
+    bool remove_limit(const std::string& queue, bool per_key = false) const;
+
+    /// Lists the limits and their use, in the order of their queues. Empty without control tables.
+    [[nodiscard]] std::vector<LimitStatus> limits() const;
 
     /// Ends a job without running it again. It becomes dead with the error cancelled_message. If
     /// the table has no dead state, it is deleted or marked as done, as by rowq::drop().

@@ -6,6 +6,7 @@
 #include "admin/explain/explain.hpp"
 #include "admin/job_list.hpp"
 #include "admin/job_lookup.hpp"
+#include "admin/limits.hpp"
 #include "admin/live_state.hpp"
 #include "admin/pause_and_activity.hpp"
 #include "admin/queue_stats.hpp"
@@ -91,6 +92,22 @@ bool Admin::resume(const std::optional<std::string>& queue) const {
 
 std::vector<Pause> Admin::pauses() const {
     return admin::read_pauses(*source_->database(), source_->described());
+}
+
+void Admin::set_limit(const Limit& limit) const {
+    admin::set_limit(*source_->database(), source_->described(), limit);
+}
+
+bool Admin::declare_limit(const Limit& limit) const {
+    return admin::declare_limit(*source_->database(), source_->described(), limit);
+}
+
+bool Admin::remove_limit(const std::string& queue, bool per_key) const {
+    return admin::remove_limit(*source_->database(), source_->described(), queue, per_key);
+}
+
+std::vector<LimitStatus> Admin::limits() const {
+    return admin::list_limits(*source_->database(), source_->described());
 }
 
 CancelResult Admin::cancel(const Id& id, std::chrono::milliseconds wait) const {

@@ -15,6 +15,7 @@ ControlAgent::ControlAgent(db::Database& database, const Consumers& consumers)
     for (auto& [name, subscribers] : by_table) try {
             tables_.emplace_back(std::move(subscribers))
                 .read_directives(EventFd::Time::clock::now());
+            tables_.back().check_limits();
         } catch (const Error& error) {
             throw error.at(name, "");
         }

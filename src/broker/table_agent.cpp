@@ -86,6 +86,9 @@ TableAgent::TableAgent(std::vector<consume::Consumer*> consumers)
           queue_.database, consumers_.front()->config().table, queue_.clock,
           agent_limits(queue_.database),
           [this](const std::string& queue) { wake_process(queue_.table.name(), queue); }),
+      limits_(
+          consumers_, agent_limits(queue_.database),
+          [this](const auto& queue, const auto& name) { return is_same_queue(queue, name); }),
       identity_{
           .id = format_uuid(as_chars(generate_uuid())),
           .name = worker_name(),
@@ -94,7 +97,7 @@ TableAgent::TableAgent(std::vector<consume::Consumer*> consumers)
 
 void TableAgent::read_directives(Time now) try {
     if (!available_ && now >= next_search_) locate(now);
-    if (available_) apply(shared_.directives());
+    if (available_) apply(limits_.read_with_directives(shared_, now));
 } catch (const Error& error) {
     if (!control::is_unavailable(error)) throw;
     available_ = false;
@@ -126,13 +129,16 @@ void TableAgent::apply(control::Directives directives) {
     requests_ = std::move(directives.requests);
 }
 
-// A pause must match a queue's name as claims do, which on MySQL often ignores case.
 bool TableAgent::is_paused(const std::string& queue, const consume::JobSupervisor::Names& paused) {
     if (paused.contains("") || paused.contains(queue)) return true;
-    const auto is_similar = [&](const auto& name) {
-        return folded_name(name) == folded_name(queue);
-    };
-    if (std::ranges::none_of(paused, is_similar)) return false;
+    return std::ranges::any_of(
+        paused, [&](const auto& name) { return is_same_queue(queue, name); });
+}
+
+// A directive must match a queue's name as claims do, which on MySQL often ignores case.
+bool TableAgent::is_same_queue(const std::string& queue, const std::string& name) {
+    if (name == queue) return true;
+    if (folded_name(name) != folded_name(queue)) return false;
     if (!queues_ignore_case_) {
         const auto probe = queue_.dialect.queues_ignore_case(consumers_.front()->config().table);
         queues_ignore_case_ =
@@ -151,6 +157,7 @@ void TableAgent::write_state(Time now, bool stopping) {
     if (now < next_pruning_) return;
     next_pruning_ = now + pruning_interval;
     attempt("delete old heartbeats", [&] { shared_.prune(); });
+    attempt("delete the old usage of limits", [&] { limits_.prune(); });
 }
 
 // Takes the requests in turn, so that those that keep failing do not starve the others.

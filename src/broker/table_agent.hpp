@@ -1,6 +1,7 @@
 // Connects a broker's subscriptions to one table with that table's control tables.
 #pragma once
 
+#include "broker/limit_agent.hpp"
 #include "consume/consumer.hpp"
 #include "control/key_sweeper.hpp"
 #include "control/shared_state.hpp"
@@ -11,7 +12,7 @@
 
 namespace rowq::detail::broker {
 
-// Passes pauses and cancel requests to the consumers, completes those requests, and publishes the
+// Passes pauses, limits and cancel requests to the consumers, completes those requests, and publishes the
 // consumers' heartbeat and counters. Not thread safe.
 class TableAgent {
 public:
@@ -23,6 +24,8 @@ public:
     // Reads and applies the directives. While there are no control tables, looks for them at a
     // lower rate. Throws Error if the database fails; the previous directives then stay in effect.
     void read_directives(Time now);
+    // Throws `invalid_config` if a subscription cannot enforce one of the limits last read.
+    void check_limits() const { limits_.check_enforceable(); }
     // Writes what is due. Warns about failures that will not pass, instead of throwing.
     void write_state(Time now, bool stopping);
     // Removes the heartbeat and writes the last counters.
@@ -33,6 +36,7 @@ private:
     void apply(control::Directives directives);
     [[nodiscard]] bool is_paused(
         const std::string& queue, const consume::JobSupervisor::Names& paused);
+    [[nodiscard]] bool is_same_queue(const std::string& queue, const std::string& name);
     void complete_requests();
     void send_heartbeat(Time now, bool stopping);
     void collect_counters();
@@ -44,6 +48,7 @@ private:
     const claim::Queue& queue_ = consumers_.front()->queue();
     control::SharedState shared_;
     control::KeySweeper unique_keys_;
+    LimitAgent limits_;
     bool available_ = false;
     Time next_search_{};
     std::optional<bool> queues_ignore_case_; // found out when first needed

@@ -2,6 +2,7 @@
 #include "consume/consumer.hpp"
 
 #include "base/value_conversions.hpp"
+#include "claim/limits/limited_claims.hpp"
 
 #include <fmt/format.h>
 
@@ -59,8 +60,10 @@ Consumer::Consumer(
     : config_(config),
       context_(std::move(context)),
       queue_(std::move(queue)),
-      claims_(claim::make_claims(
-          queue_, context_.monitor, context_.settler, context_.renewer, claim_callbacks())),
+      claims_(claim::limited_claims(
+          queue_, limiter_,
+          claim::make_claims(
+              queue_, context_.monitor, context_.settler, context_.renewer, claim_callbacks()))),
       delivery_history_(queue_, config.options->max_attempts.has_value(), reporter_),
       policy_(
           queue_, *config.options, delivery_history_, supervisor_, reporter_,
@@ -239,6 +242,7 @@ void Consumer::finish_claim(Lock& lock, const Scheduler::Claim& claim, ClaimRepl
     const bool found_jobs = !result->jobs.empty();
     scheduler_.claim_succeeded(claim, std::move(*result), now);
     scheduler_.pacer().poll_by(delivery_history_.next_expiry());
+    workers_.keep_timer(scheduler_.limited() && scheduler_.rescan_pending());
     if (found_jobs || scheduler_.rescan_pending() || scheduler_.stopping()) return;
 
     const bool idle = scheduler_.idle();
@@ -319,6 +323,7 @@ void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) n
     if (committed && decision.outcome == dead_letter()) blocked_groups_.job_died(job.content);
     Lock lock(mutex_);
     const Time now = Time::clock::now();
+    limiter_.finish(job.signal());
     scheduler_.job_done(job, !committed || keeps_place(decision, queue_.table), feedback, now);
     // Do not wake up to reclaim a released job that one of our handlers is still running.
     const bool due_again = decision.outcome ? committed && keeps_place(decision, queue_.table)
@@ -367,6 +372,18 @@ void Consumer::set_paused(bool paused) {
         reporter_.report({.kind = Event::Kind::paused, .text = "paused until \"rowq resume\""});
     else
         reporter_.report({.kind = Event::Kind::resumed, .text = "resumed"});
+}
+
+bool Consumer::set_limits(
+    const claim::SubscriptionLimits& limits, const std::shared_ptr<const sql::LimitSql>& sql) {
+    Lock lock(mutex_);
+    if (!limiter_.configure(limits, sql)) return false;
+    scheduler_.limits_changed(limits.any());
+    for (const auto& job : scheduler_.jobs().started())
+        limiter_.adopt(as_job(job).signal(), job->partition_key());
+    if (has_claimed_) dispatch(Time::clock::now()); // or the broker may not have started yet
+    unlock_and_release(lock);
+    return true;
 }
 
 Consumer::Status Consumer::status() const {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "claim/claims.hpp"
+#include "claim/limits/limiter.hpp"
 #include "consume/batch_wait.hpp"
 #include "consume/blocked_groups.hpp"
 #include "consume/completer.hpp"
@@ -63,6 +64,9 @@ public:
     void enable_adaptive_polling();
     // Reports a change to the observer. Pausing releases the jobs that have not started.
     void set_paused(bool paused);
+    // Returns whether the limits have changed. That releases the jobs that have not started.
+    bool set_limits(
+        const claim::SubscriptionLimits& limits, const std::shared_ptr<const sql::LimitSql>& sql);
 
     struct Status {
         SubscriptionHealth health;
@@ -104,6 +108,7 @@ public:
     std::size_t release_running(Time deadline); // returns how many jobs were released
     [[nodiscard]] bool wait_for_claims(Time deadline);
     void wait_for_settlements(Time deadline);
+    void return_limit_slots(Time deadline) { limiter_.flush(deadline); }
     // Waits until no thread uses this consumer any more, however long handlers take.
     void join();
 
@@ -142,6 +147,7 @@ private:
     Reporter reporter_{context_.observer, queue_, counters_};
     LastError claim_error_;
     std::stop_source shutdown_;
+    claim::Limiter limiter_{queue_};
     std::unique_ptr<claim::Claims> claims_;
     BatchWait batch_wait_{queue_, config_.options->batch_wait};
     BlockedGroups blocked_groups_{queue_, reporter_};

@@ -126,7 +126,7 @@ SlotUse Scheduler::slot_use(Time now) const noexcept {
 }
 
 std::size_t Scheduler::prefetch_target() const noexcept {
-    if (config_.shares_workers) return 0;
+    if (config_.shares_workers || limited_) return 0;
     if (config_.max_in_flight || batches() || !poison_.allows_prefetch()) return 0;
     return std::min(prefetch_.size(), config_.max_prefetch);
 }
@@ -139,6 +139,11 @@ std::size_t Scheduler::claim_budget() const noexcept {
     if (batches() || !prefetches())
         return supply < startable_tasks() ? std::min(next_batch_size_, prefetch_.jobs_that_fit())
                                           : 0;
+    // Two jobs of one claim may have the same partition key, and the second would have to wait.
+    if (limited_)
+        return std::min(
+            saturating_sub(startable_tasks(), supply),
+            config_.has_partition_keys ? 1 : prefetch_.max_claim());
 
     // Jobs blocked by their partition key count as prefetched, but we still claim for free workers.
     const std::size_t waiting = jobs_.partitions().waiting();
@@ -167,13 +172,15 @@ Scheduler::Claim Scheduler::begin_claim(std::size_t limit, bool chained, Time no
         .suspect_threshold = poison_.suspect_threshold(now),
         .epoch = pacer_.epoch(),
         .jobs_done = jobs_.count(DeliveryPhase::done),
-        .excludes_keys = config_.has_partition_keys && !jobs_.partitions().empty()};
+        .excludes_keys = config_.has_partition_keys && !jobs_.partitions().empty(),
+        .limit_changes = limit_changes_};
 }
 
 std::optional<Scheduler::Claim> Scheduler::chain_claim(Time now) {
     if (stopping_ || paused_ || prefetches() || batches() || config_.fair || poison_.isolating(now))
         return std::nullopt;
     if (config_.shares_workers) return std::nullopt; // the worker may be another queue's by then
+    if (limited_) return std::nullopt; // the job's slot is free only once it is settled
     // With partition keys, the only claim allowed must not wait behind a blocked ack.
     if (config_.has_partition_keys && config_.workers > 1) return std::nullopt;
     if (!pacer_.has_backlog() || pacer_.next_claim() > now || jobs_.ready_tasks() > 0)
@@ -189,7 +196,8 @@ void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now
         if (jobs_.count(DeliveryPhase::done) != claim.jobs_done) pacer_.wake();
     }
 
-    const std::size_t limit = stopping_ || paused_ ? 0 : count_before_suspect(claim, jobs, now);
+    const bool rejects = stopping_ || paused_ || claim.limit_changes != limit_changes_;
+    const std::size_t limit = rejects ? 0 : count_before_suspect(claim, jobs, now);
     const std::size_t admitted =
         batches() ? admit_batch(jobs, limit, now) : admit_jobs(jobs, limit, now);
     for (std::size_t i = admitted; i < jobs.size(); ++i) {
@@ -334,6 +342,13 @@ void Scheduler::set_paused(bool paused) {
         jobs_.release_waiting();
     else
         wake();
+}
+
+void Scheduler::limits_changed(bool limited) {
+    limited_ = limited;
+    ++limit_changes_;
+    jobs_.release_waiting();
+    wake();
 }
 
 void Scheduler::stop() {

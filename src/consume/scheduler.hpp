@@ -62,6 +62,7 @@ public:
         WakeEpoch epoch = 0;
         std::size_t jobs_done = 0;
         bool excludes_keys = false;
+        std::uint32_t limit_changes = 0;
     };
     // Release these jobs, then call job_done() for each.
     struct Release {
@@ -139,6 +140,10 @@ public:
     // While paused, nothing is claimed or started, and jobs that have not started are released.
     void set_paused(bool paused);
     [[nodiscard]] bool paused() const noexcept { return paused_; }
+    // Call when a limit across processes is set, changed or removed. While `limited`, a job is claimed
+    // only if it can start at once. Jobs that were claimed before the change are released.
+    void limits_changed(bool limited);
+    [[nodiscard]] bool limited() const noexcept { return limited_; }
     // From now on nothing is claimed or started, and jobs that have not started are released.
     void stop();
     [[nodiscard]] bool stopping() const noexcept { return stopping_; }
@@ -168,7 +173,7 @@ public:
     // Whether enough jobs are about to finish that a settlement should share their commit.
     [[nodiscard]] bool expects_settlements() const noexcept {
         constexpr std::size_t many_jobs = 16;
-        return pacer_.has_backlog() || jobs_.ready_tasks() >= many_jobs;
+        return !limited_ && (pacer_.has_backlog() || jobs_.ready_tasks() >= many_jobs);
     }
     [[nodiscard]] bool rescan_pending() const noexcept { return rescan_pending_; }
 
@@ -211,6 +216,8 @@ private:
     bool rescan_pending_ = false;
     bool drained_ = false;
     bool paused_ = false;
+    bool limited_ = false;
+    std::uint32_t limit_changes_ = 0;
     bool stopping_ = false;
 };
 

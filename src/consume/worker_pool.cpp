@@ -36,7 +36,7 @@ void WorkerPool::dispatch(Time due, Time now, std::size_t busy) noexcept {
     if (due == Time::max()) return;
     if (!idle_.empty()) {
         if (!waking_ && (due <= now || due < timer_)) wake_last();
-    } else if (lacks_free_worker(busy) && (due <= now || config_.polls_itself)) {
+    } else if (lacks_free_worker(busy) && (due <= now || polls_itself())) {
         try {
             start_worker();
         } catch (const std::exception&) {
@@ -60,7 +60,7 @@ void WorkerPool::wake_all() noexcept {
 
 bool WorkerPool::wait(std::unique_lock<std::mutex>& lock, Time due, Time idle_since) {
     const bool sets_timer = due < timer_;
-    const bool may_exit = size_ > 1 ? !sets_timer : !config_.polls_itself;
+    const bool may_exit = size_ > 1 ? !sets_timer : !polls_itself();
     const Time now = Time::clock::now();
     const Time exit_time = idle_since + worker_idle_timeout;
     if (may_exit && (now >= exit_time || broker_idle_workers_ >= max_idle_workers)) return false;

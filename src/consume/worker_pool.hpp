@@ -43,6 +43,8 @@ public:
     // for a future time unless `polls_itself`: the broker's poller covers that case.
     void dispatch(Time due, Time now, std::size_t busy) noexcept;
     void wake_all() noexcept;
+    // While on, acts as with `polls_itself`. The broker's poller is too imprecise to wait for a limit.
+    void keep_timer(bool on) noexcept { keeps_timer_ = on; }
 
     // Blocks a free worker until `due`, a wake-up or a timeout. Returns false if it should exit.
     [[nodiscard]] bool wait(std::unique_lock<std::mutex>& lock, Time due, Time idle_since);
@@ -62,6 +64,9 @@ private:
     };
 
     void wake_last() noexcept;
+    [[nodiscard]] bool polls_itself() const noexcept {
+        return config_.polls_itself || keeps_timer_;
+    }
 
     Config config_;
     ThreadPool& threads_;
@@ -69,6 +74,7 @@ private:
     std::function<void()> work_;
     std::size_t size_ = 0;
     std::vector<IdleWorker*> idle_;
+    bool keeps_timer_ = false;
     bool waking_ = false;      // a woken worker has not taken the mutex yet
     Time timer_ = Time::max(); // an idle worker wakes by this time
 };

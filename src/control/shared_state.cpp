@@ -3,6 +3,7 @@
 #include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
 #include "control/heartbeat.hpp"
+#include "control/limit_store.hpp"
 #include "control/registration.hpp"
 #include "db/conflict_retry.hpp"
 
@@ -84,9 +85,13 @@ void SharedState::require(std::string_view feature) {
     throw Error(ErrorCode::schema, text, {.table = schema_.job_table(), .cause = cause});
 }
 
-Directives SharedState::directives() {
-    const auto rows = read(call_with(sql_.select_directives));
+Directives SharedState::directives(const sql::LimitSql* limits) {
+    std::vector calls{call_with(sql_.select_directives)};
+    if (limits != nullptr) calls.push_back(call_with(limits->select_limits));
+    const auto results = database_.read(calls, limits_);
+    const auto& rows = results.front();
     Directives found;
+    if (limits != nullptr) found.limits = decode_limits(results.back());
     for (std::size_t i = 0; i < rows.rows(); ++i) {
         const auto kind = text_at(rows, i, 0);
         auto name = text_at(rows, i, 1);

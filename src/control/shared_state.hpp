@@ -4,9 +4,11 @@
 
 #include "control/schema.hpp"
 #include "sql/cancel.hpp"
+#include "sql/limits.hpp"
 #include "sql/shared_state.hpp"
 
 #include <rowq/job_info.hpp>
+#include <rowq/limit.hpp>
 
 #include <map>
 #include <optional>
@@ -33,6 +35,7 @@ struct CancelRequest {
 struct Directives {
     std::vector<Pause> pauses;
     std::vector<CancelRequest> requests;
+    std::vector<Limit> limits = {};
 };
 
 // What a subscription has done since it last reported; see rowq::Activity.
@@ -67,7 +70,8 @@ public:
     // The GRANT statements that a worker needs, without the user.
     [[nodiscard]] std::string grants() const { return schema_.statements().grant_shared_state(); }
 
-    [[nodiscard]] Directives directives();
+    // Reads the limits too, in the same round trip, if given their statements.
+    [[nodiscard]] Directives directives(const sql::LimitSql* limits = nullptr);
     // An empty queue name stands for the whole table.
     void pause(const std::string& queue);
     bool resume(const std::string& queue); // for the whole table, ends every pause

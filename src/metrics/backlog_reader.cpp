@@ -14,6 +14,12 @@ std::optional<TableStats> try_stats(const Admin& admin) try {
     return std::nullopt;
 }
 
+std::vector<LimitStatus> try_limits(const Admin& admin) try {
+    return admin.limits();
+} catch (const std::exception&) {
+    return {};
+}
+
 } // namespace
 
 void BacklogReader::refresh() {
@@ -26,7 +32,10 @@ void BacklogReader::refresh() {
         return;
     started_ = now;
     in_progress_ = std::async(std::launch::async, [this] {
-        return std::make_shared<const Reading>(Reading{try_stats(admin_), steady_clock::now()});
+        auto stats = try_stats(admin_);
+        auto limits = stats ? try_limits(admin_) : std::vector<LimitStatus>();
+        return std::make_shared<const Reading>(
+            Reading{std::move(stats), std::move(limits), steady_clock::now()});
     });
 }
 

@@ -9,6 +9,7 @@
 #include <mutex>
 #include <optional>
 #include <utility>
+#include <vector>
 
 namespace rowq::detail::metrics {
 
@@ -20,6 +21,7 @@ public:
 
     struct Reading {
         std::optional<TableStats> stats; // empty if the reading failed
+        std::vector<LimitStatus> limits; // empty if they could not be read
         Time ended;
     };
 

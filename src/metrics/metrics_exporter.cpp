@@ -3,6 +3,7 @@
 #include "metrics/backlog_series.hpp"
 #include "metrics/event_metrics.hpp"
 #include "metrics/families.hpp"
+#include "metrics/limit_series.hpp"
 
 #include <rowq/broker.hpp>
 #include <rowq/metrics.hpp>
@@ -84,6 +85,7 @@ public:
             if (one.table == name_) series_.include(one.subscription);
         }
         series_.collect(*reading->stats, families);
+        collect_limits(name_, reading->limits, families);
     }
 
 private:

@@ -65,6 +65,17 @@ std::vector<Migration> ControlSql::migrations() const {
              "waits bigint NOT NULL", "total_wait_ms bigint NOT NULL",
              "max_wait_ms bigint NOT NULL", "PRIMARY KEY (table_name, minute_ms, queue)"})});
     add(unique_keys_table, create_unique_keys(table));
+    add(limit_usage_table,
+        {create(
+            limit_usage_table,
+            {table, queue, "bucket bigint NOT NULL", "version bigint NOT NULL",
+             "refilled_us bigint NOT NULL", "shares text NOT NULL", "expires_us bigint NOT NULL",
+             "PRIMARY KEY (table_name, queue, bucket)"})});
+    add(limits_table,
+        {create(
+            limits_table, {table, queue, "per_key integer NOT NULL", "concurrency bigint",
+                           "rate_jobs bigint", "rate_period_ms bigint", "burst bigint",
+                           "declared text", "PRIMARY KEY (table_name, queue, per_key)"})});
     return steps;
 }
 
@@ -154,6 +165,12 @@ std::string ControlSql::grant_shared_state() const {
     for (const auto table : {pauses_table, requests_table, workers_table, counters_table})
         names.push_back(qualified(table));
     return "GRANT SELECT, INSERT, UPDATE, DELETE on " + joined(names, ", ") + " to this user";
+}
+
+std::string ControlSql::grant_limits() const {
+    return fmt::format(
+        "GRANT SELECT, INSERT, UPDATE, DELETE on {}, {} to this user", qualified(limits_table),
+        qualified(limit_usage_table));
 }
 
 bool ControlSql::is_mysql() const noexcept {

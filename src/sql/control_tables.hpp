@@ -14,6 +14,8 @@ inline constexpr std::string_view pauses_table = "rowq_pauses";
 inline constexpr std::string_view requests_table = "rowq_requests";
 inline constexpr std::string_view workers_table = "rowq_workers";
 inline constexpr std::string_view counters_table = "rowq_counters";
+inline constexpr std::string_view limit_usage_table = "rowq_limit_usage";
+inline constexpr std::string_view limits_table = "rowq_limits";
 
 // The maximum length of a queue's name in the control tables.
 inline constexpr std::size_t max_shared_queue_bytes = 255;
@@ -48,6 +50,7 @@ public:
     [[nodiscard]] std::string delete_registration_if_dropped() const;
     [[nodiscard]] std::string grant_reading() const;      // without "TO user"
     [[nodiscard]] std::string grant_shared_state() const; // for workers and operators
+    [[nodiscard]] std::string grant_limits() const;
 
     // The parts from which SharedStateSql builds its statements.
     [[nodiscard]] const Dialect& dialect() const noexcept { return dialect_; }

@@ -123,6 +123,14 @@ TEST_P(Ui, every_operation_works_as_documented) {
 
     EXPECT_EQ(post("/pause", R"({"queue": "a/b &"})").at("changed"), true);
     EXPECT_EQ(post("/resume", "{}").at("changed"), true);
+    EXPECT_EQ(
+        post("/limit/set", R"({"queue": "x", "rate": "fast"})", 400).at("code"), "invalid_request");
+    EXPECT_EQ(
+        post("/limit/set", R"({"queue": "x", "concurrency": 2, "rate": "60/1m", "burst": 5})")
+            .at("rate"),
+        "60/m");
+    EXPECT_EQ(get("/limits").at("limits").at(0).at("slots_in_use"), 0);
+    EXPECT_EQ(post("/limit/remove", R"({"queue": "x"})").at("changed"), true);
     const std::string filter = R"({"filter": {"error": "exit status 1: full"}, )";
     EXPECT_EQ(post("/jobs/redrive", filter + R"("dry_run": true})").at("count"), 3);
     EXPECT_EQ(post("/jobs/redrive", filter + R"("limit": 2, "to": "again"})").at("count"), 2);

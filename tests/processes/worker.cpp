@@ -18,6 +18,7 @@
 //     isolation=                   the table's isolation level, as an enumerator name
 //     fifo=                        keep order in one queue (one), in every queue (all), or per
 //                                  partition key (key)
+//     fair=1                       partition keys take turns
 //     mixed=1                      some jobs take 300 ms longer; some are retried, delayed or
 //                                  dead-lettered
 //     careless=1                   deliberate bug: renew leases without checking the token
@@ -177,6 +178,7 @@ void serve(const Arguments& arguments) {
     BrokerOptions options;
     options.observer(std::make_shared<Writer>(history))
         .grace(std::chrono::milliseconds(arguments.number("grace_ms", 30'000)))
+        .lease(std::chrono::milliseconds(arguments.number("lease_ms", 30'000)))
         .pool_size(static_cast<std::size_t>(arguments.number("pool", 0)));
     if (arguments.text("clock") == "database") options.clock(database_clock);
     skew = arguments.number("skew_s", 0);
@@ -185,9 +187,10 @@ void serve(const Arguments& arguments) {
     Broker broker(arguments.text("url"), options);
     const ClaimStrategy strategy = strategy_named(arguments.text("form"));
     const std::string fifo = arguments.text("fifo");
+    const bool fair = arguments.number("fair", 0) == 1;
     const auto table = describe(
         strategy,
-        {.partition_key = fifo == "key",
+        {.partition_key = fifo == "key" || fair,
          .fifo = fifo == "one" || fifo == "all",
          .isolation = level_named(arguments.text("isolation"))},
         arguments.text("table", "jobs"));
@@ -216,8 +219,7 @@ void serve(const Arguments& arguments) {
         .poll_interval(std::chrono::milliseconds(arguments.number("poll_ms", 20)))
         .drain(arguments.number("drain", 0) == 1)
         .ordered_by_key(fifo == "key");
-    if (strategy == ClaimStrategy::lease)
-        subscription.lease(std::chrono::milliseconds(arguments.number("lease_ms", 30'000)));
+    if (fair) subscription.fair();
     if (arguments.number("careless", 0) == 1)
         subscription.sql({.renew = "UPDATE jobs SET locked_until = {expiry} WHERE id = {id}"});
     if (const int cap = arguments.number("max_attempts", 0); cap > 0)

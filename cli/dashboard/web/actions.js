@@ -9,7 +9,7 @@ import { navigate, reload } from './navigation.js';
 const pendingButtons = new WeakSet();
 
 // Runs `action` once at a time, reports its failure and then reloads the page's data.
-function actionButton(info, label, action, options) {
+export function actionButton(info, label, action, options) {
     const onclick = async ({ currentTarget }) => {
         if (pendingButtons.has(currentTarget)) return;
         pendingButtons.add(currentTarget);

@@ -79,6 +79,12 @@ void FactGatherer::gather() {
     });
     locks_.inspect_table(facts_);
     if (state == JobState::due) locks_.inspect_job(target, facts_);
+    if (state == JobState::due && facts_.live.available)
+        notes_.attempt("check the limits", [&] {
+            facts_.limits = reached_limits(
+                target.database, target.table, facts_.job.value().queue,
+                as_text(facts_.columns.partition_key));
+        });
     if ((state == JobState::due || state == JobState::delayed) && !facts_.columns.queue_is_null)
         notes_.attempt("find the jobs ahead", [&] { find_earlier_jobs(tables); });
 }

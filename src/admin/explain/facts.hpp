@@ -1,6 +1,7 @@
 // What Admin::explain() has found out about a job, before it decides on the reasons.
 #pragma once
 
+#include "admin/limits.hpp"
 #include "admin/live_state.hpp"
 #include "admin/unique_key_lookup.hpp"
 
@@ -73,6 +74,7 @@ struct JobFacts {
     ClaimColumns columns = {};
 
     LiveState live = {};
+    std::vector<ReachedLimit> limits = {};
 
     // Locks that other sessions hold.
     std::optional<HeldLock> table_lock = {};

@@ -124,6 +124,7 @@ private:
     void add_lease(Timestamp until, const LiveState::Running* running);
     void add_delay();
     void add_pause();
+    void add_limit(const ReachedLimit& reached);
     void add_table_locks();
     void add_skipped();
     void add_row_lock();
@@ -176,6 +177,7 @@ std::vector<Reason> ReasonList::decide() && {
     add_key_lock();
     add_partition_key();
     if (!head_is_due) add_fifo_head();
+    for (const auto& reached : facts_.limits) add_limit(reached);
     add_no_worker();
     if (job().state == JobState::due) add_no_free_worker();
     add_worker_filter();
@@ -420,6 +422,44 @@ void ReasonList::add_pause() {
              rounded_duration(facts_.now - pause->since)),
          fmt::format("Run {}.", command("resume" + (pause->queue ? queue_option() : ""))),
          {{"since", time_in_seconds(pause->since)}}});
+}
+
+void ReasonList::add_limit(const ReachedLimit& reached) {
+    const Limit& limit = reached.limit;
+    const auto key = limit.per_key ? as_text(facts_.columns.partition_key).value_or("") : "";
+    const auto subject =
+        limit.per_key ? fmt::format("partition key {} of {}", key, queue_phrase()) : queue_phrase();
+    const auto remedy = [&](std::string_view option) {
+        return fmt::format(
+            "Wait, or raise the limit with {}.",
+            command(fmt::format(
+                "limit{}{} {}", queue_option(), limit.per_key ? " --per-key" : "", option)));
+    };
+    if (limit.concurrency && reached.slots_in_use)
+        reasons_.push_back(
+            {"concurrency_limited",
+             fmt::format(
+                 "Concurrency limit reached: {} may run {} at once.", subject,
+                 *limit.concurrency == 1 ? "1 job" : fmt::format("{} jobs", *limit.concurrency)),
+             remedy("--concurrency N"),
+             known_facts(
+                 {{"concurrency", std::to_string(*limit.concurrency)},
+                  {"slots_in_use", std::to_string(*reached.slots_in_use)},
+                  {"partition_key", key}})});
+    if (!limit.rate || !reached.next_token) return;
+    const auto until =
+        time_in_seconds(std::chrono::ceil<std::chrono::seconds>(*reached.next_token));
+    reasons_.push_back(
+        {"rate_limited",
+         fmt::format(
+             "Rate limited until {}: {} may start jobs at {}.", until, subject,
+             to_string(*limit.rate)),
+         remedy("--rate N/DUR"),
+         known_facts(
+             {{"until", until},
+              {"rate", to_string(*limit.rate)},
+              {"burst", std::to_string(limit.rate->effective_burst())},
+              {"partition_key", key}})});
 }
 
 void ReasonList::add_table_locks() {

@@ -8,6 +8,7 @@ import {
 } from '../components.js';
 import { h } from '../dom.js';
 import { duration, number, total } from '../format.js';
+import { addLimitButton, limitTable } from '../limits.js';
 
 const periods = [['15 min', 15], ['1 h', 60], ['6 h', 360], ['24 h', 1440]];
 const defaultMinutes = 60;
@@ -15,12 +16,14 @@ const defaultMinutes = 60;
 const minutesOf = (query) => Number(query.get('minutes') ?? defaultMinutes);
 
 export async function load({ get, query, info }) {
-    const [stats, activity] = await Promise.all([
+    const [stats, activity, limits] = await Promise.all([
         get('queues'),
         info.has_control_tables &&
             get('activity', { queue: query.get('queue'), minutes: minutesOf(query) }),
+        // The user may lack privileges on the limits, which must not hide the queues.
+        info.has_control_tables && get('limits').catch(() => null),
     ]);
-    return { stats, activity };
+    return { stats, activity, limits: limits?.limits ?? [] };
 }
 
 /** The states in which this table can have jobs, as [state, title]. */
@@ -83,7 +86,7 @@ function queueTable(stats, queues, info) {
     ]);
 }
 
-export function render({ stats, activity }, { query, info }) {
+export function render({ stats, activity, limits }, { query, info }) {
     const queue = query.get('queue');
     const queues = stats.queues.filter((one) => queue === null || one.queue === queue);
     const periodTabs = tabs('Period', periods.map(([label, minutes]) => ({
@@ -95,6 +98,7 @@ export function render({ stats, activity }, { query, info }) {
         pageHeader(
             queue === null ? 'Queues' : h('span.name', `Queue ${queueName(queue, info)}`),
             activity && periodTabs,
+            addLimitButton(info, queue),
             queue === null
                 ? pauseButton(info, null, stats.paused)
                 : h('a.button', { href: './' }, 'All queues')),
@@ -109,5 +113,6 @@ export function render({ stats, activity }, { query, info }) {
                 ' and run it with ', h('code', 'rowq work --exec cat'), '.'),
         stats.more_queues && h('p.note', 'The table has more queues than are listed and counted.'),
         inexactNote(queues),
+        limitTable(limits.filter((limit) => queue === null || limit.queue === queue), info),
     ];
 }

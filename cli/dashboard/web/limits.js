@@ -1,0 +1,86 @@
+// The table of concurrency and rate limits, and the dialog that sets one.
+import { actionButton } from './actions.js';
+import { post } from './api.js';
+import { badge, facts, none, queueLink, queueName, table } from './components.js';
+import { confirm, toast } from './dialogs.js';
+import { h } from './dom.js';
+import { number, plural } from './format.js';
+
+const subjectOf = (limit, info) =>
+    `${limit.per_key ? 'each key of ' : ''}${queueName(limit.queue, info)}`;
+
+// The queue and scope of an existing limit cannot be changed.
+async function editLimit(info, limit, isNew) {
+    const input = (label, attributes) => h('input', { 'aria-label': label, ...attributes });
+    const integer = (label, value, placeholder) =>
+        input(label, { type: 'number', min: 1, value, placeholder });
+    const queue = input('Queue', { value: limit.queue, disabled: !isNew });
+    const perKey = input('Per key', { type: 'checkbox', checked: limit.per_key, disabled: !isNew });
+    const concurrency = integer('Concurrency', limit.concurrency, 'none');
+    const rate = input('Rate', { value: limit.rate, placeholder: 'none, or as in 100/s' });
+    const burst = integer('Burst', limit.burst, '0.1 s of the rate');
+    const form = facts([
+        ['Queue', info.has_queues && queue],
+        ['Per key', perKey],
+        ['Concurrency', concurrency],
+        ['Rate', rate],
+        ['Burst', burst],
+    ]);
+    if (!(await confirm('Set a limit', form, 'Set limit', 'primary'))) return;
+    const integerOf = ({ value }) => (value === '' ? null : Number(value));
+    const changed = await post('limit/set', {
+        queue: queue.value,
+        per_key: perKey.checked,
+        concurrency: integerOf(concurrency),
+        rate: rate.value.trim() || null,
+        burst: integerOf(burst),
+    });
+    toast(`Limited ${subjectOf(changed, info)}. Workers follow within 2 s.`);
+}
+
+async function removeLimit(info, limit) {
+    const effect = h('p', `Workers then run the jobs of ${subjectOf(limit, info)} without it.`);
+    if (!(await confirm('Remove the limit?', effect, 'Remove', 'danger'))) return;
+    await post('limit/remove', { queue: limit.queue, per_key: limit.per_key });
+    toast('Removed the limit. Workers follow within 2 s.');
+}
+
+/** `queue` is the name to suggest, or null. */
+export const addLimitButton = (info, queue) =>
+    info.has_control_tables &&
+    actionButton(info, 'Set a limit', () => editLimit(info, { queue }, true));
+
+function status({ per_key: perKey, reached }) {
+    if (reached === 0) return badge('not reached', 'neutral');
+    return badge(perKey ? `reached by ${plural(reached, 'key')}` : 'reached', 'warning');
+}
+
+export function limitTable(limits, info) {
+    const count = (title, field) => ({
+        title,
+        kind: 'number',
+        cell: (limit) => (field in limit ? number(limit[field]) : none()),
+    });
+    const actions = (limit) => h('div.actions',
+        actionButton(info, 'Edit', () => editLimit(info, limit, false), {
+            name: `Edit the limit of ${subjectOf(limit, info)}`,
+        }),
+        actionButton(info, 'Remove', () => removeLimit(info, limit), {
+            name: `Remove the limit of ${subjectOf(limit, info)}`,
+        }));
+    const keyOf = (limit) => `${limit.per_key} ${limit.queue}`;
+    return limits.length > 0 && table('Limits', limits, keyOf, [
+        {
+            title: 'Limit',
+            kind: 'lead',
+            cell: (limit) =>
+                [queueLink(limit.queue, info), limit.per_key && h('span.muted', ' per key')],
+        },
+        { title: 'Status', cell: status },
+        count('Concurrency', 'concurrency'),
+        count('In use', 'slots_in_use'),
+        { title: 'Rate', kind: 'number', cell: ({ rate }) => rate ?? none() },
+        count('Burst', 'effective_burst'),
+        !info.read_only && { title: 'Actions', kind: 'row-actions', cell: actions },
+    ]);
+}

@@ -1,0 +1,56 @@
+// Concurrency and rate limits that hold across all processes. rowq::Admin sets and lists them.
+#pragma once
+
+#include <rowq/value.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace rowq {
+
+/// The largest concurrency, number of jobs per period, and burst.
+inline constexpr std::int64_t max_limit = 1'000'000;
+/// The longest period of a rate: 31 days.
+inline constexpr std::chrono::milliseconds max_rate_period = std::chrono::hours(31 * 24);
+
+/// How fast jobs may start. No span of time sees more starts than the rate allows plus the burst.
+struct Rate {
+    std::int64_t jobs = 1;                                      ///< per period: 1 to max_limit
+    std::chrono::milliseconds period = std::chrono::seconds(1); ///< 1 ms to 31 days
+    /// How many jobs may start at once after a quiet time: 1 to max_limit. Default: a tenth of a
+    /// second's worth, rounded up, so that starts are spread evenly over the period.
+    std::optional<std::int64_t> burst = {};
+
+    /// Returns `burst` or its default.
+    [[nodiscard]] std::int64_t effective_burst() const noexcept;
+
+    bool operator==(const Rate&) const = default;
+};
+
+/// Returns the rate without its burst, such as "100/s" or "5/10m".
+[[nodiscard]] std::string to_string(const Rate& rate);
+
+/// A limit on the jobs of one queue. A queue can have one Limit as a whole, and one `per_key`.
+struct Limit {
+    std::string queue = {}; ///< empty if, and only if, the table has no queue column
+    /// Applies the limit to each partition key separately. Jobs without a key are exempt.
+    bool per_key = false;
+    std::optional<std::int64_t> concurrency = {}; ///< jobs in flight at once: 1 to max_limit
+    std::optional<Rate> rate = {};
+
+    bool operator==(const Limit&) const = default;
+};
+
+/// A limit and its current use. With `per_key`, covers at most 10,000 keys.
+struct LimitStatus {
+    Limit limit = {};
+    /// The concurrency slots that workers hold, summed over all keys. A worker keeps a free slot
+    /// for up to 0.1 s. Zero without a concurrency limit.
+    std::int64_t slots_in_use = 0;
+    /// How many keys cannot start a job now. Without `per_key`: 1 if the queue cannot, or else 0.
+    std::int64_t reached = 0;
+};
+
+} // namespace rowq

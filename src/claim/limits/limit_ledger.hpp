@@ -1,0 +1,70 @@
+// Reads and writes the usage of limits in the control tables.
+#pragma once
+
+#include "claim/limits/limit_usage.hpp"
+#include "db/database.hpp"
+#include "sql/limits.hpp"
+
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace rowq::detail::claim {
+
+// Identifies a row of usage within its queue: the queue's own, or that of one partition key.
+using LimitBucket = std::int64_t;
+inline constexpr LimitBucket queue_bucket = 0;
+// A positive hash of the key. On MySQL it ignores case and trailing spaces, as most columns do.
+[[nodiscard]] LimitBucket key_bucket(db::Kind kind, std::string_view key);
+
+// A row is changed by compare-and-swap, in one statement. No lock outlasts a round trip, so a
+// frozen process cannot block others, and waiting for a limit writes nothing.
+//
+// Not thread safe. Methods throw Error if the database fails or refuses.
+class LimitLedger {
+public:
+    struct Row {
+        Timestamp now = {};                       // the database's time
+        std::optional<std::int64_t> version = {}; // empty: the row does not exist
+        LimitUsage usage = {};                    // without shares that have ended
+    };
+
+    LimitLedger(
+        db::Database& database, std::shared_ptr<const sql::LimitSql> statements,
+        db::Limits limits = {});
+
+    // A random number that identifies this object's shares.
+    [[nodiscard]] std::int64_t holder() const noexcept { return holder_; }
+    [[nodiscard]] const sql::LimitSql& statements() const noexcept { return *sql_; }
+
+    [[nodiscard]] Row read(const std::string& queue, LimitBucket bucket);
+    // Returns the first 10,000 rows of partition keys that are in use.
+    [[nodiscard]] std::vector<Row> read_keys(const std::string& queue);
+    // Returns false, and changes nothing, if the row has changed since `before` was read.
+    [[nodiscard]] bool replace(
+        const std::string& queue, LimitBucket bucket, const Row& before, const LimitUsage& usage);
+
+    // Asks the database whether a HolderLock is held.
+    [[nodiscard]] bool is_locked(std::int64_t holder);
+
+private:
+    using Time = std::chrono::steady_clock::time_point;
+
+    [[nodiscard]] Row decode(const db::Result& result, std::size_t index);
+    [[nodiscard]] bool has_ended(const SlotShare& share, Timestamp now);
+
+    db::Database& database_;
+    std::shared_ptr<const sql::LimitSql> sql_;
+    db::Limits limits_;
+    std::int64_t holder_;
+    // Counts up from a random start, so that a row that is deleted and created again never repeats
+    // a version.
+    std::int64_t last_version_ = holder_;
+    std::vector<std::int64_t> live_holders_; // known to be alive until `live_until_`
+    Time live_until_{};
+};
+
+} // namespace rowq::detail::claim

@@ -1,0 +1,127 @@
+#include "control/limit_store.hpp"
+
+#include "base/value_conversions.hpp"
+#include "control/registration.hpp"
+#include "db/conflict_retry.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+namespace rowq::detail::control {
+
+namespace {
+
+Limit decode_limit(const db::Result& rows, std::size_t row) {
+    const auto number = [&](std::size_t column, std::int64_t max) {
+        auto value = as_integer(rows.at(row, column));
+        if (value) value = std::clamp<std::int64_t>(*value, 1, max);
+        return value;
+    };
+    Limit limit{
+        as_text(rows.at(row, 0)).value_or(""), as_integer(rows.at(row, 1)).value_or(0) != 0,
+        number(2, max_limit)};
+    const auto jobs = number(3, max_limit);
+    const auto period = number(4, max_rate_period.count());
+    if (jobs && period)
+        limit.rate = Rate{*jobs, std::chrono::milliseconds(*period), number(5, max_limit)};
+    return limit;
+}
+
+std::string declaration_of(const Limit& limit) {
+    return fmt::format(
+        "{} {} {}", limit.concurrency.value_or(0), limit.rate ? to_string(*limit.rate) : "0",
+        limit.rate ? limit.rate->burst.value_or(0) : 0);
+}
+
+Value integer_or_null(std::optional<std::int64_t> number) {
+    return number ? Value{*number} : Value{};
+}
+
+} // namespace
+
+std::vector<Limit> decode_limits(const db::Result& rows) {
+    std::vector<Limit> limits;
+    for (std::size_t row = 0; row < rows.rows(); ++row) limits.push_back(decode_limit(rows, row));
+    std::erase_if(limits, [](const Limit& limit) { return !limit.concurrency && !limit.rate; });
+    std::sort(limits.begin(), limits.end(), [](const Limit& a, const Limit& b) {
+        return std::tie(a.queue, a.per_key) < std::tie(b.queue, b.per_key);
+    });
+    return limits;
+}
+
+LimitStore::LimitStore(db::Database& database, std::string_view job_table, db::Limits limits)
+    : database_(database), limits_(limits), schema_(database, job_table) {}
+
+TableAccess LimitStore::locate() {
+    const auto access = schema_.locate(sql::limits_table); // created after the table of usage
+    if (access != TableAccess::missing)
+        sql_ = std::make_shared<const sql::LimitSql>(schema_.statements());
+    return access;
+}
+
+void LimitStore::require() {
+    const auto access = locate();
+    if (access == TableAccess::readable) return;
+    if (access == TableAccess::denied)
+        throw Error(
+            ErrorCode::schema, "limits need privileges on rowq's control tables: " + grants(),
+            {.table = schema_.job_table(), .cause = ErrorCause::permission_denied});
+    throw Error(
+        ErrorCode::schema,
+        fmt::format(
+            "limits need rowq's control tables, which are missing, outdated or hidden from this "
+            "user: run \"{}\", or call rowq::migrate()",
+            command_for("migrate", schema_.job_table())),
+        {.table = schema_.job_table()});
+}
+
+std::vector<Limit> LimitStore::list() { return decode_limits(read_rows()); }
+
+void LimitStore::set(const Limit& limit) { store(limit, Null{}); }
+
+bool LimitStore::declare(const Limit& limit) {
+    const auto declaration = declaration_of(limit);
+    const auto rows = read_rows();
+    for (std::size_t row = 0; row < rows.rows(); ++row) {
+        const auto stored = decode_limit(rows, row);
+        if (stored.queue == limit.queue && stored.per_key == limit.per_key &&
+            as_text(rows.at(row, 6)) == declaration)
+            return false;
+    }
+    store(limit, declaration);
+    return true;
+}
+
+bool LimitStore::remove(const std::string& queue, bool per_key) {
+    return write(sql_->delete_limit, {queue, std::int64_t{per_key}}) > 0;
+}
+
+void LimitStore::prune_usage() { write(sql_->prune_usage, {}); }
+
+db::Result LimitStore::read_rows() {
+    const db::Call call{&sql_->select_limits, {}};
+    return std::move(database_.read({&call, 1}, limits_).front());
+}
+
+void LimitStore::store(const Limit& limit, Value declaration) {
+    const auto& rate = limit.rate;
+    write(
+        sql_->upsert_limit,
+        {limit.queue, std::int64_t{limit.per_key}, integer_or_null(limit.concurrency),
+         rate ? Value{rate->jobs} : Value{},
+         rate ? Value{std::int64_t{rate->period.count()}} : Value{},
+         rate ? integer_or_null(rate->burst) : Value{}, std::move(declaration)});
+}
+
+std::int64_t LimitStore::write(const db::Query& query, std::initializer_list<Value> parameters) {
+    db::Call call{&query, {}};
+    for (const auto& parameter : parameters) call.parameters.push_back(parameter);
+    return db::retry_on_conflict(nullptr, [&] {
+        return database_.write({&call, 1}, limits_).front().affected;
+    });
+}
+
+} // namespace rowq::detail::control

@@ -1,0 +1,53 @@
+// Reads and writes the limits of one job table in the control tables.
+#pragma once
+
+#include "control/schema.hpp"
+#include "sql/limits.hpp"
+
+#include <rowq/limit.hpp>
+
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace rowq::detail::control {
+
+// Decodes the result of LimitSql::select_limits, in the order of queue and `per_key`. Values that
+// are out of range, as after an edit with SQL, become the nearest valid ones.
+[[nodiscard]] std::vector<Limit> decode_limits(const db::Result& rows);
+
+// Not thread safe. All methods throw Error if the database fails or refuses.
+class LimitStore {
+public:
+    // Does not connect. `limits` apply to every statement.
+    LimitStore(db::Database& database, std::string_view job_table, db::Limits limits);
+
+    // Looks for the tables of limits. The other methods require that they were found.
+    [[nodiscard]] TableAccess locate();
+    // Calls locate(), and throws `schema` with a hint unless the tables are readable.
+    void require();
+    // The GRANT statements that a worker needs, without the user.
+    [[nodiscard]] std::string grants() const { return schema_.statements().grant_limits(); }
+    [[nodiscard]] const std::shared_ptr<const sql::LimitSql>& statements() const noexcept {
+        return sql_;
+    }
+
+    [[nodiscard]] std::vector<Limit> list();
+    void set(const Limit& limit);
+    // Like set(), unless the limit exists and was last declared with these values.
+    bool declare(const Limit& limit);
+    bool remove(const std::string& queue, bool per_key);
+    void prune_usage();
+
+private:
+    [[nodiscard]] db::Result read_rows();
+    void store(const Limit& limit, Value declaration);
+    std::int64_t write(const db::Query& query, std::initializer_list<Value> parameters);
+
+    db::Database& database_;
+    db::Limits limits_;
+    Schema schema_;
+    std::shared_ptr<const sql::LimitSql> sql_;
+};
+
+} // namespace rowq::detail::control

@@ -1,0 +1,354 @@
+// Concurrency and rate limits that several brokers share.
+#include "support/matrix.hpp"
+
+#include <rowq/admin.hpp>
+#include <rowq/control.hpp>
+
+#include <algorithm>
+#include <atomic>
+#include <map>
+#include <mutex>
+#include <span>
+
+namespace rowq::test { namespace {
+
+using namespace std::chrono_literals;
+
+// Counts running handlers, in total and by key, and remembers the highest counts.
+class RunningCounts {
+public:
+    void enter(const std::string& key = "") {
+        const std::lock_guard lock(mutex_);
+        peak_ = std::max(peak_, ++now_);
+        key_peak_ = std::max(key_peak_, ++by_key_[key]);
+    }
+    void leave(const std::string& key = "") {
+        const std::lock_guard lock(mutex_);
+        --now_;
+        --by_key_[key];
+    }
+    [[nodiscard]] int now() const { return now_; }
+    [[nodiscard]] int peak() const { return locked(peak_); }
+    [[nodiscard]] int key_peak() const { return locked(key_peak_); }
+
+private:
+    [[nodiscard]] int locked(const int& value) const {
+        const std::lock_guard lock(mutex_);
+        return value;
+    }
+
+    mutable std::mutex mutex_;
+    std::atomic<int> now_ = 0;
+    int peak_ = 0;
+    int key_peak_ = 0;
+    std::map<std::string, int> by_key_;
+};
+
+class Limited : public QueueTest {
+protected:
+    void SetUp() override {
+        QueueTest::SetUp();
+        if (IsSkipped() || HasFatalFailure()) return;
+        console_.emplace(database().url());
+        migrate(*console_, {.table = "jobs"});
+    }
+
+    [[nodiscard]] rowq::Table<void> keyed_jobs() const { return jobs({.partition_key = true}); }
+    [[nodiscard]] Admin admin() { return {*console_, keyed_jobs()}; }
+    [[nodiscard]] Broker& console() { return *console_; }
+    [[nodiscard]] LimitStatus status() { return admin().limits().at(0); }
+    [[nodiscard]] bool eventually_explains(long long id, std::string_view code) {
+        return eventually([&] { return admin().explain(id).reasons.front().code == code; });
+    }
+    [[nodiscard]] long long untouched() { return count("attempt = 1 AND locked_until IS NULL"); }
+
+    // A handler that runs until `gate` opens.
+    [[nodiscard]] auto gated() {
+        return [this](const std::string&) {
+            running.enter();
+            gate.wait();
+            running.leave();
+        };
+    }
+
+    RunningCounts running;
+    Gate gate;
+
+private:
+    std::optional<Broker> console_;
+};
+ROWQ_EVERY_CASE(Limited);
+
+class LimitedLeases : public Limited {};
+ROWQ_CASES(LimitedLeases, cases_of(ClaimStrategy::lease));
+
+// For what does not depend on the database.
+class LimitedOnSqlite : public Limited {};
+ROWQ_CASES(LimitedOnSqlite, cases_where([](const Case& c) {
+               return c.server == Server::sqlite && c.strategy == ClaimStrategy::lease;
+           }));
+
+class LimitedLocks : public Limited {};
+ROWQ_CASES(LimitedLocks, cases_where([](const Case& c) {
+               return c.server != Server::sqlite && c.strategy == ClaimStrategy::row_lock;
+           }));
+
+TEST_P(Limited, brokers_share_a_concurrency_limit_that_can_be_raised) {
+    insert_range(session(), 1, 40);
+    admin().set_limit({.queue = "q", .concurrency = 3});
+    auto first = broker(), second = broker();
+    for (auto* worker : {&first, &second}) {
+        worker->subscribe(jobs(), "q", gated()).workers(4);
+        worker->start();
+    }
+    ASSERT_TRUE(eventually([&] { return running.now() == 3; }));
+    EXPECT_TRUE(eventually_explains(40, "concurrency_limited"));
+    EXPECT_EQ(status().slots_in_use, 3);
+    EXPECT_EQ(status().reached, 1);
+    EXPECT_GE(untouched(), 37);
+    EXPECT_EQ(running.peak(), 3);
+
+    admin().set_limit({.queue = "q", .concurrency = 5});
+    ASSERT_TRUE(eventually([&] { return running.now() == 5; }));
+    gate.open();
+    EXPECT_TRUE(eventually([&] { return count() == 0 && status().slots_in_use == 0; }));
+    EXPECT_EQ(running.peak(), 5);
+    EXPECT_EQ(recorder->troubles(), "");
+}
+
+TEST_P(Limited, a_saturated_key_does_not_block_other_keys) {
+    session().run("CREATE INDEX jobs_by_key ON jobs(queue, account, priority, retry_after, id)");
+    insert_range(session(), 1, 300);
+    session().run("UPDATE jobs SET account = 'big', payload = 'big' WHERE id <= 290");
+    admin().set_limit({.queue = "q", .per_key = true, .concurrency = 2});
+    const auto handler = [&](const std::string& key) {
+        running.enter(key);
+        if (key == "big") gate.wait();
+        running.leave(key);
+    };
+    // Equal lock keys would serialize the jobs by themselves.
+    const auto table =
+        advisory() ? describe(ClaimStrategy::row_lock, {.partition_key = true}).lock_key("job-{id}")
+                   : keyed_jobs();
+    auto first = broker(), second = broker();
+    first.subscribe(table, "q", handler).workers(3).unordered_keys();
+    second.subscribe(table, "q", handler).workers(3).fair();
+    first.start();
+    second.start();
+    ASSERT_TRUE(eventually([&] { return count("id > 290") == 0 && running.now() == 2; }));
+    EXPECT_TRUE(eventually_explains(290, "concurrency_limited"));
+    session().run("DELETE FROM jobs WHERE id > 30");
+    gate.open();
+    EXPECT_TRUE(eventually([&] { return count() == 0 && status().slots_in_use == 0; }));
+    EXPECT_EQ(running.key_peak(), 2);
+    EXPECT_EQ(recorder->troubles(), "");
+}
+
+TEST_P(Limited, a_new_limit_releases_prefetched_jobs_and_counts_running_ones) {
+    insert_range(session(), 1, 200);
+    std::atomic<int> runs = 0;
+    auto worker = broker();
+    const auto handler = [&, wait = gated()](const std::string& payload) {
+        if (++runs > 100) wait(payload);
+    };
+    worker.subscribe(jobs(), "q", handler).workers(3);
+    worker.start();
+    ASSERT_TRUE(eventually([&] { return running.now() == 3; }));
+    admin().set_limit({.queue = "q", .concurrency = 2, .rate = Rate{1, 1h, 4}});
+    ASSERT_TRUE(eventually([&] { return status().slots_in_use == 3; }));
+    gate.open();
+    ASSERT_TRUE(eventually([&] { return count() == 93 && status().slots_in_use == 0; }));
+    EXPECT_TRUE(eventually_explains(200, "rate_limited"));
+    EXPECT_EQ(untouched(), 93);
+    EXPECT_EQ(runs, 107);
+
+    EXPECT_TRUE(admin().remove_limit("q"));
+    EXPECT_TRUE(eventually([&] { return count() == 0; }));
+    EXPECT_EQ(recorder->troubles(), "");
+}
+
+TEST_P(LimitedLeases, empty_polls_use_no_tokens_and_a_drain_waits_for_limited_jobs) {
+    admin().set_limit({.queue = "q", .rate = Rate{1, 1h, 2}});
+    add({.id = 100, .due = far_future});
+    auto worker = broker();
+    worker.subscribe(jobs(), "q", [](const std::string&) {})
+        .workers(4)
+        .poll_interval(often)
+        .drain();
+    worker.start();
+    ASSERT_TRUE(eventually_reported(Event::Kind::idle, 5));
+    insert_range(session(), 1, 3);
+    session().run("DELETE FROM jobs WHERE id = 100");
+    ASSERT_TRUE(eventually([&] { return count() == 1; }));
+    EXPECT_TRUE(eventually_explains(3, "rate_limited"));
+    worker.stop();
+
+    // The drain ends with the last job, although the next token is an hour away.
+    admin().set_limit({.queue = "q", .rate = Rate{1, 1h, 3}});
+    auto drainer = broker();
+    drainer.subscribe(jobs(), "q", [](const std::string&) {}).drain();
+    drainer.run();
+    EXPECT_EQ(count(), 0);
+    EXPECT_EQ(recorder->troubles(), "");
+}
+
+TEST_P(LimitedLeases, each_key_has_its_own_rate_and_its_row_expires) {
+    for (int id = 1; id <= 9; ++id) add({.id = id, .account = std::to_string(id % 3)});
+    admin().set_limit({.queue = "q", .per_key = true, .rate = Rate{1, 1h, 2}});
+    {
+        auto worker = broker();
+        worker.subscribe(keyed_jobs(), "q", [](const std::string&) {}).workers(4);
+        worker.start();
+        ASSERT_TRUE(eventually([&] { return count() == 3 && status().reached == 3; }));
+        EXPECT_TRUE(eventually_explains(9, "rate_limited"));
+        EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "account"));
+    }
+    EXPECT_EQ(untouched(), 3);
+    session().run("DELETE FROM jobs; UPDATE rowq_limit_usage SET expires_us = 1");
+    auto pruner = broker();
+    pruner.subscribe(keyed_jobs(), "q", [](const std::string&) {});
+    pruner.start();
+    EXPECT_TRUE(
+        eventually([&] { return session().number("SELECT count(*) FROM rowq_limit_usage") == 0; }));
+}
+
+TEST_P(LimitedLeases, a_declaration_keeps_a_later_change_until_its_values_change) {
+    const Limit declared{.queue = "q", .concurrency = 10, .rate = Rate{5, 1min}};
+    const Limit lowered{.queue = "q", .concurrency = 1};
+    EXPECT_TRUE(admin().declare_limit(declared));
+    EXPECT_EQ(status().limit, declared);
+    admin().set_limit(lowered);
+    EXPECT_FALSE(admin().declare_limit(declared));
+    EXPECT_EQ(status().limit, lowered);
+    EXPECT_TRUE(admin().declare_limit({.queue = "q", .concurrency = 20}));
+    EXPECT_EQ(status().limit.concurrency, 20);
+    EXPECT_FALSE(admin().remove_limit("q", true));
+    EXPECT_TRUE(admin().remove_limit("q"));
+    EXPECT_TRUE(admin().limits().empty());
+}
+
+TEST_P(LimitedLeases, pauses_work_without_the_tables_and_a_known_limit_fails_closed) {
+    admin().set_limit({.queue = "q", .concurrency = 1});
+    auto worker = broker();
+    worker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
+    worker.start();
+    session().run("DROP TABLE rowq_limits; DROP TABLE rowq_limit_usage");
+    ASSERT_TRUE(eventually_reported(Event::Kind::error));
+    add({.id = 1});
+    admin().pause("q");
+    ASSERT_TRUE(eventually_reported(Event::Kind::paused));
+    EXPECT_EQ(untouched(), 1);
+    EXPECT_TRUE(admin().limits().empty());
+    const auto error = error_of([&] { admin().set_limit({.queue = "q", .concurrency = 1}); });
+    ASSERT_TRUE(error);
+    EXPECT_NE(error->text().find("rowq migrate"), std::string::npos);
+
+    migrate(console(), {.table = "jobs"});
+    admin().resume("q");
+    EXPECT_TRUE(eventually([&] { return count() == 0; }));
+}
+
+TEST_P(LimitedOnSqlite, a_broker_that_stops_returns_its_slots) {
+    admin().set_limit({.queue = "q", .concurrency = 2});
+    insert_range(session(), 1, 5);
+    auto worker = broker();
+    worker.subscribe(jobs(), "q", [](const std::string&) {}).workers(2).lease(1h).drain();
+    worker.run();
+    EXPECT_EQ(count(), 0);
+    EXPECT_EQ(status().slots_in_use, 0);
+}
+
+TEST_P(LimitedOnSqlite, a_batch_is_no_larger_than_the_free_slots) {
+    admin().set_limit({.queue = "q", .concurrency = 4});
+    insert_range(session(), 1, 30);
+    auto worker = broker();
+    const auto handler = [&](std::span<const std::string> batch) {
+        for (std::size_t i = 0; i < batch.size(); ++i) running.enter();
+        for (std::size_t i = 0; i < batch.size(); ++i) running.leave();
+    };
+    worker.subscribe(jobs(), "q", handler).batch(10).workers(2).drain();
+    worker.run();
+    EXPECT_EQ(count(), 0);
+    EXPECT_LE(running.peak(), 4);
+}
+
+TEST_P(LimitedOnSqlite, a_subscription_that_cannot_enforce_a_limit_claims_nothing) {
+    auto worker = broker();
+    worker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
+    worker.start();
+    admin().set_limit({.queue = "q", .per_key = true, .concurrency = 1});
+    ASSERT_TRUE(
+        eventually([&] { return recorder->has_said(Event::Kind::error, "no partition key"); }));
+    add({.id = 1});
+    ASSERT_TRUE(eventually_reported(Event::Kind::error, recorder->count(Event::Kind::error) + 2));
+    EXPECT_EQ(untouched(), 1);
+
+    auto late = broker();
+    late.subscribe(jobs(), "q", [](const std::string&) {});
+    const auto error = start_error(late);
+    ASSERT_TRUE(error);
+    EXPECT_EQ(error->code(), ErrorCode::invalid_config);
+    admin().remove_limit("q", true);
+    EXPECT_TRUE(eventually([&] { return count() == 0; }));
+}
+
+TEST_P(LimitedOnSqlite, reading_all_fifo_groups_meets_a_concurrency_limit_but_no_rate) {
+    const auto start = [&] {
+        auto worker = broker();
+        worker.subscribe(jobs({.fifo = true}), fifo_all, [](const std::string&) {});
+        return start_error(worker);
+    };
+    admin().set_limit({.queue = "q", .concurrency = 1});
+    EXPECT_FALSE(start());
+    admin().set_limit({.queue = "q", .rate = Rate{}});
+    EXPECT_TRUE(start());
+}
+
+TEST_P(LimitedOnSqlite, a_limited_queue_leaves_its_shared_workers_to_less_urgent_queues) {
+    admin().set_limit({.queue = "q", .concurrency = 1});
+    insert_range(session(), 1, 20);
+    session().run("UPDATE jobs SET queue = 'low' WHERE id > 10");
+    const SharedWorkers pool{"pool", 2};
+    auto worker = broker();
+    worker.subscribe(jobs(), "q", gated()).workers(pool, {.priority = -1});
+    worker.subscribe(jobs(), "low", [](const std::string&) {}).workers(pool);
+    worker.start();
+    ASSERT_TRUE(eventually([&] { return count("queue = 'low'") == 0 && running.now() == 1; }));
+    gate.open();
+    EXPECT_TRUE(eventually([&] { return count() == 0; }));
+    EXPECT_EQ(running.peak(), 1);
+}
+
+TEST_P(LimitedOnSqlite, invalid_limits_are_refused) {
+    const Admin plain(console(), jobs());
+    for (const Limit& limit :
+         {Limit{.queue = "q"}, Limit{.concurrency = 1}, Limit{.queue = "q", .concurrency = 0},
+          Limit{.queue = "q", .rate = Rate{0, 1s}}, Limit{.queue = "q", .rate = Rate{1, 0s}},
+          Limit{.queue = "q", .rate = Rate{1, 1s, 0}},
+          Limit{.queue = "q", .per_key = true, .concurrency = 1}}) {
+        const auto error = error_of([&] { plain.set_limit(limit); });
+        ASSERT_TRUE(error);
+        EXPECT_EQ(error->code(), ErrorCode::invalid_config);
+    }
+}
+
+TEST_P(LimitedLocks, slots_work_again_after_all_sessions_were_lost) {
+    admin().set_limit({.queue = "q", .concurrency = 2});
+    insert_range(session(), 1, 10);
+    auto worker = broker();
+    worker.subscribe(jobs(), "q", gated()).workers(4);
+    worker.start();
+    ASSERT_TRUE(eventually([&] { return running.now() == 2; }));
+    terminate_sessions(session());
+    ASSERT_TRUE(eventually_reported(Event::Kind::lost, 2));
+    // The handlers still run, so their slots are recorded again.
+    EXPECT_TRUE(eventually([&] {
+        std::int64_t slots = 0;
+        return !error_of([&] { slots = status().slots_in_use; }) && slots == 2;
+    }));
+    gate.open();
+    EXPECT_TRUE(eventually([&] { return count() == 0; }));
+    EXPECT_EQ(running.peak(), 2);
+}
+
+}} // namespace rowq::test

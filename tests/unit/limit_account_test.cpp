@@ -1,0 +1,141 @@
+// The arithmetic of limits, with several accounts on one simulated row.
+#include "claim/limits/limit_account.hpp"
+#include "claim/limits/token_bucket.hpp"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <random>
+#include <vector>
+
+namespace rowq::detail::claim { namespace {
+
+using namespace std::chrono_literals;
+
+class LimitAccounts : public testing::Test {
+protected:
+    [[nodiscard]] LimitAccount::Time now() const { return LimitAccount::Time{} + elapsed; }
+    [[nodiscard]] Timestamp database_time() const { return Timestamp{} + elapsed; }
+
+    LimitAccount::Grant sync(
+        LimitAccount& account, std::int64_t holder, const LimitAccount::Request& request = {}) {
+        std::erase_if(row.shares, [&](const auto& one) { return one.expires <= database_time(); });
+        const auto update = account.plan(row, database_time(), {holder}, request);
+        if (update.changed) ++writes;
+        row = update.usage;
+        ++reads;
+        return account.commit(update, now(), now());
+    }
+    LimitAccount::Grant reserve(LimitAccount& account, std::int64_t holder, std::int64_t jobs) {
+        const auto known = account.try_reserve(jobs, now());
+        return known ? *known : sync(account, holder, {.jobs = jobs});
+    }
+
+    std::chrono::microseconds elapsed = 1h;
+    LimitUsage row;
+    int reads = 0;
+    int writes = 0;
+};
+
+TEST_F(LimitAccounts, reuse_a_slot_without_the_database_and_return_it_when_it_stays_free) {
+    LimitAccount account({.concurrency = 2}, 30s);
+    EXPECT_EQ(reserve(account, 1, 8).jobs, 2);
+    for (int job = 0; job < 50; ++job) {
+        elapsed += 10ms;
+        account.finish_jobs(1, now());
+        EXPECT_EQ(reserve(account, 1, 7).jobs, 1);
+        EXPECT_EQ(reserve(account, 1, 6).jobs, 0);
+    }
+    EXPECT_EQ(reads, 1);
+    account.finish_jobs(2, now());
+    EXPECT_FALSE(account.needs_sync(now(), false));
+    EXPECT_TRUE(account.needs_sync(now(), true));
+    elapsed += LimitAccount::linger;
+    EXPECT_TRUE(account.needs_sync(now(), false));
+    sync(account, 1);
+    EXPECT_TRUE(row.shares.empty());
+    EXPECT_TRUE(account.is_idle(now() + 1s));
+}
+
+TEST_F(LimitAccounts, wait_for_the_slots_of_others_without_writing) {
+    LimitAccount first({.concurrency = 1}, 8s), second({.concurrency = 1}, 8s);
+    EXPECT_EQ(reserve(first, 1, 1).jobs, 1);
+    EXPECT_EQ(reserve(second, 2, 1).retry_at, now() + LimitAccount::slot_poll_interval);
+    elapsed += 9s; // the first is silent, but a lease that it renewed may still be valid
+    EXPECT_EQ(reserve(second, 2, 1).jobs, 0);
+    EXPECT_EQ(writes, 1);
+    elapsed += 1s;
+    EXPECT_EQ(reserve(second, 2, 1).jobs, 1);
+    sync(first, 1);
+    EXPECT_TRUE(first.exceeded());
+    EXPECT_EQ(row.slots(), 2);
+}
+
+TEST_F(LimitAccounts, start_no_job_until_the_running_ones_fit_a_lowered_limit) {
+    LimitAccount first({.concurrency = 4}, 30s), second({.concurrency = 4}, 30s);
+    EXPECT_EQ(reserve(first, 1, 2).jobs + reserve(second, 2, 2).jobs, 4);
+    first.set_limit({.concurrency = 2});
+    second.set_limit({.concurrency = 2});
+    for (int job = 0; job < 2; ++job) {
+        elapsed += 1s;
+        first.finish_jobs(1, now());
+        EXPECT_EQ(reserve(first, 1, 1).jobs, 0);
+    }
+    second.finish_jobs(1, now());
+    EXPECT_EQ(reserve(second, 2, 2).jobs, 1);
+}
+
+TEST_F(LimitAccounts, never_exceed_a_rate_plus_its_burst_with_late_refunds) {
+    const Limit limit{.rate = Rate{100, 1s, 10}};
+    std::vector<LimitAccount> accounts(4, LimitAccount(limit, 30s));
+    std::vector<std::pair<LimitAccount::Grant, std::chrono::microseconds>> claims(4);
+    std::vector<std::chrono::microseconds> starts;
+    std::minstd_rand random(1); // NOLINT(cert-msc32-c,cert-msc51-cpp): the test is repeatable
+    for (int step = 0; step < 2'000; ++step) {
+        elapsed += std::chrono::milliseconds(random() % 50 == 0 ? 300 : random() % 5);
+        const std::size_t i = random() % accounts.size();
+        auto& [grant, granted_at] = claims[i];
+        const auto used = random() % 2 == 0 ? grant.jobs : 0;
+        starts.insert(starts.end(), static_cast<std::size_t>(used), granted_at);
+        accounts[i].finish_jobs(grant.jobs, now());
+        sync(accounts[i], 1, {.refund = grant.jobs - used, .taken_at = grant.taken_at});
+        grant = reserve(accounts[i], 1, 8);
+        granted_at = elapsed;
+    }
+    std::sort(starts.begin(), starts.end());
+    ASSERT_GT(starts.size(), 200U);
+    for (std::size_t last = 0; last < starts.size(); ++last) {
+        for (std::size_t first = last - std::min<std::size_t>(last, 50); first < last; ++first)
+            ASSERT_LE(
+                static_cast<std::int64_t>(last - first + 1),
+                10 + (starts[last] - starts[first]) / 10ms);
+    }
+}
+
+TEST_F(LimitAccounts, do_not_wait_for_a_slow_rate_that_was_raised) {
+    LimitAccount account({.rate = Rate{1, 1h}}, 30s);
+    EXPECT_EQ(reserve(account, 1, 5).jobs, 1);
+    EXPECT_EQ(reserve(account, 1, 5).jobs, 0);
+    account.set_limit({.rate = Rate{10, 1s}});
+    EXPECT_EQ(reserve(account, 1, 5).retry_at, now() + 100ms);
+    elapsed += 100ms;
+    EXPECT_EQ(reserve(account, 1, 5).jobs, 1);
+}
+
+TEST(LimitRates, have_a_default_burst_and_a_short_form) {
+    EXPECT_EQ((Rate{100, 1min}.effective_burst()), 1);
+    EXPECT_EQ((Rate{101, 1s}.effective_burst()), 11);
+    EXPECT_EQ((Rate{max_limit, 1ms}.effective_burst()), max_limit);
+    EXPECT_EQ(rowq::to_string(Rate{5, 10min}), "5/10m");
+    EXPECT_EQ(rowq::to_string(Rate{5, 1'500ms}), "5/1500ms");
+    const TokenBucket slowest({1, max_rate_period, max_limit}, {}, Timestamp{} + 500'000h);
+    EXPECT_EQ(slowest.tokens(), max_limit);
+}
+
+TEST(LimitShares, survive_storage_and_damage) {
+    const std::vector<SlotShare> shares{{7, 2, Timestamp{5s}, true}, {8, 1, Timestamp{6s}, false}};
+    EXPECT_EQ(decode_shares(encode_shares(shares)), shares);
+    EXPECT_EQ(decode_shares("x 7:2:5000000:1:new  1:-4:5:0 8:1:6000000:0 9:1"), shares);
+}
+
+}} // namespace rowq::detail::claim

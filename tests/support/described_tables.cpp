@@ -208,6 +208,7 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
         "data",
         "version",
         "partition key",
+        "key",
         "partition keys",
         "excluded ids",
         "skipped ids",

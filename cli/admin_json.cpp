@@ -152,6 +152,31 @@ json AdminJson::of(const QueueStats& queue, Timestamp now) {
     return object;
 }
 
+json AdminJson::of(const ScheduleInfo& info) {
+    const auto& schedule = info.schedule;
+    json object{
+        {"name", schedule.name},
+        {"queue", schedule.queue},
+        {"payload", value_text(schedule.payload)},
+        {"missed", to_string(schedule.missed)},
+        {"overlap", to_string(schedule.overlap)},
+        {"paused", info.paused()}};
+    put_text(object, "cron", schedule.cron);
+    if (!schedule.cron.empty()) object["time_zone"] = schedule.time_zone;
+    if (schedule.every) object["every_seconds"] = in_seconds(*schedule.every);
+    if (schedule.missed == MissedRuns::all) object["max_missed"] = schedule.max_missed;
+    if (schedule.priority) object["priority"] = *schedule.priority;
+    if (schedule.partition_key) object["partition_key"] = *schedule.partition_key;
+    if (!schedule.headers.empty()) object["headers"] = schedule.headers;
+    if (!schedule.columns.empty()) object["columns"] = schedule.columns;
+    if (info.next_run) object["next_run"] = time_text(*info.next_run);
+    if (info.last_run) object["last_run"] = time_text(*info.last_run);
+    if (info.last_job) object["last_job"] = *info.last_job;
+    if (info.last_skipped) object["last_skipped"] = time_text(*info.last_skipped);
+    put_text(object, "error", info.error);
+    return object;
+}
+
 json AdminJson::of(const Activity& activity) {
     json object{
         {"minute", time_text(activity.minute)},

@@ -20,6 +20,7 @@
 //   workers = 4
 #include "config.hpp"
 
+#include "cron/definition.hpp"
 #include "duration.hpp"
 #include "global_options.hpp"
 #include "limit_text.hpp"
@@ -78,6 +79,14 @@ public:
             cli::reject(file_, node->source(), fmt::format("{} must be an array of strings", key));
         std::vector<std::string> all;
         for (const auto& element : *list) all.push_back(element.as_string()->get());
+        return all;
+    }
+    [[nodiscard]] std::map<std::string, std::string> named_texts(std::string_view key) {
+        std::map<std::string, std::string> all;
+        auto values = section(key);
+        if (!values) return all;
+        for (const auto& [name, node] : values->table_)
+            all.emplace(name.str(), values->text(name.str()).value_or(""));
         return all;
     }
     [[nodiscard]] bool flag(std::string_view key, bool otherwise = false) {
@@ -390,13 +399,46 @@ void read_subscription(Config& config, Entry& entry) {
         {table.value_or(GlobalOptions().table), route, std::move(options)});
 }
 
+void read_schedule(Config& config, Entry& entry) {
+    const auto missed = parse_missed_runs(entry.text("missed").value_or("one"));
+    if (!missed) entry.reject("missed must be skip, one or all");
+    const auto overlap = parse_overlap(entry.text("overlap").value_or("allow"));
+    if (!overlap) entry.reject("overlap must be allow or skip");
+    Schedule schedule{
+        .name = entry.text("name").value_or(""),
+        .cron = entry.text("cron").value_or(""),
+        .time_zone = entry.text("tz").value_or("UTC"),
+        .every = entry.duration("every"),
+        .payload = entry.text("payload").value_or(""),
+        .priority = entry.get<std::int64_t>("priority", "a whole number"),
+        .headers = entry.named_texts("headers"),
+        .partition_key = entry.text("partition_key"),
+        .columns = entry.named_texts("set"),
+        .missed = *missed,
+        .overlap = *overlap};
+    if (const auto limit = entry.count("max_missed", max_rows))
+        schedule.max_missed = static_cast<int>(*limit);
+    const auto table = entry.text("table"), route = entry.text("route");
+    const auto queue = entry.text("queue");
+    entry.reject_unknown_keys(); // a misspelled key explains a missing one
+    if (route && (table || queue)) entry.reject("route cannot be combined with table or queue");
+    try {
+        detail::cron::check_schedule(schedule);
+    } catch (const Error& error) {
+        entry.reject(error.what());
+    }
+    config.schedules.push_back(
+        {table.value_or(GlobalOptions().table), route, queue, std::move(schedule)});
+}
+
 using Read = void (*)(Config&, Entry&);
 constexpr std::pair<std::string_view, Read> kinds[]{
     {"table", read_table},
     {"route", read_route},
     {"pool", read_pool},
     {"limit", read_limit},
-    {"subscription", read_subscription}};
+    {"subscription", read_subscription},
+    {"schedule", read_schedule}};
 
 Config read_document(const std::string& file, const std::function<toml::table()>& parse) {
     toml::table document;
@@ -416,7 +458,7 @@ Config read_document(const std::string& file, const std::function<toml::table()>
             reject(
                 file, node.source(),
                 fmt::format(
-                    "unknown key \"{}\": expected [[table]], [[route]], [[pool]], [[limit]] or [[subscription]]",
+                    "unknown key \"{}\": expected [[table]], [[route]], [[pool]], [[limit]], [[schedule]] or [[subscription]]",
                     key.str()));
         const auto* entries = node.as_array();
         if (entries == nullptr || !entries->is_homogeneous<toml::table>())

@@ -1,4 +1,4 @@
-// The contents of the --config TOML file: tables, routes and subscriptions.
+// The contents of the --config TOML file: tables, routes, subscriptions and schedules.
 #pragma once
 
 #include "post/options.hpp"
@@ -6,6 +6,7 @@
 #include <rowq/custom_sql.hpp>
 #include <rowq/detail/description.hpp>
 #include <rowq/limit.hpp>
+#include <rowq/schedule.hpp>
 #include <rowq/shared_workers.hpp>
 
 #include <chrono>
@@ -61,12 +62,19 @@ struct Config {
         std::optional<std::string> queue; // replaces the queue of `limit`; see resolve_queue()
         Limit limit;
     };
+    struct DeclaredSchedule {
+        std::string table;
+        std::optional<std::string> route; // an alternative to table and queue
+        std::optional<std::string> queue;
+        Schedule schedule; // without its queue
+    };
 
     std::map<std::string, detail::Description> tables;
     std::map<std::string, std::size_t> pools; // the number of workers, by name
     std::vector<DeclaredLimit> limits;
     std::vector<Route> routes;
     std::vector<Subscription> subscriptions;
+    std::vector<DeclaredSchedule> schedules;
 };
 
 // Parses the file. Throws std::runtime_error with the file, line and column of a mistake.

@@ -83,6 +83,7 @@ int run(int argc, char** argv) {
     rowq::cli::add_init(app, globals);
     rowq::cli::add_adopt(app, globals);
     rowq::cli::add_push(app, globals);
+    rowq::cli::add_schedule(app, globals);
     rowq::cli::add_work(app, globals);
     rowq::cli::add_workers(app, globals);
     rowq::cli::add_explain(app, globals);

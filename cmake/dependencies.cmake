@@ -27,3 +27,4 @@ endmacro()
 
 rowq_need(nlohmann_json nlohmann-json3-dev)
 rowq_need(fmt libfmt-dev)
+include(${CMAKE_CURRENT_LIST_DIR}/cctz.cmake)

@@ -15,7 +15,7 @@ if(ROWQ_METRICS)   # exported separately, so that other users do not need promet
     install(DIRECTORY ${PROJECT_SOURCE_DIR}/monitoring/ DESTINATION ${CMAKE_INSTALL_DATADIR}/rowq/monitoring)
 endif()
 install(FILES ${PROJECT_BINARY_DIR}/rowqConfig.cmake ${PROJECT_BINARY_DIR}/rowqConfigVersion.cmake
-    DESTINATION ${rowq_config_dir})
+    ${PROJECT_SOURCE_DIR}/cmake/cctz.cmake DESTINATION ${rowq_config_dir})
 if(EXISTS ${PROJECT_SOURCE_DIR}/include)
     install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
 endif()

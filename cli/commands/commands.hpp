@@ -17,6 +17,7 @@ void add_doctor(CLI::App& app, const GlobalOptions& globals);
 void add_adopt(CLI::App& app, const GlobalOptions& globals);
 void add_ui(CLI::App& app, const GlobalOptions& globals);
 void add_push(CLI::App& app, const GlobalOptions& globals);
+void add_schedule(CLI::App& app, const GlobalOptions& globals);
 void add_work(CLI::App& app, const GlobalOptions& globals);
 void add_workers(CLI::App& app, const GlobalOptions& globals);
 void add_explain(CLI::App& app, const GlobalOptions& globals);

@@ -83,7 +83,7 @@ std::vector<WorkSubscription> from_command_line(
     return subscriptions;
 }
 
-std::vector<WorkSubscription> from_file(const GlobalOptions& globals) {
+std::vector<WorkSubscription> from_file(const GlobalOptions& globals, bool drains) {
     if (globals.config.empty())
         throw UsageError(
             "nothing to run: pass --exec, --post, or --config with a [[subscription]]");
@@ -104,7 +104,7 @@ std::vector<WorkSubscription> from_file(const GlobalOptions& globals) {
                 {resolve_route(with_table, one.route, one.options.queue), one.options});
         }
     }
-    if (subscriptions.empty())
+    if (subscriptions.empty() && (drains || load_config(globals).schedules.empty()))
         throw UsageError(fmt::format(
             "{} has no [[subscription]] to serve: add one, or pass --exec", globals.config));
     return subscriptions;
@@ -197,6 +197,19 @@ void add_subscription(
     if (!options.dead_letter.empty()) subscription.dead_letter(options.dead_letter);
 }
 
+void declare_schedules(Broker& broker, const GlobalOptions& globals) {
+    if (globals.config.empty()) return;
+    for (const auto& declared : load_config(globals).schedules) {
+        GlobalOptions with_table = globals;
+        with_table.table = declared.table;
+        with_table.table_given = false;
+        const auto route = resolve_route(with_table, declared.route, declared.queue);
+        auto schedule = declared.schedule;
+        schedule.queue = route.queue;
+        broker.schedule(route.table, schedule);
+    }
+}
+
 // Watches each table once. FIFO groups get no series of their own, because they come and go.
 void watch_backlogs(
     WorkListener& listener, std::span<const WorkSubscription> subscriptions,
@@ -233,12 +246,13 @@ void serve_queues(
             observer->log(line);
     }
     const auto subscriptions =
-        command.has_handler ? from_command_line(globals, command) : from_file(globals);
+        command.has_handler ? from_command_line(globals, command) : from_file(globals, command.drain);
     declare_configured_limits(globals, broker);
     if (listener && command.backlog_refresh)
         watch_backlogs(*listener, subscriptions, *command.backlog_refresh);
     for (const auto& work : subscriptions)
         add_subscription(broker, with_input_format(work), command, globals, watchdog, observer);
+    declare_schedules(broker, globals);
     observer->when_output_fails([&broker] { broker.request_stop(); });
     std::atomic<bool> watchdog_died = false;
     {

@@ -19,8 +19,8 @@ namespace rowq::cli::dashboard {
 namespace {
 
 // All of them are index.html. web/navigation.js has the same list.
-constexpr std::array<std::string_view, 6> page_paths{"/",     "/jobs",    "/job",
-                                                     "/dead", "/workers", "/doctor"};
+constexpr std::array<std::string_view, 7> page_paths{"/",          "/jobs",    "/job",   "/dead",
+                                                     "/schedules", "/workers", "/doctor"};
 
 // Trusted Types make the browser refuse innerHTML and the like, so text cannot become markup.
 constexpr const char* content_security_policy =

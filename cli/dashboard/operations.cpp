@@ -128,6 +128,29 @@ json list_workers(const Admin& admin, const json&) {
     return {{"workers", to_api_array(admin.workers())}};
 }
 
+json list_schedules(const Admin& admin, const json& arguments) {
+    auto page = admin.schedules(text_of(arguments, "after").value_or(""), 100);
+    for (auto& info : page.schedules)
+        info.schedule.payload = detail::shortened(info.schedule.payload, max_preview_bytes);
+    return {
+        {"now", time_text(page.now)},
+        {"schedules", to_api_array(page.schedules)},
+        {"more", page.more}};
+}
+
+json pause_schedule(const Admin& admin, const json& arguments) {
+    return {{"changed", admin.pause_schedule(arguments.at("name").get<std::string>())}};
+}
+
+json resume_schedule(const Admin& admin, const json& arguments) {
+    return {{"changed", admin.resume_schedule(arguments.at("name").get<std::string>())}};
+}
+
+json run_schedule(const Admin& admin, const json& arguments) {
+    const auto id = admin.run_schedule(arguments.at("name").get<std::string>());
+    return id ? json{{"id", to_string(*id)}} : json::object();
+}
+
 json run_doctor(const Admin& admin, const json&) { return to_api(admin.doctor()); }
 
 json pause_queue(const Admin& admin, const json& arguments) {
@@ -196,13 +219,30 @@ json delete_jobs(const Admin& admin, const json& arguments) {
 
 Operation find_operation(std::string_view id) {
     static constexpr std::pair<std::string_view, Operation> operations[] = {
-        {"getInfo", get_info},       {"listQueues", list_queues},   {"getActivity", get_activity},
-        {"listJobs", list_jobs},     {"getJob", get_job},           {"explainJob", explain_job},
-        {"listErrors", list_errors}, {"listWorkers", list_workers}, {"runDoctor", run_doctor},
-        {"pause", pause_queue},      {"resume", resume_queue},      {"cancelJob", cancel_job},
-        {"deleteJob", delete_job},   {"retryJobs", retry_jobs},     {"redriveJobs", redrive_jobs},
-        {"listLimits", list_limits}, {"setLimit", set_limit},       {"removeLimit", remove_limit},
-        {"cancelJobs", cancel_jobs}, {"deleteJobs", delete_jobs}};
+        {"getInfo", get_info},
+        {"listQueues", list_queues},
+        {"getActivity", get_activity},
+        {"listJobs", list_jobs},
+        {"getJob", get_job},
+        {"explainJob", explain_job},
+        {"listErrors", list_errors},
+        {"listWorkers", list_workers},
+        {"runDoctor", run_doctor},
+        {"pause", pause_queue},
+        {"resume", resume_queue},
+        {"cancelJob", cancel_job},
+        {"deleteJob", delete_job},
+        {"retryJobs", retry_jobs},
+        {"redriveJobs", redrive_jobs},
+        {"listLimits", list_limits},
+        {"setLimit", set_limit},
+        {"removeLimit", remove_limit},
+        {"cancelJobs", cancel_jobs},
+        {"deleteJobs", delete_jobs},
+        {"listSchedules", list_schedules},
+        {"pauseSchedule", pause_schedule},
+        {"resumeSchedule", resume_schedule},
+        {"runSchedule", run_schedule}};
     for (const auto& operation : operations) {
         if (operation.first == id) return operation.second;
     }

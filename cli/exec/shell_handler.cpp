@@ -3,6 +3,8 @@
 
 #include "base/json_object.hpp"
 
+#include <rowq/schedule.hpp>
+
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -58,6 +60,17 @@ void set_trace_variables(Command& command, std::span<const Delivery> deliveries)
     command.environment.emplace_back("TRACESTATE", unless_empty(trace.tracestate));
 }
 
+void set_schedule_variables(Command& command, const Delivery& delivery) {
+    const auto run = ScheduledRun::from_headers(delivery.headers());
+    std::optional<std::string> name, time; // empty: removed from the environment
+    if (run) {
+        name = run->schedule;
+        time = run->time_text();
+    }
+    command.environment.emplace_back("ROWQ_SCHEDULE", name);
+    command.environment.emplace_back("ROWQ_SCHEDULED_AT", time);
+}
+
 } // namespace
 
 Outcome ShellHandler::run(const Payload& payload, const Delivery& delivery) const {
@@ -67,6 +80,7 @@ Outcome ShellHandler::run(const Payload& payload, const Delivery& delivery) cons
     command.environment.emplace_back("ROWQ_ATTEMPT", std::to_string(delivery.attempt()));
     command.environment.emplace_back("ROWQ_HEADERS", delivery.headers());
     set_trace_variables(command, std::span(&delivery, 1));
+    set_schedule_variables(command, delivery);
     return run(command, std::span(&delivery, 1));
 }
 

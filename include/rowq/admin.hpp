@@ -5,6 +5,7 @@
 #include <rowq/diagnosis.hpp>
 #include <rowq/job_info.hpp>
 #include <rowq/limit.hpp>
+#include <rowq/schedule.hpp>
 
 #include <chrono>
 #include <cstdint>
@@ -216,6 +217,42 @@ public:
     std::int64_t purge(
         std::chrono::milliseconds age, const JobFilter& filter = {},
         const BulkOptions& options = {}) const;
+
+    /// @}
+
+    /// @name Schedules
+    /// All but schedule_stats() need the control tables. See docs/schedules.md.
+    /// @{
+
+    /// Adds a schedule, or replaces the definition of the one with its name. That keeps its pause,
+    /// and its next run unless the timing has changed. Workers notice within 4 s.
+    ScheduleChange add_schedule(const Schedule& schedule) const;
+
+    /// Returns one page of schedules.
+    /// @param after The last name of the previous page. Default: the first page.
+    /// @param limit 1 to 10,000.
+    [[nodiscard]] SchedulePage schedules(
+        const std::string& after = {}, std::size_t limit = 1'000) const;
+
+    /// Returns one schedule, or std::nullopt if there is none.
+    [[nodiscard]] std::optional<ScheduleInfo> find_schedule(const std::string& name) const;
+
+    /// Counts the schedules. All zero without the control tables.
+    [[nodiscard]] ScheduleStats schedule_stats() const;
+
+    /// Deletes a schedule, but not its jobs. Returns false if there was none.
+    bool remove_schedule(const std::string& name) const;
+
+    /// Stops a schedule from enqueueing jobs, at once. Returns false if it was paused already.
+    /// @throws Error `invalid_config` if there is no such schedule, as do the next two methods.
+    bool pause_schedule(const std::string& name) const;
+
+    /// Ends a pause. The runs during it are left out. Returns false if it was not paused.
+    bool resume_schedule(const std::string& name) const;
+
+    /// Enqueues the schedule's job now, regardless of a pause and of its overlap policy. The next run
+    /// stays as it is. Returns the job's id, if the database reports it.
+    std::optional<Id> run_schedule(const std::string& name) const;
 
     /// @}
 

@@ -95,8 +95,8 @@ public:
     }
     /// Sets whether the running broker uses the control tables, if they exist. Default: on.
     ///
-    /// If off, it ignores pauses and cancel requests and writes no heartbeats or counters, so Admin
-    /// does not see it. The table's registration is checked either way.
+    /// If off, it ignores pauses and cancel requests, runs no schedules, and writes no heartbeats or
+    /// counters, so Admin does not see it. The table's registration is checked either way.
     BrokerOptions& remote_control(bool on) {
         config_.remote_control = on;
         return *this;
@@ -156,6 +156,7 @@ private:
 };
 
 class Broker;
+struct Schedule; // <rowq/schedule.hpp>
 
 namespace detail {
 class BrokerCore;
@@ -259,6 +260,17 @@ public:
     Subscription subscribe(const Route& route, F handler, C codec = {}) {
         return subscribe(route.table, route.queue, std::move(handler), std::move(codec));
     }
+
+    /// Declares a schedule, which start() stores as Admin::add_schedule() does. Declaring it at every
+    /// start is safe: it keeps its pause, and its next run unless the timing has changed.
+    ///
+    /// A running broker enqueues the jobs of all stored schedules of the tables that it subscribes
+    /// to or declares a schedule for, unless one of its subscriptions drains.
+    ///
+    /// @throws Error `invalid_config` if the schedule is invalid or its name was declared before;
+    ///   `closed` if the broker has started. start() throws if the schedule does not fit the table,
+    ///   or without the control tables.
+    void schedule(const AnyTable& table, const Schedule& schedule);
 
     /// Validates every subscription (see docs/errors.md) and starts the workers in the background.
     /// @throws Error listing the failed checks. Nothing runs then, and start() may be retried.

@@ -10,6 +10,7 @@
 #include "admin/live_state.hpp"
 #include "admin/pause_and_activity.hpp"
 #include "admin/queue_stats.hpp"
+#include "admin/schedules.hpp"
 #include "admin/source.hpp"
 
 #include <rowq/admin.hpp>
@@ -120,7 +121,11 @@ CancelResult Admin::remove(const Id& id, std::chrono::milliseconds wait) const {
 
 // Diagnosis of one job.
 
-Explanation Admin::explain(const Id& id) const { return admin::explain(*source_, id); }
+Explanation Admin::explain(const Id& id) const {
+    auto explanation = admin::explain(*source_, id);
+    admin::explain_blocked_schedules(*source_, explanation);
+    return explanation;
+}
 
 // Diagnosis of the database.
 

@@ -28,6 +28,10 @@ Broker::~Broker() {
     if (core_ && !core_->process().is_current()) detail::db::leak_inherited(core_);
 }
 
+void Broker::schedule(const AnyTable& table, const Schedule& schedule) {
+    owned_core(*core_).declare(detail::Table(detail::Access::description(table)), schedule);
+}
+
 void Broker::start() { owned_core(*core_).start(); }
 void Broker::run() { owned_core(*core_).run(); }
 void Broker::stop() {

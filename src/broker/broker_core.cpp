@@ -132,6 +132,14 @@ void BrokerCore::add(consume::SubscriptionConfig config) {
     queues_.emplace(added.table.name(), added.queue);
 }
 
+void BrokerCore::declare(Table table, Schedule schedule) {
+    const std::lock_guard lock(mutex_);
+    if (state_ != State::starting)
+        throw Error(
+            ErrorCode::closed, "the broker has started or stopped: use Admin::add_schedule()");
+    schedules_.declare(std::move(table), std::move(schedule));
+}
+
 // The pool size at which no worker has to wait for a connection.
 std::size_t BrokerCore::needed_connections() const noexcept {
     constexpr std::size_t for_claims = 2;
@@ -200,8 +208,9 @@ void BrokerCore::start() {
     consume::SharedPools pools;
     for (const auto& config : subscriptions_) opened.push_back(open(config, registrations, pools));
     retention_.emplace(*database_, opened);
+    schedules_.open(*database_, *notifier_, options_, subscriptions_);
     const broker::Consumers none;
-    control_.emplace(*database_, options_.remote_control ? opened : none);
+    control_.emplace(*database_, options_.remote_control ? opened : none, schedules_.runners());
     consumers_ = std::move(opened);
     router_.emplace(*database_, *options_.observer, consumers_);
     started_ = true;
@@ -260,6 +269,7 @@ void BrokerCore::stop_and_wait() {
     request_stop();
     control_->announce_shutdown();
     retention_->request_stop();
+    schedules_.request_stop();
     for (const auto& consumer : consumers_) consumer->stop_scheduling();
     options_.observer->on({.kind = Event::Kind::stopping});
     const auto deadline = std::chrono::steady_clock::now() + std::min(options_.grace, max_grace);
@@ -284,6 +294,7 @@ void BrokerCore::stop_and_wait() {
     control_->stop();
     retention_->stop();
     database_->close();
+    schedules_.join();
     state_ = State::stopped;
     options_.observer->on({.kind = Event::Kind::stopped, .count = released});
 }

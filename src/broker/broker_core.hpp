@@ -1,6 +1,7 @@
 // The implementation of rowq::Broker. Owns the database and starts and stops the subscriptions.
 #pragma once
 
+#include "broker/broker_schedules.hpp"
 #include "broker/control_agent.hpp"
 #include "broker/retention_agent.hpp"
 #include "broker/timeout_monitor.hpp"
@@ -38,6 +39,7 @@ public:
     BrokerCore& operator=(const BrokerCore&) = delete;
 
     void add(consume::SubscriptionConfig config);
+    void declare(Table table, Schedule schedule);
     void start();
     void run();
     void stop();
@@ -92,8 +94,9 @@ private:
     std::deque<consume::SubscriptionConfig> subscriptions_;
     broker::Consumers consumers_;                                    // never changed once started
     std::set<std::pair<std::string_view, std::string_view>> queues_; // table and queue names
-    std::optional<broker::WakeRouter> router_;                       // set before started_
-    std::optional<broker::ControlAgent> control_;                    // set before started_
+    broker::BrokerSchedules schedules_;
+    std::optional<broker::WakeRouter> router_;    // set before started_
+    std::optional<broker::ControlAgent> control_; // set before started_
     std::optional<broker::TimeoutMonitor> timeouts_;
     std::optional<broker::RetentionAgent> retention_;
 };

@@ -1,5 +1,6 @@
 #include "broker/control_agent.hpp"
 
+#include <algorithm>
 #include <exception>
 #include <map>
 #include <string_view>
@@ -7,8 +8,9 @@
 
 namespace rowq::detail::broker {
 
-ControlAgent::ControlAgent(db::Database& database, const Consumers& consumers)
-    : database_(database) {
+ControlAgent::ControlAgent(
+    db::Database& database, const Consumers& consumers, std::list<cron::ScheduleRunner>& runners)
+    : database_(database), runners_(runners) {
     std::map<std::string_view, std::vector<consume::Consumer*>> by_table;
     for (const auto& consumer : consumers)
         by_table[consumer->config().table.name()].push_back(consumer.get());
@@ -22,7 +24,7 @@ ControlAgent::ControlAgent(db::Database& database, const Consumers& consumers)
 }
 
 void ControlAgent::start() {
-    if (!tables_.empty())
+    if (!tables_.empty() || !runners_.empty())
         thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
 }
 
@@ -41,11 +43,13 @@ void ControlAgent::stop() {
 void ControlAgent::run(const std::stop_token& stop) {
     auto now = EventFd::Time::clock::now();
     for (auto& table : tables_) table.write_state(now, false); // the directives are fresh
+    poll_schedules(now);
     for (;;) {
         stopped_.wait(-1, now + control::sync_interval);
         if (stop.stop_requested()) break;
         now = EventFd::Time::clock::now();
         synchronize();
+        poll_schedules(now);
     }
     for (auto& table : tables_) table.sign_off();
     finished_.set_value();
@@ -62,6 +66,14 @@ void ControlAgent::synchronize() {
         }
     error_.set(error);
     for (auto& table : tables_) table.write_state(now, stopping_);
+}
+
+// Sends nothing for a table that is known to have no control tables.
+void ControlAgent::poll_schedules(EventFd::Time now) {
+    for (auto& runner : runners_) {
+        const auto table = std::ranges::find(tables_, runner.table_name(), &TableAgent::table_name);
+        if (table == tables_.end() || table->has_control_tables()) runner.poll(now);
+    }
 }
 
 } // namespace rowq::detail::broker

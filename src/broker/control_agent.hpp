@@ -5,6 +5,7 @@
 #include "broker/idle_poller.hpp"
 #include "broker/table_agent.hpp"
 #include "consume/last_error.hpp"
+#include "cron/schedule_runner.hpp"
 
 #include <atomic>
 #include <future>
@@ -13,12 +14,14 @@
 
 namespace rowq::detail::broker {
 
-// Runs one TableAgent per table, once a second.
+// Runs one TableAgent per table, and polls the schedule runners, once a second.
 class ControlAgent {
 public:
     // Applies the current directives, so that no paused or cancelled job starts. Throws Error if
-    // they cannot be read. The consumers must outlive this object.
-    ControlAgent(db::Database& database, const Consumers& consumers);
+    // they cannot be read. The consumers and runners must outlive this object.
+    ControlAgent(
+        db::Database& database, const Consumers& consumers,
+        std::list<cron::ScheduleRunner>& runners);
     ~ControlAgent() { stop(); }
     ControlAgent(const ControlAgent&) = delete;
     ControlAgent& operator=(const ControlAgent&) = delete;
@@ -35,9 +38,11 @@ public:
 private:
     void run(const std::stop_token& stop);
     void synchronize();
+    void poll_schedules(EventFd::Time now);
 
     db::Database& database_;
     std::list<TableAgent> tables_;
+    std::list<cron::ScheduleRunner>& runners_;
     consume::LastError error_;
     std::atomic<bool> stopping_ = false;
     EventFd stopped_;

@@ -21,6 +21,9 @@ public:
     // `consumers` is not empty, and they outlive the agent.
     explicit TableAgent(std::vector<consume::Consumer*> consumers);
 
+    [[nodiscard]] const std::string& table_name() const noexcept { return queue_.table.name(); }
+    [[nodiscard]] bool has_control_tables() const noexcept { return available_; }
+
     // Reads and applies the directives. While there are no control tables, looks for them at a
     // lower rate. Throws Error if the database fails; the previous directives then stay in effect.
     void read_directives(Time now);

@@ -20,6 +20,12 @@ std::vector<LimitStatus> try_limits(const Admin& admin) try {
     return {};
 }
 
+std::optional<ScheduleStats> try_schedule_stats(const Admin& admin) try {
+    return admin.schedule_stats();
+} catch (const std::exception&) {
+    return std::nullopt;
+}
+
 } // namespace
 
 void BacklogReader::refresh() {
@@ -33,9 +39,10 @@ void BacklogReader::refresh() {
     started_ = now;
     in_progress_ = std::async(std::launch::async, [this] {
         auto stats = try_stats(admin_);
+        const auto schedules = stats ? try_schedule_stats(admin_) : std::nullopt;
         auto limits = stats ? try_limits(admin_) : std::vector<LimitStatus>();
         return std::make_shared<const Reading>(
-            Reading{std::move(stats), std::move(limits), steady_clock::now()});
+            Reading{std::move(stats), std::move(limits), steady_clock::now(), schedules});
     });
 }
 

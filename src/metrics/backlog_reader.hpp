@@ -23,6 +23,7 @@ public:
         std::optional<TableStats> stats; // empty if the reading failed
         std::vector<LimitStatus> limits; // empty if they could not be read
         Time ended;
+        std::optional<ScheduleStats> schedules; // empty if that part failed
     };
 
     BacklogReader(Admin admin, std::chrono::milliseconds refresh)

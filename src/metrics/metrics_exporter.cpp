@@ -56,6 +56,21 @@ void collect_health(const Health& health, Families& families) {
     }
 }
 
+void collect_schedules(const ScheduleStats& stats, const Labels& labels, Families& families) {
+    if (stats.active + stats.paused + stats.failing == 0) return;
+    const auto count = [&](std::string_view state, std::int64_t schedules) {
+        families.gauge(
+            {"rowq_schedules", "Schedules of the table, by state."},
+            detail::metrics::with_label(labels, "state", state), schedules);
+    };
+    count("active", stats.active);
+    count("paused", stats.paused);
+    count("failing", stats.failing);
+    families.gauge(
+        {"rowq_schedule_overdue_seconds", "How long the earliest scheduled run has been due."},
+        labels, std::chrono::duration<double>(stats.overdue).count());
+}
+
 } // namespace
 
 namespace detail::metrics {
@@ -80,6 +95,7 @@ public:
         families.gauge(
             {"rowq_backlog_age_seconds", "Time since the rowq_queue_* values were read."}, labels,
             age.count());
+        if (reading->schedules) collect_schedules(*reading->schedules, labels, families);
         const std::lock_guard lock(mutex_);
         for (const auto& one : health.subscriptions) {
             if (one.table == name_) series_.include(one.subscription);

@@ -1,6 +1,7 @@
 #include "sql/control_tables.hpp"
 
 #include "db/mysql_literal.hpp"
+#include "sql/schedules.hpp"
 #include "sql/text.hpp"
 #include "sql/unique_keys.hpp"
 
@@ -76,6 +77,9 @@ std::vector<Migration> ControlSql::migrations() const {
             limits_table, {table, queue, "per_key integer NOT NULL", "concurrency bigint",
                            "rate_jobs bigint", "rate_period_ms bigint", "burst bigint",
                            "declared text", "PRIMARY KEY (table_name, queue, per_key)"})});
+    auto schedule = schedule_columns(*this);
+    schedule.insert(schedule.begin(), table);
+    add(schedules_table, {create(schedules_table, schedule)});
     return steps;
 }
 
@@ -211,6 +215,14 @@ std::string ControlSql::job_table_key() const {
     const auto name = text_or_null(relation_);
     return is_mysql() ? fmt::format("IF(@@lower_case_table_names = 0, {0}, LOWER({0}))", name)
                       : name;
+}
+
+// Has the same value throughout a statement.
+std::string ControlSql::epoch_milliseconds() const {
+    return pick(
+        "CAST(extract(epoch FROM statement_timestamp()) * 1000 AS bigint)",
+        "(TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(3)) DIV 1000)",
+        "CAST((julianday('now') - 2440587.5) * 86400000 AS integer)");
 }
 
 // Leaves the existing row unchanged if `update` is empty.

@@ -58,6 +58,7 @@ public:
         const char* postgres, const char* mysql, const char* sqlite) const;
     [[nodiscard]] std::string qualified(std::string_view table) const;
     [[nodiscard]] std::string job_table_key() const;
+    [[nodiscard]] std::string epoch_milliseconds() const; // the database's time
     [[nodiscard]] std::string on_duplicate(const std::string& key, const std::string& update) const;
 
 private:

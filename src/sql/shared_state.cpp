@@ -6,14 +6,6 @@ namespace rowq::detail::sql {
 
 namespace {
 
-// Has the same value throughout a statement.
-std::string epoch_milliseconds(const ControlSql& control) {
-    return control.pick(
-        "CAST(extract(epoch FROM statement_timestamp()) * 1000 AS bigint)",
-        "(TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(3)) DIV 1000)",
-        "CAST((julianday('now') - 2440587.5) * 86400000 AS integer)");
-}
-
 // Expands the named fields that the statements share. {1} to {8} are parameters.
 class SharedStateText {
 public:
@@ -29,7 +21,7 @@ public:
             fmt::arg("workers", control_.qualified(workers_table)),
             fmt::arg("counters", control_.qualified(counters_table)),
             fmt::arg("table", control_.job_table_key()),
-            fmt::arg("now", epoch_milliseconds(control_)),
+            fmt::arg("now", control_.epoch_milliseconds()),
             fmt::arg("greatest", control_.pick("GREATEST", "GREATEST", "max")),
             fmt::arg("lifetime", milliseconds(heartbeat_lifetime).count()),
             fmt::arg("retention", milliseconds(counter_retention).count())));

@@ -48,6 +48,25 @@ export function pauseButton(info, queue, isPaused) {
         });
 }
 
+/** Pauses or resumes a schedule, and enqueues its job at once. */
+export function scheduleButtons(info, { name, paused }) {
+    const verb = paused ? 'Resume' : 'Pause';
+    const toggle = async () => {
+        await post(`schedule/${verb.toLowerCase()}`, { name });
+        toast(`${verb}d schedule ${name}.`);
+    };
+    const run = async () => {
+        const content = [facts([['schedule', name]]), h('p', 'Its next run stays as it is.')];
+        if (!(await confirm('Enqueue a job now?', content, 'Run now', 'primary'))) return;
+        await post('schedule/run', { name });
+        toast(`Enqueued a job for schedule ${name}.`);
+    };
+    return [
+        actionButton(info, verb, toggle, { name: `${verb} schedule ${name}` }),
+        actionButton(info, 'Run now', run, { name: `Run now: ${name}` }),
+    ];
+}
+
 const operations = {
     retry: { verb: 'Retry', past: 'Retried', effect: 'They become due now.', kind: 'primary' },
     redrive: {

@@ -15,9 +15,10 @@ import * as doctor from './pages/doctor.js';
 import * as job from './pages/job.js';
 import * as jobs from './pages/jobs.js';
 import * as queues from './pages/queues.js';
+import * as schedules from './pages/schedules.js';
 import * as workers from './pages/workers.js';
 
-const pages = { '': queues, jobs, job, dead, workers, doctor };
+const pages = { '': queues, jobs, job, dead, schedules, workers, doctor };
 const pollInterval = 2000;
 const infoLifetime = 30_000;
 

@@ -1,0 +1,140 @@
+#include "cron/definition.hpp"
+
+#include "base/sanitize_text.hpp"
+#include "base/value_conversions.hpp"
+#include "cron/timing.hpp"
+
+#include <rowq/error.hpp>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+
+namespace rowq::detail::cron {
+
+namespace {
+
+constexpr std::size_t max_schedule_name_bytes = 200;
+constexpr std::size_t max_schedule_payload_bytes = 64 * 1024;
+constexpr std::size_t max_definition_bytes = 16 * 1024;
+constexpr int max_missed_limit = 1'000;
+
+void require_of_schedule(bool holds, std::string_view otherwise) {
+    if (!holds) throw Error(ErrorCode::invalid_config, otherwise);
+}
+
+bool is_all_text(const std::map<std::string, std::string>& values) {
+    return std::ranges::all_of(
+        values, [](const auto& one) { return is_text_id(one.first) && is_text_id(one.second); });
+}
+
+bool has_valid_max_missed(const Schedule& schedule) {
+    return schedule.max_missed >= 1 && schedule.max_missed <= max_missed_limit;
+}
+
+// Returns false for an unknown key or policy.
+bool read_definition_field(
+    Schedule& schedule, const std::string& key, const nlohmann::json& value) {
+    const auto assign = [](auto& field, const auto& parsed) {
+        field = parsed.value_or(field);
+        return parsed.has_value();
+    };
+    if (key == "missed")
+        return assign(schedule.missed, parse_missed_runs(value.get<std::string>()));
+    if (key == "overlap") return assign(schedule.overlap, parse_overlap(value.get<std::string>()));
+    if (key == "cron")
+        value.get_to(schedule.cron);
+    else if (key == "time_zone")
+        value.get_to(schedule.time_zone);
+    else if (key == "every_ms")
+        schedule.every = std::chrono::milliseconds(value.get<std::int64_t>());
+    else if (key == "queue")
+        value.get_to(schedule.queue);
+    else if (key == "priority")
+        schedule.priority = value.get<std::int64_t>();
+    else if (key == "headers")
+        value.get_to(schedule.headers);
+    else if (key == "partition_key")
+        schedule.partition_key = value.get<std::string>();
+    else if (key == "columns")
+        value.get_to(schedule.columns);
+    else if (key == "max_missed")
+        value.get_to(schedule.max_missed);
+    else
+        return false;
+    return true;
+}
+
+std::optional<Schedule> try_decode_definition(std::string_view text) try {
+    const auto object = nlohmann::json::parse(text);
+    Schedule schedule;
+    for (auto field = object.begin(); field != object.end(); ++field) {
+        if (!read_definition_field(schedule, field.key(), field.value())) return std::nullopt;
+    }
+    if (!has_valid_max_missed(schedule)) return std::nullopt;
+    return schedule;
+} catch (const nlohmann::json::exception&) {
+    return std::nullopt;
+}
+
+} // namespace
+
+// MySQL ignores trailing spaces when it compares names.
+bool is_schedule_name(std::string_view name) {
+    return !name.empty() && name.size() <= max_schedule_name_bytes && name.front() != ' ' &&
+           name.back() != ' ' && printable(on_one_line(std::string(name))) == name;
+}
+
+void check_schedule(const Schedule& schedule) {
+    require_of_schedule(
+        is_schedule_name(schedule.name),
+        "a schedule's name must be UTF-8 text of 1 to 200 bytes, without control characters and "
+        "without a space at either end");
+    static_cast<void>(Timing(schedule));
+    require_of_schedule(
+        schedule.payload.size() <= max_schedule_payload_bytes,
+        "a schedule's payload must not exceed 64 KiB: store the data elsewhere and refer to it");
+    require_of_schedule(has_valid_max_missed(schedule), "max_missed must be from 1 to 1000");
+    require_of_schedule(
+        schedule.overlap != Overlap::skip || schedule.missed != MissedRuns::all,
+        "the jobs for all missed runs would overlap: allow overlap, or choose another policy for "
+        "missed runs");
+    require_of_schedule(
+        is_text_id(schedule.queue) && is_text_id(schedule.partition_key.value_or("")) &&
+            is_all_text(schedule.headers) && is_all_text(schedule.columns),
+        "a schedule's queue, headers, partition key and columns must be UTF-8 without zero bytes");
+    require_of_schedule(
+        !schedule.headers.contains(schedule_header) &&
+            !schedule.headers.contains(scheduled_at_header),
+        "rowq sets the headers rowq_schedule and rowq_scheduled_at: leave them out");
+    require_of_schedule(
+        encode_definition(schedule).size() <= max_definition_bytes,
+        "a schedule's headers and columns must not exceed 16 KiB");
+}
+
+std::string encode_definition(const Schedule& schedule) {
+    nlohmann::json object{
+        {"time_zone", schedule.time_zone},
+        {"queue", schedule.queue},
+        {"missed", to_string(schedule.missed)},
+        {"max_missed", schedule.max_missed},
+        {"overlap", to_string(schedule.overlap)}};
+    if (!schedule.cron.empty()) object["cron"] = schedule.cron;
+    if (schedule.every) object["every_ms"] = schedule.every->count();
+    if (schedule.priority) object["priority"] = *schedule.priority;
+    if (!schedule.headers.empty()) object["headers"] = schedule.headers;
+    if (schedule.partition_key) object["partition_key"] = *schedule.partition_key;
+    if (!schedule.columns.empty()) object["columns"] = schedule.columns;
+    return object.dump();
+}
+
+Schedule decode_definition(std::string_view text) {
+    if (auto schedule = try_decode_definition(text)) return std::move(*schedule);
+    throw Error(
+        ErrorCode::schema,
+        "this version of rowq cannot read the schedule's definition: upgrade rowq, or add the "
+        "schedule again");
+}
+
+} // namespace rowq::detail::cron

@@ -1,0 +1,148 @@
+#include "cron/schedule_runner.hpp"
+
+#include "base/worker_name.hpp"
+#include "control/shared_state.hpp"
+#include "cron/schedule_changes.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <random>
+#include <system_error>
+#include <utility>
+
+namespace rowq::detail::cron {
+
+namespace {
+
+// The thread starts if a run might be due before the next poll.
+constexpr std::chrono::milliseconds look_ahead_time{1'250};
+// The time between polls while the table has no active schedule. It amounts to every third one.
+constexpr std::chrono::milliseconds unused_poll_interval{2'900};
+constexpr std::size_t runs_per_query = 100;
+
+// A blocked statement must give up soon, because one thread runs all schedules of the table.
+db::Limits runner_limits(const db::Database& database) {
+    auto limits = database.lock_limits(std::chrono::milliseconds(500));
+    limits.response = std::min<std::chrono::milliseconds>(limits.response, std::chrono::seconds(5));
+    return limits;
+}
+
+bool is_near(const RunPlanner::Plan& plan) {
+    return !plan.due.empty() || (plan.next_in && *plan.next_in <= look_ahead_time);
+}
+
+bool is_outage(const Error& error) {
+    return error.code() == ErrorCode::connect || error.code() == ErrorCode::closed ||
+           error.cause() == ErrorCause::read_only;
+}
+
+// Whether an error says nothing about the schedule. Claims report outages and table locks.
+bool will_pass(const Error& error) {
+    return is_outage(error) || error.retryable() || error.connection_lost() ||
+           error.cause() == ErrorCause::lock_not_available;
+}
+
+} // namespace
+
+ScheduleRunner::ScheduleRunner(
+    db::Database& database, const Clock& clock, Table table, Callbacks callbacks)
+    : clock_(clock),
+      table_(std::move(table)),
+      callbacks_(std::move(callbacks)),
+      store_(database, table_.name(), runner_limits(database)) {}
+
+ScheduleRunner::~ScheduleRunner() { request_stop(); }
+
+void ScheduleRunner::poll(Time now) {
+    if (busy_ || stopping_ || now < next_poll_) return;
+    auto plan = look_ahead(1, now);
+    if (!is_near(plan)) return;
+    join();
+    busy_ = true;
+    try {
+        thread_ = std::jthread([this, first = std::move(plan)] {
+            run(first);
+            busy_ = false;
+        });
+    } catch (const std::system_error& error) {
+        busy_ = false;
+        warn_once(fmt::format("cannot start the thread that runs schedules: {}", error.what()));
+    }
+}
+
+void ScheduleRunner::request_stop() noexcept {
+    stopping_ = true;
+    stopped_.set();
+}
+
+void ScheduleRunner::join() {
+    if (thread_.joinable()) thread_.join();
+}
+
+RunPlanner::Plan ScheduleRunner::look_ahead(std::size_t wanted, Time now) try {
+    if (!is_located_) is_located_ = store_.locate() != control::TableAccess::missing;
+    std::vector<UpcomingRun> upcoming;
+    if (is_located_) upcoming = store_.upcoming(planner_.rows_needed(wanted));
+    if (upcoming.empty()) next_poll_ = now + unused_poll_interval;
+    return planner_.plan(std::move(upcoming), Time::clock::now());
+} catch (const Error& error) {
+    if (will_pass(error) || error.cause() == ErrorCause::timeout) return {};
+    is_located_ = false;
+    next_poll_ = now + unused_poll_interval;
+    if (error.cause() == ErrorCause::permission_denied)
+        warn_once("this process runs no schedules, for lack of privileges: " + store_.grants());
+    else if (!control::is_unavailable(error)) // otherwise the table was dropped
+        warn_once(fmt::format("cannot read the schedules: {}", error.what()));
+    return {};
+}
+
+// Each process takes the due schedules in its own order, so that they share the work.
+void ScheduleRunner::run(RunPlanner::Plan plan) try {
+    std::minstd_rand random(std::random_device{}());
+    while (is_near(plan)) {
+        if (plan.due.empty() && plan.next_in) stopped_.wait(-1, Time::clock::now() + *plan.next_in);
+        std::ranges::shuffle(plan.due, random);
+        for (const auto& due : plan.due) {
+            if (stopping_ || !attempt(due)) return;
+        }
+        if (stopping_) return;
+        plan = look_ahead(runs_per_query, Time::clock::now());
+    }
+} catch (const std::exception& error) {
+    warn_once(fmt::format("cannot run the schedules: {}", error.what()));
+}
+
+// If the reply to the commit is lost, the next reading of the row shows what happened.
+bool ScheduleRunner::attempt(const UpcomingRun& due) try {
+    if (!jobs_) jobs_.emplace(store_.database(), table_, store_.limits());
+    const auto advanced = run_if_due(store_, *jobs_, due.name, clock_);
+    if (advanced.queue) callbacks_.enqueued(*advanced.queue);
+    if (!advanced.by_this_call) planner_.postpone(due, Time::clock::now());
+    return true;
+} catch (const Error& error) {
+    if (will_pass(error) && error.cause() != ErrorCause::timeout)
+        planner_.postpone(due, Time::clock::now());
+    else
+        record_failure(due, error);
+    return !is_outage(error);
+}
+
+void ScheduleRunner::record_failure(const UpcomingRun& due, const Error& error) {
+    if (stopping_) return; // shutdown may have aborted the statement
+    jobs_.reset();
+    warn_once(about_schedule(error, due.name).what());
+    static_cast<void>(db::capture_error([&] { // the warning is enough if this fails too
+        store_.record_error(due, fmt::format("{} (in process {})", error.what(), worker_name()));
+        return db::Results{};
+    }));
+    planner_.back_off(due, Time::clock::now());
+}
+
+void ScheduleRunner::warn_once(const std::string& text) {
+    constexpr std::size_t max_remembered = 10'000;
+    if (warned_.size() >= max_remembered) warned_.clear();
+    if (warned_.insert(text).second) callbacks_.warn(text);
+}
+
+} // namespace rowq::detail::cron

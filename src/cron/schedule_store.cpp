@@ -1,0 +1,222 @@
+#include "cron/schedule_store.hpp"
+
+#include "base/sanitize_text.hpp"
+#include "base/value_conversions.hpp"
+#include "control/registration.hpp"
+#include "cron/definition.hpp"
+#include "db/conflict_retry.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+namespace rowq::detail::cron {
+
+namespace {
+
+constexpr std::size_t max_schedule_error_bytes = 1'000;
+
+db::Call schedule_call(const db::Query& query, std::initializer_list<Value> parameters = {}) {
+    db::Call call{&query, {}};
+    for (const auto& parameter : parameters) call.parameters.push_back(parameter);
+    return call;
+}
+
+// Leaves out the calls whose statement the dialect does not need.
+std::vector<db::Call> needed_calls(std::vector<db::Call> calls) {
+    std::erase_if(calls, [](const db::Call& call) { return call.query->empty(); });
+    return calls;
+}
+
+Value to_epoch_ms(std::optional<Timestamp> time) {
+    if (!time) return Null{};
+    return std::int64_t{
+        std::chrono::floor<std::chrono::milliseconds>(*time).time_since_epoch().count()};
+}
+
+// Clamps to the years 1970 to 9999, so that no stored value makes a calculation overflow.
+std::optional<Timestamp> from_epoch_ms(const Value& value) {
+    const auto count = as_integer(value);
+    if (!count) return std::nullopt;
+    return Timestamp(
+        std::chrono::milliseconds(std::clamp<std::int64_t>(*count, 0, 253'402'300'799'000)));
+}
+
+StoredSchedule to_stored_schedule(std::span<const Value> row) {
+    const auto text = [&](std::size_t column) { return as_text(row[column]).value_or(""); };
+    StoredSchedule stored{
+        .info =
+            {.next_run = from_epoch_ms(row[2]),
+             .last_run = from_epoch_ms(row[5]),
+             .last_job = as_text(row[6]),
+             .last_skipped = from_epoch_ms(row[7]),
+             .error = text(8)},
+        .revision = as_integer(row[1]).value_or(0)};
+    try {
+        stored.info.schedule = decode_definition(text(3));
+    } catch (const Error& error) {
+        stored.is_readable = false;
+        stored.info.error = error.text();
+    }
+    stored.info.schedule.name = text(0);
+    stored.info.schedule.payload = text(4);
+    return stored;
+}
+
+} // namespace
+
+ScheduleStore::ScheduleStore(db::Database& database, std::string_view job_table, db::Limits limits)
+    : database_(database), limits_(limits), schema_(database, job_table) {}
+
+control::TableAccess ScheduleStore::locate() {
+    const auto access = schema_.locate(sql::schedules_table);
+    if (access != control::TableAccess::missing) sql_ = sql::ScheduleSql(schema_.statements());
+    return access;
+}
+
+void ScheduleStore::require() {
+    const auto access = locate();
+    if (access == control::TableAccess::readable) return;
+    const bool denied = access == control::TableAccess::denied;
+    throw Error(
+        ErrorCode::schema,
+        denied ? "schedules need privileges on their control table: " + grants()
+               : fmt::format(
+                     "schedules need the control table {}, which is missing or hidden from this "
+                     "user: run \"{}\", or call rowq::migrate()",
+                     sql::schedules_table, control::command_for("migrate", schema_.job_table())),
+        {.table = schema_.job_table(),
+         .cause = denied ? ErrorCause::permission_denied : ErrorCause::other});
+}
+
+std::string ScheduleStore::grants() const { return sql_.grants; }
+
+ScheduleStore::Reading ScheduleStore::find(const std::string& name) {
+    return read_rows(schedule_call(sql_.select_one, {name}));
+}
+
+ScheduleStore::Reading ScheduleStore::find_by_last_job(const std::string& id) {
+    return read_rows(schedule_call(sql_.select_by_job, {id}));
+}
+
+ScheduleStore::Reading ScheduleStore::page(const std::string& after, std::size_t limit) {
+    return read_rows(schedule_call(sql_.select_page, {after, static_cast<std::int64_t>(limit)}));
+}
+
+std::vector<UpcomingRun> ScheduleStore::upcoming(std::size_t limit) {
+    const auto rows = read(schedule_call(sql_.select_upcoming, {static_cast<std::int64_t>(limit)}));
+    std::vector<UpcomingRun> runs;
+    for (std::size_t i = 0; i < rows.rows(); ++i) {
+        const auto time = [&](std::size_t column) {
+            return from_epoch_ms(rows.at(i, column)).value_or(Timestamp());
+        };
+        runs.push_back(
+            {as_text(rows.at(i, 0)).value_or(""), as_integer(rows.at(i, 1)).value_or(0),
+             time(2) - time(3)});
+    }
+    return runs;
+}
+
+// A paused schedule has no error, because pausing clears it.
+ScheduleStats ScheduleStore::stats() {
+    const auto row = read(schedule_call(sql_.select_stats));
+    const auto at = [&](std::size_t column) { return as_integer(row.at(0, column)).value_or(0); };
+    return {
+        .active = at(1) - at(2),
+        .paused = at(0) - at(1),
+        .failing = at(2),
+        .overdue = std::chrono::milliseconds(std::max<std::int64_t>(at(3), 0))};
+}
+
+bool ScheduleStore::insert(const Schedule& schedule, Timestamp next) try {
+    write(schedule_call(
+        sql_.insert, {schedule.name, to_epoch_ms(next), encode_definition(schedule),
+                      copy_bytes(schedule.payload)}));
+    return true;
+} catch (const Error& error) {
+    if (error.cause() != ErrorCause::duplicate) throw;
+    return false;
+}
+
+bool ScheduleStore::redefine(
+    const StoredSchedule& stored, const Schedule& schedule, std::optional<Timestamp> next) {
+    return write(schedule_call(
+        sql_.redefine, {schedule.name, stored.revision, to_epoch_ms(next),
+                        encode_definition(schedule), copy_bytes(schedule.payload)}));
+}
+
+bool ScheduleStore::set_next(const StoredSchedule& stored, std::optional<Timestamp> next) {
+    return write(schedule_call(
+        sql_.set_next, {stored.info.schedule.name, stored.revision, to_epoch_ms(next)}));
+}
+
+bool ScheduleStore::remove(const std::string& name) {
+    return write(schedule_call(sql_.remove, {name}));
+}
+
+void ScheduleStore::record_error(const UpcomingRun& run, std::string_view error) {
+    write(schedule_call(
+        sql_.record_error,
+        {run.name, run.revision, printable(shortened(error, max_schedule_error_bytes))}));
+}
+
+bool ScheduleStore::advance(const StoredSchedule& stored, const Enqueue& enqueue) {
+    bool advanced = false;
+    const auto work = [&](db::Transaction& transaction) {
+        try {
+            advanced = advance_in(transaction, stored, enqueue);
+        } catch (...) {
+            // The connection goes back to the pool, where it must not keep the short timeout.
+            if (const auto restore = needed_calls({schedule_call(sql_.restore_idle_time)});
+                !restore.empty())
+                static_cast<void>(db::capture_error([&] { return transaction.run(restore); }));
+            throw;
+        }
+        return db::Results{};
+    };
+    db::retry_on_conflict(database_, [&] { return database_.transact(work, limits_); });
+    return advanced;
+}
+
+// The server limits the time between round trips, so that a frozen process loses the lock. The
+// results are tiny, so the server never has to wait until the process reads them.
+bool ScheduleStore::advance_in(
+    db::Transaction& transaction, const StoredSchedule& stored, const Enqueue& enqueue) const {
+    const auto& name = stored.info.schedule.name;
+    const auto locked = transaction.run(needed_calls(
+        {schedule_call(sql_.limit_idle_time), schedule_call(sql_.lock, {name, stored.revision})}));
+    const bool is_locked = locked.back().rows() > 0;
+    std::vector<db::Call> last;
+    if (is_locked) {
+        const auto state = enqueue(transaction);
+        last.push_back(schedule_call(
+            sql_.advance,
+            {name, stored.revision, to_epoch_ms(state.next_run), to_epoch_ms(state.last_run),
+             state.last_job ? Value(*state.last_job) : Value(), to_epoch_ms(state.last_skipped)}));
+    }
+    last.push_back(schedule_call(sql_.restore_idle_time));
+    static_cast<void>(transaction.finish(needed_calls(std::move(last))));
+    return is_locked;
+}
+
+ScheduleStore::Reading ScheduleStore::read_rows(db::Call call) {
+    const auto results =
+        database_.read(std::array{std::move(call), schedule_call(sql_.select_now)}, limits_);
+    Reading reading{from_epoch_ms(results.back().at(0, 0)).value_or(Timestamp()), {}};
+    for (std::size_t i = 0; i < results.front().rows(); ++i)
+        reading.found.push_back(to_stored_schedule(results.front().row(i)));
+    return reading;
+}
+
+db::Result ScheduleStore::read(const db::Call& call) {
+    return std::move(database_.read({&call, 1}, limits_).front());
+}
+
+bool ScheduleStore::write(const db::Call& call) {
+    return db::retry_on_conflict(database_, [&] {
+        return database_.write({&call, 1}, limits_).front().affected > 0;
+    });
+}
+
+} // namespace rowq::detail::cron

@@ -1,0 +1,48 @@
+// Inserts the jobs of schedules into a job table, and finds out whether they have finished.
+#pragma once
+
+#include "db/database.hpp"
+#include "publish/column_values.hpp"
+#include "sql/catalog.hpp"
+
+#include <rowq/schedule.hpp>
+
+#include <optional>
+#include <span>
+
+namespace rowq::detail::cron {
+
+// Unlike a publisher, which trusts the description, this also consults the catalog: any worker must
+// be able to insert, although its description was written for consuming. Thread safe.
+class ScheduledJobs {
+public:
+    // Reads the table's columns. Throws `schema` if the table or its payload column is missing.
+    ScheduledJobs(db::Database& database, Table table, db::Limits limits);
+
+    // Throws `invalid_config` if the table cannot store the schedule's jobs as it defines them.
+    void check(const Schedule& schedule) const;
+
+    // Inserts one job for each run, and returns the last id if the database reports it. `now` is the
+    // time by the workers' clock. Requires that check() has passed.
+    [[nodiscard]] std::optional<Id> insert(
+        db::Transaction& transaction, const Schedule& schedule, std::span<const Timestamp> runs,
+        Timestamp now) const;
+
+    // Whether the schedule's latest job is still due, delayed or running.
+    [[nodiscard]] bool last_is_unfinished(const ScheduleInfo& info, Timestamp now) const;
+
+private:
+    [[nodiscard]] PushOptions push_options(const Schedule& schedule, Timestamp run) const;
+    // Whether the table has the column, and the database would not fill it.
+    [[nodiscard]] bool needs_value(Role role) const;
+    [[nodiscard]] bool supplies_uuid() const;
+    [[nodiscard]] bool learns_ids() const;
+
+    db::Database& database_;
+    const sql::Dialect& dialect_;
+    Table table_;
+    db::Limits limits_;
+    sql::Catalog catalog_;
+};
+
+} // namespace rowq::detail::cron

@@ -65,6 +65,11 @@ const scenarios = {
         await page.getByRole('button', { name: /^Delete the jobs .*<img/ }).click();
         await check('dialog', 'Delete 1 job?');
         await page.keyboard.press('Escape');
+        rowq(['schedule', 'add', markup, '--cron', '@yearly', '--tz', 'Europe/Berlin', 'x']);
+        await openSection('Schedules');
+        await page.getByRole('button', { name: /^Pause schedule/ }).click();
+        await page.getByRole('button', { name: /^Resume schedule/ }).waitFor();
+        await check('schedules', markup);
         await openSection('Workers');
         await check('workers', '1 of 2');
         rowq(['pause', '--queue', markup]);

@@ -140,6 +140,12 @@ TEST_P(Ui, every_operation_works_as_documented) {
     EXPECT_EQ(post("/job/cancel", R"({"id": "5"})").at("result"), "cancelled");
     EXPECT_EQ(post("/job/delete", R"({"id": "6"})").at("result"), "deleted");
     EXPECT_EQ(session().number("SELECT count(*) FROM rowq_jobs"), 3);
+
+    shell("rowq schedule add s --cron @yearly --header a=b --priority 1 --missed all p");
+    EXPECT_TRUE(post("/schedule/run", R"({"name": "s"})").contains("id"));
+    EXPECT_EQ(post("/schedule/pause", R"({"name": "s"})").at("changed"), true);
+    EXPECT_EQ(post("/schedule/resume", R"({"name": "s"})").at("changed"), true);
+    EXPECT_EQ(get("/schedules").at("schedules").at(0).at("cron"), "@yearly");
     EXPECT_EQ(succeeded.size(), document.at("paths").size());
 
     ui->signal(SIGTERM);

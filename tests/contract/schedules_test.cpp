@@ -1,0 +1,317 @@
+// Stored schedules: declaring, running, policies and failures.
+#include "cron/schedule_changes.hpp"
+#include "support/matrix.hpp"
+#include "support/relay_to.hpp"
+
+#include <rowq/admin.hpp>
+#include <rowq/control.hpp>
+
+#include <atomic>
+#include <future>
+#include <mutex>
+
+namespace rowq::test { namespace {
+
+using namespace std::chrono_literals;
+
+// An interval so long that runs become due only when a test moves them into the past.
+constexpr std::chrono::milliseconds long_interval = std::chrono::days(366);
+
+class Schedules : public QueueTest {
+protected:
+    void SetUp() override {
+        QueueTest::SetUp();
+        if (IsSkipped() || HasFatalFailure()) return;
+        client.emplace(database().url(), options());
+        migrate(*client, {.table = "jobs"});
+    }
+    void TearDown() override { client.reset(); }
+
+    [[nodiscard]] Admin admin() { return {*client, jobs()}; }
+    [[nodiscard]] ScheduleInfo stored(const std::string& name = "s") {
+        return admin().find_schedule(name).value();
+    }
+    [[nodiscard]] static Schedule rare(const std::string& name = "s") {
+        return {.name = name, .every = long_interval, .queue = "q", .payload = name};
+    }
+    void make_due(int runs = 1) {
+        session().run(
+            "UPDATE rowq_schedules SET revision = revision + 1, next_ms = next_ms - " +
+            std::to_string((runs * long_interval).count()));
+    }
+
+    // Does what a broker does for a due schedule. Returns false if that changed nothing.
+    bool run_once(const AnyTable& table) {
+        const auto connection = detail::database_of(*client).lock();
+        detail::cron::ScheduleStore store(*connection, table.name(), {});
+        store.require();
+        const detail::cron::ScheduledJobs inserter(
+            *connection, detail::Table(detail::Access::description(table)), {});
+        return detail::cron::run_if_due(store, inserter, "s", Clock()).by_this_call;
+    }
+
+    // A running broker that enqueues the jobs but consumes none of them.
+    [[nodiscard]] Broker scheduling_broker(const Roles& roles = {}) {
+        auto started = broker();
+        started.subscribe(jobs(roles), "other", [](const std::string&) {});
+        started.start();
+        return started;
+    }
+
+    std::optional<Broker> client;
+};
+ROWQ_CASES(Schedules, cases_of(ClaimStrategy::lease));
+
+class SchedulesWithEachStrategy : public Schedules {};
+ROWQ_EVERY_CASE(SchedulesWithEachStrategy);
+
+class SchedulesOnServers : public Schedules {};
+ROWQ_CASES(SchedulesOnServers, cases_where([](const Case& c) {
+               return c.server != Server::sqlite && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(Schedules, deliver_one_job_for_each_run_with_its_time) {
+    std::mutex mutex;
+    std::vector<ScheduledRun> runs;
+    const auto handle = [&](const std::string& payload, const Delivery& delivery) {
+        const auto run = ScheduledRun::from_headers(delivery.headers()).value();
+        EXPECT_EQ(payload + run.schedule, "tick");
+        EXPECT_LE(run.time, Clock().now());
+        const std::lock_guard lock(mutex);
+        runs.push_back(run);
+    };
+    std::vector<Broker> brokers;
+    for (int i = 0; i < 2; ++i) {
+        auto& one = brokers.emplace_back(broker());
+        one.schedule(
+            jobs(), {.name = "tick", .every = 1s, .queue = "q", .missed = MissedRuns::all});
+        if (i == 0) one.subscribe(jobs(), "q", handle); // the other only schedules
+        one.start();
+    }
+    ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
+    brokers.clear();
+    for (std::size_t i = 1; i < runs.size(); ++i) EXPECT_EQ(runs[i].time - runs[i - 1].time, 1s);
+}
+
+TEST_P(Schedules, keep_their_state_when_declared_again) {
+    auto schedule = rare();
+    schedule.payload = std::string("\xff\0binary", 8);
+    schedule.priority = -3;
+    schedule.headers = {{"k", "é\"\\"}};
+    EXPECT_EQ(admin().add_schedule(schedule), ScheduleChange::added);
+    EXPECT_EQ(stored().schedule, schedule);
+    make_due();
+    const auto overdue = stored().next_run;
+    EXPECT_GT(admin().schedule_stats().overdue, 0ms);
+    EXPECT_EQ(admin().add_schedule(schedule), ScheduleChange::unchanged);
+    schedule.payload = "new";
+    EXPECT_EQ(admin().add_schedule(schedule), ScheduleChange::updated);
+    EXPECT_EQ(stored().next_run, overdue);
+    schedule.every = long_interval - 1s;
+    admin().add_schedule(schedule);
+    EXPECT_GT(stored().next_run, overdue);
+
+    make_due();
+    EXPECT_TRUE(admin().pause_schedule("s"));
+    EXPECT_FALSE(admin().pause_schedule("s"));
+    admin().add_schedule(rare());
+    EXPECT_EQ(admin().schedule_stats().paused, 1);
+    EXPECT_FALSE(run_once(jobs()));
+    EXPECT_EQ(to_string(admin().run_schedule("s").value()), session().one("SELECT id FROM jobs"));
+    EXPECT_TRUE(stored().paused());
+    EXPECT_TRUE(admin().resume_schedule("s"));
+    EXPECT_FALSE(run_once(jobs())) << "the runs during the pause are left out";
+
+    admin().add_schedule(rare("t"));
+    EXPECT_TRUE(admin().schedules("", 1).more);
+    EXPECT_EQ(admin().schedules("s").schedules.at(0).schedule.name, "t");
+    EXPECT_TRUE(admin().remove_schedule("s"));
+    EXPECT_FALSE(admin().remove_schedule("s"));
+    EXPECT_THROW(admin().pause_schedule("s"), Error);
+}
+
+TEST_P(Schedules, catch_up_to_their_limit_while_broken_ones_back_off) {
+    auto schedule = rare();
+    schedule.missed = MissedRuns::all;
+    schedule.max_missed = 12;
+    admin().add_schedule(schedule);
+    schedule = rare("rejected");
+    schedule.columns = {{"account", "taken"}};
+    admin().add_schedule(schedule);
+    session().run("CREATE UNIQUE INDEX jobs_account ON jobs (account)");
+    add({.id = 1'000, .queue = "elsewhere", .account = "taken"});
+    admin().add_schedule(rare("zone"));
+    admin().add_schedule(rare("newer"));
+    const auto define = [&](const std::string& name, const std::string& json) {
+        session().run(
+            "UPDATE rowq_schedules SET definition = '" + json + "' WHERE name = '" + name + "'");
+    };
+    define("zone", R"({"cron": "@yearly", "time_zone": "Mars/Olympus", "queue": "q"})");
+    define("newer", R"({"cron": "@yearly", "jitter_ms": 5, "queue": "q"})");
+    make_due(20);
+    const auto overdue = stored("zone").next_run;
+
+    const auto running = scheduling_broker();
+    ASSERT_TRUE(eventually([&] { return admin().schedule_stats().failing == 3; }));
+    ASSERT_TRUE(eventually([&] { return stored().next_run > Clock().now(); }));
+    EXPECT_EQ(count("queue = 'q'"), 12);
+    EXPECT_NE(stored("zone").error.find("no time zone"), std::string::npos);
+    EXPECT_EQ(stored("zone").next_run, overdue) << "it stays due for a process that has the zone";
+    EXPECT_TRUE(recorder->has_said(Event::Kind::warning, "schedule \"newer\": this version"));
+
+    session().run("DELETE FROM jobs WHERE id = 1000");
+    ASSERT_TRUE(eventually(2 * soon, [&] { return stored("rejected").error.empty(); }));
+    EXPECT_EQ(count("account = 'taken'"), 1);
+}
+
+TEST_P(SchedulesWithEachStrategy, skip_runs_while_the_last_job_is_unfinished) {
+    auto schedule = rare();
+    schedule.overlap = Overlap::skip;
+    admin().add_schedule(schedule);
+    const auto enqueues = [&](const Roles& roles = {}) {
+        const auto before = count();
+        make_due();
+        EXPECT_TRUE(run_once(jobs(roles)));
+        return count() > before;
+    };
+    EXPECT_TRUE(enqueues());
+    EXPECT_FALSE(enqueues());
+    EXPECT_TRUE(stored().last_skipped);
+    EXPECT_EQ(admin().explain(stored().last_job.value()).reasons.back().code, "blocks_schedule");
+
+    std::atomic<bool> enqueued_meanwhile = true;
+    auto worker = broker();
+    worker.subscribe(jobs(), "q", [&](const std::string&) { enqueued_meanwhile = enqueues(); })
+        .drain();
+    worker.run();
+    EXPECT_FALSE(enqueued_meanwhile);
+    EXPECT_TRUE(enqueues());
+
+    // Another job with the same id does not count, whether or not the table has headers.
+    session().run("UPDATE jobs SET headers = '{}', payload = 'other'");
+    EXPECT_TRUE(enqueues());
+    EXPECT_FALSE(enqueues({.headers = false}));
+    session().run("UPDATE jobs SET payload = 'other'");
+    EXPECT_TRUE(enqueues({.headers = false}));
+    session().run("UPDATE jobs SET processed_at = retry_after");
+    EXPECT_TRUE(enqueues({.processed_at = true}));
+}
+
+TEST_P(Schedules, fill_an_adopted_table_without_defaults) {
+    session().run(
+        "CREATE TABLE tasks (id " + of("uuid", "text", "char(36)") +
+        " PRIMARY KEY, state varchar(9) NOT NULL, run_at bigint NOT NULL, made bigint NOT NULL,"
+        " tries int NOT NULL, tenant int NOT NULL, body " +
+        of("bytea", "blob", "blob") + " NOT NULL)");
+    const auto tasks = table("tasks")
+                           .id("id", uuid)
+                           .status("state", {.pending = "new", .done = "done"})
+                           .retry_after(epoch_seconds("run_at"), generated)
+                           .created_at(epoch_seconds("made"), generated)
+                           .attempt("tries", generated)
+                           .payload("body");
+    const Admin adopted(*client, tasks);
+    Schedule schedule{
+        .name = "s", .every = long_interval, .payload = "\xff", .overlap = Overlap::skip};
+    const auto refuses = [&](const char* words) {
+        const auto error = error_of([&] { adopted.add_schedule(schedule); });
+        return error && error->text().find(words) != std::string::npos;
+    };
+    schedule.headers = {{"a", "b"}};
+    EXPECT_TRUE(refuses("the header \"a\" cannot be stored"));
+    schedule.headers.clear();
+    schedule.columns = {{"tennant", "7"}};
+    EXPECT_TRUE(refuses("no column \"tennant\""));
+    schedule.columns = {{"tenant", "7"}};
+    adopted.add_schedule(schedule);
+    EXPECT_TRUE(admin().schedules().schedules.empty()) << "each table has its own schedules";
+
+    for (int i = 0; i < 2; ++i) {
+        make_due();
+        EXPECT_TRUE(run_once(tasks));
+    }
+    EXPECT_EQ(
+        session().rows("SELECT id, state, tries, tenant FROM tasks WHERE run_at >= made"),
+        (Rows{{adopted.find_schedule("s").value().last_job.value(), "new", "1", "7"}}));
+}
+
+TEST_P(Schedules, are_optional_and_not_run_by_a_draining_broker) {
+    admin().add_schedule(rare());
+    make_due();
+    auto draining = broker();
+    draining.schedule(jobs(), rare("declared"));
+    EXPECT_THROW(draining.schedule(jobs(), rare("declared")), Error);
+    draining.subscribe(jobs(), "q", [](const std::string&) {}).drain();
+    draining.run();
+    EXPECT_FALSE(stored().last_run);
+    EXPECT_FALSE(stored("declared").paused());
+
+    session().run("DROP TABLE rowq_schedules");
+    auto declaring = broker();
+    declaring.schedule(jobs(), rare());
+    EXPECT_NE(start_error(declaring).value().text().find("rowq migrate"), std::string::npos);
+    const auto running = scheduling_broker();
+    admin().pause();
+    EXPECT_TRUE(eventually_reported(Event::Kind::paused));
+    migrate(*client, {.table = "jobs"});
+    admin().add_schedule(rare());
+    make_due();
+    EXPECT_TRUE(eventually([&] { return count() == 1; }));
+    EXPECT_FALSE(recorder->has_said(Event::Kind::warning, "schedule"));
+}
+
+// The transaction stalls after its insert, as it would in a process that is suspended.
+TEST_P(SchedulesOnServers, pass_to_another_process_if_one_freezes) {
+    admin().add_schedule(rare());
+    make_due();
+    const auto frozen = detail::db::open_database(database().url(), {.pool_size = 1});
+    detail::cron::ScheduleStore store(*frozen, "jobs", {});
+    const auto due = store.find("s").found.at(0);
+    if (mysql()) {
+        const auto fail = [](auto&) -> ScheduleInfo { throw Error(ErrorCode::publish, "no"); };
+        EXPECT_THROW(static_cast<void>(store.advance(due, fail)), Error);
+        const detail::db::Query timeout("SELECT @@wait_timeout > 1000");
+        EXPECT_EQ(frozen->read(std::array{detail::db::Call{&timeout, {}}})[0].at(0, 0), Value(1));
+    }
+    const detail::db::Query insert("INSERT INTO jobs (payload) VALUES ('frozen')");
+    std::optional<Broker> other;
+    static_cast<void>(error_of([&] {
+        return store.advance(due, [&](detail::db::Transaction& transaction) {
+            transaction.run(std::array{detail::db::Call{&insert, {}}});
+            if (!other) other = scheduling_broker();
+            EXPECT_TRUE(eventually([&] { return count() == 1; }));
+            return due.info;
+        });
+    }));
+    EXPECT_EQ(session().column("SELECT payload FROM jobs"), std::vector<std::string>{"s"});
+}
+
+TEST_P(SchedulesOnServers, do_not_repeat_a_run_whose_commit_got_no_reply) {
+    admin().add_schedule(rare());
+    make_due();
+    RelayTo relay(database());
+    const auto relayed = detail::db::open_database(relay.url(), {});
+    detail::cron::ScheduleStore store(*relayed, "jobs", {});
+    const auto due = store.find("s").found.at(0);
+    // A round trip that changes nothing lets the driver prepare the statements of the last one.
+    ASSERT_TRUE(store.advance(due, [&](auto&) { return due.info; }));
+    const auto prepared = store.find("s").found.at(0);
+
+    const detail::db::Query insert("INSERT INTO jobs (payload) VALUES ('s')");
+    const auto enqueue = [&](detail::db::Transaction& transaction) {
+        transaction.run(std::array{detail::db::Call{&insert, {}}});
+        relay.hold_answers();
+        return prepared.info;
+    };
+    auto error = std::async(std::launch::async, [&] {
+        return error_of([&] { return store.advance(prepared, enqueue); });
+    });
+    EXPECT_TRUE(eventually([&] { return count() == 1; }));
+    relay.cut();
+    relay.hold_answers(false);
+    EXPECT_TRUE(error.get().value().outcome_unknown());
+    EXPECT_FALSE(store.advance(prepared, enqueue));
+    EXPECT_EQ(count(), 1);
+}
+
+}} // namespace rowq::test

@@ -41,8 +41,18 @@ def random_expression():
     )
 
 
+def expand(expression):
+    """Like croniter.expand(), which would count L as one of the 31 days."""
+    fields = croniter.expand(expression)[0]
+    items = expression.split()[2].split(",") if "L" in expression else []
+    if numbers := [item for item in items if item != "L"]:
+        days = croniter.expand(f"* * {','.join(numbers)} * *")[0][2]
+        fields[2] = days if days == ["*"] else days + ["l"]
+    return fields
+
+
 def search(fields, start):
-    """Tries every day in turn, with the fields as croniter has parsed them."""
+    """Tries every day in turn, with the fields that expand() returns."""
     minutes, hours, days, months, weekdays = fields
     midnight = start.replace(hour=0, minute=0, second=0)
     for day in (midnight + timedelta(offset) for offset in range(9 * 366)):
@@ -59,9 +69,11 @@ def search(fields, start):
     return None
 
 
-def verdict(fields, answer, truth):
+def verdict(fields, cron, answer, truth):
     if answer == truth:
         return "agrees" if truth else "never"
+    if fields != cron.expanded:
+        return "last_day_counted"
     if answer is None and fields[2] != ["*"] and fields[4] != ["*"]:
         return "impossible_date_or_weekday"
     if answer and truth and truth < answer and truth.month == 3 and truth.day <= 3:
@@ -80,6 +92,7 @@ for _ in range(10_000):
         answer = cron.get_next(datetime)
     except CroniterBadDateError:
         answer = None
-    truth = search(cron.expanded, start)
+    fields = expand(expression)
+    truth = search(fields, start)
     seconds = [int(((time or EPOCH) - EPOCH).total_seconds()) for time in (start, truth)]
-    print(*seconds, verdict(cron.expanded, answer, truth), expression)
+    print(*seconds, verdict(fields, cron, answer, truth), expression)

@@ -245,8 +245,8 @@ void serve_queues(
         else
             observer->log(line);
     }
-    const auto subscriptions =
-        command.has_handler ? from_command_line(globals, command) : from_file(globals, command.drain);
+    const auto subscriptions = command.has_handler ? from_command_line(globals, command)
+                                                   : from_file(globals, command.drain);
     declare_configured_limits(globals, broker);
     if (listener && command.backlog_refresh)
         watch_backlogs(*listener, subscriptions, *command.backlog_refresh);

@@ -37,6 +37,16 @@ TEST_F(PostgresDriver, the_session_is_set_up) {
     EXPECT_EQ(server.version, beside().one("SHOW server_version"));
 }
 
+TEST_F(PostgresDriver, preparing_with_a_lock_timeout_keeps_the_transaction_open) {
+    beside().run("CREATE TABLE uncommitted (n integer)");
+    Transaction transaction(session(), {.begin = true, .limits = {.lock = 30s}});
+    transaction.run(std::array{call("INSERT INTO uncommitted VALUES (1)")});
+    transaction.run(std::array{call("INSERT INTO uncommitted VALUES (2)")});
+    EXPECT_TRUE(session().in_transaction());
+    session().rollback();
+    EXPECT_EQ(beside().number("SELECT count(*) FROM uncommitted"), 0);
+}
+
 TEST_F(PostgresDriver, notices_do_not_reach_stderr) {
     testing::internal::CaptureStderr();
     run("DROP TABLE IF EXISTS nothing_here");

@@ -145,10 +145,12 @@ Deadline PostgresConnection::prepare_runs(std::initializer_list<Run> runs) {
 
 void PostgresConnection::prepare_missing(Deadline deadline, const Frame& frame, bool preparing) {
     if (!statements_.has_missing()) return;
+    // Preparing also takes table locks. An open transaction has its lock timeout already, and the
+    // COMMIT below would end it.
+    const bool limits_locks = frame.limits.lock.count() > 0 && !in_transaction();
     SentRun sent{PgPipeline(handle_.get()), deadline, frame.lock_wait};
     const bool suspended = suspend_server_timeouts(sent);
     statements_.send_deallocations(sent.pipeline);
-    const bool limits_locks = frame.limits.lock.count() > 0; // preparing also takes table locks
     if (limits_locks) send_begin(sent.pipeline, {.lock = frame.limits.lock});
     const std::size_t first = sent.pipeline.steps();
     statements_.send_prepares(sent.pipeline);

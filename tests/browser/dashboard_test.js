@@ -110,6 +110,18 @@ const scenarios = {
         assert.ok(!isPaused());
     },
 
+    async 'a limit is set and removed in dialogs'() {
+        await button('Set a limit').click();
+        await page.getByRole('textbox', { name: 'Queue' }).fill('mail');
+        await page.getByRole('textbox', { name: 'Rate' }).fill('600/m');
+        await button('Set limit').click();
+        await button('Remove the limit of mail').click();
+        assert.match(rowq(['limit', '--json']), /"rate":"600\/m"/);
+        await button('Remove').click();
+        await see('Removed the limit');
+        assert.equal(rowq(['limit', '--json']), '');
+    },
+
     async 'filters and pages have URLs, and live updates keep typed text'() {
         await page.goto(`${home}jobs?state=delayed&queue=later`);
         await link('Next page').click();

@@ -118,8 +118,11 @@ bool is_strict_by_key(const LiveState& live, const std::string& queue) {
 void check_control_tables(Examination& exam) {
     const std::string table = exam.described().table.name();
     control::Schema schema(exam.database(), table);
-    const auto access = schema.locate(schema.statements().migrations().back().table);
-    if (access == control::TableAccess::missing) {
+    const auto is_missing = [&](const sql::Migration& step) {
+        return schema.locate(step.table) == control::TableAccess::missing;
+    };
+    const auto access = schema.locate(sql::counters_table);
+    if (std::ranges::any_of(schema.statements().migrations(), is_missing)) {
         const bool none = schema.locate(sql::migrations_table) == control::TableAccess::missing;
         exam.add(
             {"control_tables",

@@ -46,9 +46,7 @@ void apply_default_isolation(
 // The table of `rowq init` keeps dead and, optionally, done jobs. They must not run again even if
 // the description omits the columns that mark them.
 void exclude_undescribed_finished_jobs(const sql::Catalog& catalog, Table& table) {
-    for (const char* name : {"retry_after", "failed_at", "errors"}) {
-        if (catalog.find(name) == nullptr) return;
-    }
+    if (!is_standard_table(catalog)) return;
     std::vector<std::string> terms;
     for (const char* name : {"processed_at", "failed_at"}) {
         if (catalog.find(name) != nullptr && table.find_named(name) == nullptr)
@@ -68,6 +66,11 @@ std::string combined_filter(const sql::Dialect& dialect, const Request& request)
 }
 
 } // namespace
+
+bool is_standard_table(const sql::Catalog& catalog) {
+    return catalog.find("retry_after") != nullptr && catalog.find("failed_at") != nullptr &&
+           catalog.find("errors") != nullptr;
+}
 
 // The server would round to the nearest step, but leases and delays must be rounded up.
 void apply_time_precision(const sql::Dialect& dialect, const sql::Catalog& catalog, Table& table) {

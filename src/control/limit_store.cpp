@@ -1,7 +1,6 @@
 #include "control/limit_store.hpp"
 
 #include "base/value_conversions.hpp"
-#include "control/registration.hpp"
 #include "db/conflict_retry.hpp"
 
 #include <fmt/format.h>
@@ -64,18 +63,7 @@ TableAccess LimitStore::locate() {
 
 void LimitStore::require() {
     const auto access = locate();
-    if (access == TableAccess::readable) return;
-    if (access == TableAccess::denied)
-        throw Error(
-            ErrorCode::schema, "limits need privileges on rowq's control tables: " + grants(),
-            {.table = schema_.job_table(), .cause = ErrorCause::permission_denied});
-    throw Error(
-        ErrorCode::schema,
-        fmt::format(
-            "limits need rowq's control tables, which are missing, outdated or hidden from this "
-            "user: run \"{}\", or call rowq::migrate()",
-            command_for("migrate", schema_.job_table())),
-        {.table = schema_.job_table()});
+    schema_.require(access, "a limit", grants());
 }
 
 std::vector<Limit> LimitStore::list() { return decode_limits(read_rows()); }

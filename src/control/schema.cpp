@@ -1,6 +1,7 @@
 #include "control/schema.hpp"
 
 #include "base/value_conversions.hpp"
+#include "control/registration.hpp"
 
 #include <fmt/format.h>
 
@@ -27,6 +28,20 @@ TableAccess Schema::locate(std::string_view control_table) {
     const auto readable = as_bool(found.at(0, 1));
     if (!readable) return TableAccess::missing;
     return *readable ? TableAccess::readable : TableAccess::denied;
+}
+
+void Schema::require(TableAccess access, std::string_view feature, std::string_view grants) const {
+    if (access == TableAccess::readable) return;
+    const auto text =
+        access == TableAccess::denied
+            ? fmt::format("{} needs privileges on rowq's control tables: {}", feature, grants)
+            : fmt::format(
+                  "{} needs rowq's control tables, which are missing, outdated or hidden from this "
+                  "user: run \"{}\", or call rowq::migrate()",
+                  feature, command_for("migrate", job_table_));
+    const auto cause =
+        access == TableAccess::denied ? ErrorCause::permission_denied : ErrorCause::other;
+    throw Error(ErrorCode::schema, text, {.table = job_table_, .cause = cause});
 }
 
 sql::Catalog Schema::job_table_catalog() {

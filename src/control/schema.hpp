@@ -24,6 +24,8 @@ public:
 
     // Looks for a control table, and points statements() at the schema where it belongs.
     [[nodiscard]] TableAccess locate(std::string_view control_table);
+    // Throws `schema` unless `access` is readable. The message says how to make `feature` work.
+    void require(TableAccess access, std::string_view feature, std::string_view grants) const;
 
     // The job table's columns and indexes. There are no columns if the table does not exist.
     [[nodiscard]] sql::Catalog job_table_catalog();

@@ -4,7 +4,6 @@
 #include "base/value_conversions.hpp"
 #include "control/heartbeat.hpp"
 #include "control/limit_store.hpp"
-#include "control/registration.hpp"
 #include "db/conflict_retry.hpp"
 
 #include <fmt/format.h>
@@ -72,17 +71,7 @@ TableAccess SharedState::locate() {
 
 void SharedState::require(std::string_view feature) {
     const auto access = locate();
-    if (access == TableAccess::readable) return;
-    const auto text =
-        access == TableAccess::denied
-            ? fmt::format("{} needs privileges on rowq's control tables: {}", feature, grants())
-            : fmt::format(
-                  "{} needs rowq's control tables, which are missing, outdated or hidden from this "
-                  "user: run \"{}\", or call rowq::migrate()",
-                  feature, command_for("migrate", schema_.job_table()));
-    const auto cause =
-        access == TableAccess::denied ? ErrorCause::permission_denied : ErrorCause::other;
-    throw Error(ErrorCode::schema, text, {.table = schema_.job_table(), .cause = cause});
+    schema_.require(access, feature, grants());
 }
 
 Directives SharedState::directives(const sql::LimitSql* limits) {

@@ -55,16 +55,22 @@ struct EnqueuedRuns {
     std::optional<Id> last_job = {};
 };
 
-// Inserts a job for each run, and stores `state` with the last of them.
+bool blocks_next_run(const ScheduledJobs& jobs, const ScheduleInfo& info, Timestamp now) {
+    return info.schedule.overlap == Overlap::skip && jobs.last_is_unfinished(info, now);
+}
+
+// Inserts a job for each run, and stores `state` with the last of them. With `keeps_last_job`, later
+// runs still wait for the earlier job.
 EnqueuedRuns enqueue_runs(
     ScheduleStore& store, const ScheduledJobs& jobs, const StoredSchedule& stored,
-    ScheduleInfo state, std::span<const Timestamp> runs, Timestamp now) {
+    ScheduleInfo state, std::span<const Timestamp> runs, Timestamp now, bool keeps_last_job) {
     if (!runs.empty()) jobs.check(state.schedule);
     EnqueuedRuns result;
     result.committed = store.advance(stored, [&](db::Transaction& transaction) {
         if (runs.empty()) return state;
         result.last_job = jobs.insert(transaction, state.schedule, runs, now);
         state.last_run = runs.back();
+        if (keeps_last_job) return state;
         state.last_job.reset();
         if (result.last_job) state.last_job = rowq::to_string(*result.last_job);
         return state;
@@ -116,8 +122,9 @@ std::optional<Id> run_now(
         const auto reading = find_existing(store, name);
         const auto& stored = reading.found.front();
         static_cast<void>(readable_schedule(stored));
-        auto result =
-            enqueue_runs(store, jobs, stored, stored.info, {&reading.now, 1}, reading.now);
+        auto result = enqueue_runs(
+            store, jobs, stored, stored.info, {&reading.now, 1}, reading.now,
+            blocks_next_run(jobs, stored.info, reading.now));
         if (!result.committed) return std::nullopt;
         return result;
     };
@@ -136,15 +143,15 @@ Advanced run_if_due(
 
     const auto& schedule = readable_schedule(stored);
     auto due = due_runs(schedule, Timing(schedule), *first, reading.now);
-    if (schedule.overlap == Overlap::skip && !due.runs.empty() &&
-        jobs.last_is_unfinished(stored.info, clock.now())) {
+    if (!due.runs.empty() && blocks_next_run(jobs, stored.info, clock.now())) {
         due.skipped = due.runs.back();
         due.runs.clear();
     }
     auto state = stored.info;
     state.next_run = due.next;
     if (due.skipped) state.last_skipped = due.skipped;
-    if (!enqueue_runs(store, jobs, stored, state, due.runs, clock.now()).committed) return {};
+    if (!enqueue_runs(store, jobs, stored, state, due.runs, clock.now(), false).committed)
+        return {};
     return {true, due.runs.empty() ? std::nullopt : std::optional(schedule.queue)};
 }
 

@@ -20,6 +20,8 @@ constexpr std::chrono::milliseconds look_ahead_time{1'250};
 // The time between polls while the table has no active schedule. It amounts to every third one.
 constexpr std::chrono::milliseconds unused_poll_interval{2'900};
 constexpr std::size_t runs_per_query = 100;
+// A schedule whose job hits a lock this many times in a row counts as failing.
+constexpr int max_lock_timeouts = 10;
 
 // A blocked statement must give up soon, because one thread runs all schedules of the table.
 db::Limits runner_limits(const db::Database& database) {
@@ -87,10 +89,14 @@ RunPlanner::Plan ScheduleRunner::look_ahead(std::size_t wanted, Time now) try {
     if (upcoming.empty()) next_poll_ = now + unused_poll_interval;
     return planner_.plan(std::move(upcoming), Time::clock::now());
 } catch (const Error& error) {
-    if (will_pass(error) || error.cause() == ErrorCause::timeout) return {};
+    const auto cause = error.cause();
+    const bool was_blocked =
+        cause == ErrorCause::timeout || cause == ErrorCause::lock_not_available;
+    if (!was_blocked && will_pass(error)) return {};
+    next_poll_ = Time::clock::now() + unused_poll_interval; // the caller has other work too
+    if (was_blocked) return {};
     is_located_ = false;
-    next_poll_ = now + unused_poll_interval;
-    if (error.cause() == ErrorCause::permission_denied)
+    if (cause == ErrorCause::permission_denied)
         warn_once("this process runs no schedules, for lack of privileges: " + store_.grants());
     else if (!control::is_unavailable(error)) // otherwise the table was dropped
         warn_once(fmt::format("cannot read the schedules: {}", error.what()));
@@ -117,11 +123,14 @@ void ScheduleRunner::run(RunPlanner::Plan plan) try {
 bool ScheduleRunner::attempt(const UpcomingRun& due) try {
     if (!jobs_) jobs_.emplace(store_.database(), table_, store_.limits());
     const auto advanced = run_if_due(store_, *jobs_, due.name, clock_);
+    lock_timeouts_.erase(due.name);
     if (advanced.queue) callbacks_.enqueued(*advanced.queue);
     if (!advanced.by_this_call) planner_.postpone(due, Time::clock::now());
     return true;
 } catch (const Error& error) {
-    if (will_pass(error) && error.cause() != ErrorCause::timeout)
+    const bool stays_locked = error.cause() == ErrorCause::lock_not_available &&
+                              ++lock_timeouts_[due.name] >= max_lock_timeouts;
+    if (will_pass(error) && error.cause() != ErrorCause::timeout && !stays_locked)
         planner_.postpone(due, Time::clock::now());
     else
         record_failure(due, error);

@@ -10,6 +10,7 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -63,6 +64,7 @@ private:
     RunPlanner planner_;
     bool is_located_ = false;
     Time next_poll_{};
+    std::map<std::string, int> lock_timeouts_; // consecutive ones, by schedule
     std::set<std::string> warned_;
 
     std::atomic<bool> busy_ = false;

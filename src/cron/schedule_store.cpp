@@ -2,7 +2,6 @@
 
 #include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
-#include "control/registration.hpp"
 #include "cron/definition.hpp"
 #include "db/conflict_retry.hpp"
 
@@ -77,17 +76,7 @@ control::TableAccess ScheduleStore::locate() {
 
 void ScheduleStore::require() {
     const auto access = locate();
-    if (access == control::TableAccess::readable) return;
-    const bool denied = access == control::TableAccess::denied;
-    throw Error(
-        ErrorCode::schema,
-        denied ? "schedules need privileges on their control table: " + grants()
-               : fmt::format(
-                     "schedules need the control table {}, which is missing or hidden from this "
-                     "user: run \"{}\", or call rowq::migrate()",
-                     sql::schedules_table, control::command_for("migrate", schema_.job_table())),
-        {.table = schema_.job_table(),
-         .cause = denied ? ErrorCause::permission_denied : ErrorCause::other});
+    schema_.require(access, "a schedule", grants());
 }
 
 std::string ScheduleStore::grants() const { return sql_.grants; }

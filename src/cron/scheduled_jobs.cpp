@@ -146,8 +146,12 @@ bool ScheduledJobs::last_is_unfinished(const ScheduleInfo& info, Timestamp now) 
 PushOptions ScheduledJobs::push_options(const Schedule& schedule, Timestamp run) const {
     JsonMembers headers;
     for (const auto& [name, value] : schedule.headers) headers.push_back({name, quote_json(value)});
+    // The job's worker may read the headers although this process's description omits them.
+    const bool has_undescribed_headers =
+        !table_.has(Role::headers) && claim::is_standard_table(catalog_) &&
+        catalog_.find("headers") != nullptr && table_.find_named("headers") == nullptr;
     const auto add_if_stored = [&](const char* name, const std::string& value) {
-        if (table_.has(Role::headers) || table_.is_header_column(name))
+        if (table_.has(Role::headers) || has_undescribed_headers || table_.is_header_column(name))
             headers.push_back({name, quote_json(value)});
     };
     add_if_stored(schedule_header, schedule.name);
@@ -156,7 +160,10 @@ PushOptions ScheduledJobs::push_options(const Schedule& schedule, Timestamp run)
     PushOptions options{.priority = schedule.priority};
     if (!options.priority && needs_value(Role::priority)) options.priority = 0;
     if (needs_value(Role::retry_after)) options.delay = std::chrono::microseconds(0);
-    if (!headers.empty()) options.headers = join_json_object(headers);
+    if (has_undescribed_headers)
+        options.columns.emplace("headers", join_json_object(headers));
+    else if (!headers.empty())
+        options.headers = join_json_object(headers);
     if (schedule.partition_key) options.partition_key = *schedule.partition_key;
     for (const auto& [name, value] : schedule.columns) options.columns.emplace(name, value);
     return options;

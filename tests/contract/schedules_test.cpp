@@ -197,6 +197,26 @@ TEST_P(SchedulesWithEachStrategy, skip_runs_while_the_last_job_is_unfinished) {
     EXPECT_TRUE(enqueues({.processed_at = true}));
 }
 
+TEST_P(Schedules, still_wait_for_an_unfinished_job_after_a_manual_run) {
+    auto schedule = rare();
+    schedule.overlap = Overlap::skip;
+    admin().add_schedule(schedule);
+    admin().run_schedule("s");
+    session().run("DELETE FROM jobs WHERE id = " + to_string(admin().run_schedule("s").value()));
+    make_due();
+    EXPECT_TRUE(run_once(jobs()));
+    EXPECT_EQ(count(), 1);
+}
+
+TEST_P(Schedules, store_their_headers_in_the_standard_table_if_a_description_omits_them) {
+    session().run("ALTER TABLE jobs ADD COLUMN failed_at text");
+    session().run("ALTER TABLE jobs ADD COLUMN errors text");
+    admin().add_schedule(rare());
+    make_due();
+    EXPECT_TRUE(run_once(jobs({.headers = false})));
+    EXPECT_TRUE(ScheduledRun::from_headers(session().one("SELECT headers FROM jobs")));
+}
+
 TEST_P(Schedules, fill_an_adopted_table_without_defaults) {
     session().run(
         "CREATE TABLE tasks (id " + of("uuid", "text", "char(36)") +

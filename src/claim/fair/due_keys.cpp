@@ -32,6 +32,9 @@ DueKeys::Found DueKeys::next(std::size_t count) {
 
 // Returns the number of keys in the page.
 std::size_t DueKeys::read_page(std::size_t limit, Found& found) {
+    // The next page skips the rest of a large key, so reading more of its rows gains nothing.
+    constexpr std::size_t rows_among_large_keys = 64;
+    if (keys_are_large_) limit = std::min(limit, rows_among_large_keys);
     auto inputs = queue_.inputs();
     inputs.limit = static_cast<std::int64_t>(limit);
     inputs.key = after_.value_or(Null{});
@@ -49,6 +52,7 @@ std::size_t DueKeys::read_page(std::size_t limit, Found& found) {
         size += as_integer(page.at(row, 2)).value_or(1);
     }
     found.is_last = size < inputs.limit;
+    if (page.rows() > 0) keys_are_large_ = page.rows() == 1 && !found.is_last;
     if (!found.is_last && !is_due && plan_.key_is_due) {
         const auto checked = read(std::array{query::bind(*plan_.key_is_due, inputs)});
         if (as_integer(checked.front().at(0, 0)) == 1) found.keys.push_back(inputs.key);

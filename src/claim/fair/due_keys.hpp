@@ -37,7 +37,8 @@ private:
 
     const Queue& queue_;
     const sql::KeySearchPlan& plan_;
-    std::optional<Value> after_; // the last key examined
+    std::optional<Value> after_;  // the last key examined
+    bool keys_are_large_ = false; // one key filled the previous page
 };
 
 } // namespace rowq::detail::claim

@@ -3,8 +3,8 @@
 //   schedules [--only DATABASE] [--rows N] [--seconds N]
 //   Defaults: 10,000 schedules, 10 s
 //
-// The broker has no subscription, so all of its queries are for the schedules. They are counted as
-// round trips through a relay, which SQLite does not have.
+// The broker has no subscription, so it sends only the queries for the schedules and its failover
+// probe. They are counted as round trips through a relay, which SQLite does not have.
 #include "harness/options.hpp"
 #include "harness/results.hpp"
 #include "support/eventually.hpp"
@@ -81,7 +81,8 @@ int main(int argc, char** argv) try {
         return 2;
     }
     fmt::print(
-        "One process with {} schedules.\n\n"
+        "One process with {} schedules. The queries include the failover probe that every broker "
+        "sends, 0.33 times a second.\n\n"
         "|                  | queries a second while idle | runs a second when all are due |\n"
         "| ---              |                        ---: |                           ---: |\n",
         options->rows);

@@ -6,6 +6,7 @@
 #include "claim/custom_statements.hpp"
 #include "claim/fair/fair_claims.hpp"
 #include "claim/file_lock/file_lock_claims.hpp"
+#include "claim/forwarding_claims.hpp"
 #include "claim/lease/lease_claims.hpp"
 #include "claim/row_lock/batch_claims.hpp"
 #include "claim/row_lock/row_lock_claims.hpp"
@@ -29,16 +30,15 @@ void Claims::settle_batch(std::vector<FinishedJob> batch, bool flush_now) {
 namespace {
 
 // Adds what every strategy needs around a claim: recovery from schema changes, and custom queries.
-class QueueClaims final : public Claims {
+class QueueClaims final : public ForwardingClaims {
 public:
     QueueClaims(const Queue& queue, std::unique_ptr<Claims> claims, ErrorCallback report)
-        : queue_(queue), claims_(std::move(claims)), report_(std::move(report)) {}
+        : ForwardingClaims(std::move(claims)), queue_(queue), report_(std::move(report)) {}
 
     ClaimResult claim(const ClaimRequest& request) override {
         queue_.schema->poll_missing_indexes(queue_);
         auto claimed = retry_on_schema_change(queue_, [&] {
-            return queue_.plan.custom.claim ? custom_claim_.claim(request)
-                                            : claims_->claim(request);
+            return queue_.plan.custom.claim ? custom_claim_.claim(request) : inner().claim(request);
         });
         finish_claim(claimed);
         return claimed;
@@ -52,7 +52,7 @@ public:
         queue_.schema->poll_missing_indexes(queue_);
         std::optional<ClaimResult> claimed;
         try {
-            claimed = claims_->settle_and_claim(std::move(finished), stop);
+            claimed = inner().settle_and_claim(std::move(finished), stop);
         } catch (const Error& error) {
             if (error.code() != ErrorCode::schema) throw;
             return claim({1, std::move(stop)});
@@ -60,18 +60,6 @@ public:
         if (claimed) finish_claim(*claimed);
         return claimed;
     }
-
-    std::size_t max_prefetch() const noexcept override { return claims_->max_prefetch(); }
-    void settle(FinishedJob finished, bool flush_now) override {
-        claims_->settle(std::move(finished), flush_now);
-    }
-    void settle_batch(std::vector<FinishedJob> batch, bool flush_now) override {
-        claims_->settle_batch(std::move(batch), flush_now);
-    }
-    void release(ClaimedJob& held, bool unstarted) override { claims_->release(held, unstarted); }
-    void wake(std::string_view group) override { claims_->wake(group); }
-    void poll_all_groups() override { claims_->poll_all_groups(); }
-    void abandon() noexcept override { claims_->abandon(); }
 
 private:
     void finish_claim(ClaimResult& claimed) try {
@@ -84,8 +72,7 @@ private:
     }
 
     const Queue& queue_;
-    std::unique_ptr<Claims> claims_;
-    CustomClaim custom_claim_{queue_, *claims_};
+    CustomClaim custom_claim_{queue_, inner()};
     ErrorCallback report_;
 };
 

@@ -323,7 +323,8 @@ void Consumer::on_done(Job& job, bool committed, Scheduler::Feedback feedback) n
     if (committed && decision.outcome == dead_letter()) blocked_groups_.job_died(job.content);
     Lock lock(mutex_);
     const Time now = Time::clock::now();
-    limiter_.finish(job.signal());
+    // A job that was revoked at shutdown is lost, and its worker may yet call the handler.
+    limiter_.finish(job.signal(), !decision.outcome && !job.ran() && !job.lost());
     scheduler_.job_done(job, !committed || keeps_place(decision, queue_.table), feedback, now);
     // Do not wake up to reclaim a released job that one of our handlers is still running.
     const bool due_again = decision.outcome ? committed && keeps_place(decision, queue_.table)

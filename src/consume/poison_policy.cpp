@@ -17,7 +17,11 @@ std::optional<int> PoisonPolicy::suspect_threshold(Time now) const noexcept {
     if (!config_.has_crash_marker)
         return now < deadline_ ? std::optional(second_to_last) : std::nullopt;
     // After isolation times out, treat no job as a poison suspect for the next `config_.window`.
-    if (phase_ != Phase::none && now >= deadline_ && now < deadline_ + config_.window)
+    // A limit or a shared pool may allow no claim for that long. The released suspect then still
+    // gets the next one, or it would be released again and again.
+    const bool claim_is_owed = phase_ == Phase::suspect_waits && isolating_;
+    if (phase_ != Phase::none && now >= deadline_ &&
+        (claim_is_owed || now < deadline_ + config_.window))
         return std::nullopt;
     return std::min(3, second_to_last);
 }

@@ -46,6 +46,8 @@ public:
     void begin_isolation(Time now) noexcept;
     // Records a claim made while jobs run alone. That mode ends unless it found a poison suspect.
     void record_isolated_claim(bool found_job, bool is_suspect, Time now) noexcept;
+    // Records a claim made without a suspect_threshold(), which any suspect would have passed.
+    void record_unguarded_claim() noexcept { isolating_ = false; }
     [[nodiscard]] bool isolating(Time now) const noexcept { return isolating_ && now < deadline_; }
     [[nodiscard]] Time isolation_deadline() const noexcept { return deadline_; }
 

@@ -197,7 +197,9 @@ void Scheduler::claim_succeeded(const Claim& claim, ClaimResult result, Time now
     }
 
     const bool rejects = stopping_ || paused_ || claim.limit_changes != limit_changes_;
-    const std::size_t limit = rejects ? 0 : count_before_suspect(claim, jobs, now);
+    // A claim that was held back, as by a limit, does not show that a poison suspect is gone.
+    const bool held_back = jobs.empty() && result.rescan_at.has_value();
+    const std::size_t limit = rejects || held_back ? 0 : count_before_suspect(claim, jobs, now);
     const std::size_t admitted =
         batches() ? admit_batch(jobs, limit, now) : admit_jobs(jobs, limit, now);
     for (std::size_t i = admitted; i < jobs.size(); ++i) {
@@ -234,6 +236,7 @@ std::size_t Scheduler::count_before_suspect(const Claim& claim, const JobList& j
         return jobs.size();
     }
     if (poison_.isolating(now)) return 0; // a concurrent claim has found a suspect
+    if (!claim.suspect_threshold) poison_.record_unguarded_claim();
     if (suspect != jobs.end()) poison_.begin_isolation(now);
     return static_cast<std::size_t>(suspect - jobs.begin());
 }

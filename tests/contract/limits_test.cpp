@@ -292,6 +292,72 @@ TEST_P(LimitedOnSqlite, a_subscription_that_cannot_enforce_a_limit_claims_nothin
     EXPECT_TRUE(eventually([&] { return count() == 0; }));
 }
 
+TEST_P(LimitedOnSqlite, running_jobs_keep_their_slots_when_another_limit_cannot_be_enforced) {
+    admin().set_limit({.queue = "q", .concurrency = 1});
+    add({.id = 1});
+    auto worker = broker();
+    worker.subscribe(jobs(), "q", gated()).workers(2).lease(4s).poll_interval(often);
+    worker.start();
+    ASSERT_TRUE(eventually([&] { return running.now() == 1; }));
+    admin().set_limit({.queue = "q", .per_key = true, .concurrency = 1});
+    EXPECT_TRUE(
+        eventually([&] { return recorder->has_said(Event::Kind::error, "no partition key"); }));
+    const auto expiry = [&] {
+        return session().number("SELECT coalesce(max(expires_us), 0) FROM rowq_limit_usage");
+    };
+    const auto before = expiry();
+    EXPECT_TRUE(eventually([&] { return expiry() > before; })) << "the slot is renewed";
+    gate.open();
+}
+
+// The first claim releases the suspect, and the isolated claim needs its token.
+TEST_P(LimitedOnSqlite, a_poison_suspect_runs_with_the_only_token) {
+    for (const bool per_key : {false, true}) {
+        admin().set_limit({.queue = "q", .per_key = per_key, .rate = Rate{1, 1h}});
+        add({.id = 1, .attempt = 2, .account = "a"});
+        session().run("UPDATE jobs SET locked_until = retry_after");
+        auto worker = broker();
+        worker.subscribe(keyed_jobs(), "q", [](const std::string&) {})
+            .max_attempts(3)
+            .dead_letter("failed");
+        worker.start();
+        ASSERT_TRUE(eventually([&] { return count() == 0; })) << per_key;
+        admin().remove_limit("q", per_key);
+    }
+}
+
+TEST_P(LimitedOnSqlite, a_poison_suspect_keeps_the_turn_of_its_key) {
+    add({.id = 1, .attempt = 2, .account = "a"});
+    session().run("UPDATE jobs SET locked_until = retry_after");
+    for (int id = 2; id <= 9; ++id) add({.id = id, .account = "b"});
+    admin().set_limit({.queue = "q", .rate = Rate{1, 1h, 2}});
+    auto worker = broker();
+    worker.subscribe(keyed_jobs(), "q", [](const std::string&) {})
+        .fair()
+        .max_attempts(3)
+        .dead_letter("failed");
+    worker.start();
+    ASSERT_TRUE(eventually([&] { return count() == 7; }));
+    EXPECT_EQ(count("id = 1"), 0);
+}
+
+TEST_P(LimitedOnSqlite, only_jobs_that_start_use_tokens) {
+    admin().set_limit({.queue = "q", .rate = Rate{1, 1h, 4}});
+    insert_range(session(), 1, 10);
+    session().run("UPDATE jobs SET attempt = 3 WHERE id = 2"); // a last attempt splits the batch
+    auto worker = broker();
+    worker.subscribe(jobs(), "q", [](std::span<const std::string>) {})
+        .batch(10)
+        .max_attempts(3)
+        .dead_letter("failed");
+    worker.start();
+    ASSERT_TRUE(eventually([&] { return count() <= 6; }));
+    EXPECT_TRUE(eventually_explains(10, "rate_limited"));
+    worker.stop();
+    EXPECT_GT(recorder->count(Event::Kind::released), 0U);
+    EXPECT_EQ(count(), 6);
+}
+
 TEST_P(LimitedOnSqlite, reading_all_fifo_groups_meets_a_concurrency_limit_but_no_rate) {
     const auto start = [&] {
         auto worker = broker();

@@ -17,10 +17,9 @@ protected:
     [[nodiscard]] LimitAccount::Time now() const { return LimitAccount::Time{} + elapsed; }
     [[nodiscard]] Timestamp database_time() const { return Timestamp{} + elapsed; }
 
-    LimitAccount::Grant sync(
-        LimitAccount& account, std::int64_t holder, const LimitAccount::Request& request = {}) {
+    LimitAccount::Grant sync(LimitAccount& account, std::int64_t holder, std::int64_t jobs = 0) {
         std::erase_if(row.shares, [&](const auto& one) { return one.expires <= database_time(); });
-        const auto update = account.plan(row, database_time(), {holder}, request);
+        const auto update = account.plan(row, database_time(), {holder}, jobs);
         if (update.changed) ++writes;
         row = update.usage;
         ++reads;
@@ -28,7 +27,7 @@ protected:
     }
     LimitAccount::Grant reserve(LimitAccount& account, std::int64_t holder, std::int64_t jobs) {
         const auto known = account.try_reserve(jobs, now());
-        return known ? *known : sync(account, holder, {.jobs = jobs});
+        return known ? *known : sync(account, holder, jobs);
     }
 
     std::chrono::microseconds elapsed = 1h;
@@ -98,7 +97,7 @@ TEST_F(LimitAccounts, never_exceed_a_rate_plus_its_burst_with_late_refunds) {
         const auto used = random() % 2 == 0 ? grant.jobs : 0;
         starts.insert(starts.end(), static_cast<std::size_t>(used), granted_at);
         accounts[i].finish_jobs(grant.jobs, now());
-        sync(accounts[i], 1, {.refund = grant.jobs - used, .taken_at = grant.taken_at});
+        accounts[i].refund(grant, grant.jobs - used);
         grant = reserve(accounts[i], 1, 8);
         granted_at = elapsed;
     }
@@ -110,6 +109,23 @@ TEST_F(LimitAccounts, never_exceed_a_rate_plus_its_burst_with_late_refunds) {
                 static_cast<std::int64_t>(last - first + 1),
                 10 + (starts[last] - starts[first]) / 10ms);
     }
+}
+
+TEST_F(LimitAccounts, refund_a_token_at_most_once_and_only_at_its_rate) {
+    LimitAccount account({.rate = Rate{1, 1h, 3}}, 30s);
+    const auto grant = reserve(account, 1, 5);
+    account.refund(grant, 1);
+    EXPECT_TRUE(account.needs_sync(now(), false));
+    EXPECT_EQ(reserve(account, 1, 5).jobs, 1);
+    EXPECT_EQ(sync(account, 1, 5).jobs, 0);
+
+    account.refund(grant, 1);
+    account.fail(now());
+    EXPECT_EQ(reserve(account, 1, 5).jobs, 0);
+
+    account.set_limit({.rate = Rate{1, 3h, 1}});
+    account.refund(grant, 1);
+    EXPECT_EQ(reserve(account, 1, 5).jobs, 0);
 }
 
 TEST_F(LimitAccounts, do_not_wait_for_a_slow_rate_that_was_raised) {

@@ -140,6 +140,29 @@ TEST_F(SchedulerTest, gives_up_isolation_behind_a_long_job) {
     EXPECT_EQ(perform_releases(), 0U);
 }
 
+TEST_F(SchedulerTest, keeps_isolating_while_a_limit_holds_claims_back) {
+    start(3);
+    claim({{2, true}});
+    perform_releases();
+    const auto request = std::get<Scheduler::Claim>(scheduler->next(now));
+    scheduler->claim_succeeded(request, {.blocked = true, .rescan_at = now + 1s}, now);
+    now += 1s;
+    EXPECT_TRUE(claim({{2, true}}).isolated);
+    EXPECT_EQ(perform_releases(), 0U);
+}
+
+TEST_F(SchedulerTest, runs_a_released_suspect_however_late_the_next_claim_is) {
+    start(3);
+    claim({{2, true}});
+    perform_releases();
+    now += 1h;
+    claim({{2, true}});
+    ASSERT_EQ(perform_releases(), 0U);
+    finish(run());
+    claim({{2, true}});
+    EXPECT_EQ(perform_releases(), 1U) << "the next suspect is isolated again";
+}
+
 TEST_F(SchedulerTest, without_a_crash_marker_isolates_the_last_two_attempts_after_startup) {
     start(5, false);
     claim({{3}, {4}});

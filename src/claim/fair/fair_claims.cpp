@@ -4,6 +4,7 @@
 #include "claim/fair/due_keys.hpp"
 #include "claim/fair/key_quota.hpp"
 #include "claim/fair/turn_order.hpp"
+#include "claim/forwarding_claims.hpp"
 
 #include <algorithm>
 #include <mutex>
@@ -23,29 +24,18 @@ constexpr std::size_t min_searched_keys = 32;
 constexpr std::size_t max_searched_keys = 4'096;
 constexpr std::chrono::microseconds time_per_searched_key{200};
 
-class FairClaims final : public Claims {
+class FairClaims final : public ForwardingClaims {
 public:
     FairClaims(const Queue& queue, std::unique_ptr<Claims> strategy)
-        : queue_(queue), strategy_(std::move(strategy)) {}
+        : ForwardingClaims(std::move(strategy)), queue_(queue) {}
 
     ClaimResult claim(const ClaimRequest& request) override;
     std::optional<ClaimResult> settle_and_claim(
         FinishedJob finished, std::stop_token stop) override {
         if (queue_.table.fair())
             return Claims::settle_and_claim(std::move(finished), std::move(stop));
-        return strategy_->settle_and_claim(std::move(finished), std::move(stop));
+        return inner().settle_and_claim(std::move(finished), std::move(stop));
     }
-
-    std::size_t max_prefetch() const noexcept override { return strategy_->max_prefetch(); }
-    void settle(FinishedJob finished, bool flush_now) override {
-        strategy_->settle(std::move(finished), flush_now);
-    }
-    void settle_batch(std::vector<FinishedJob> batch, bool flush_now) override {
-        strategy_->settle_batch(std::move(batch), flush_now);
-    }
-    void release(ClaimedJob& held, bool unstarted) override { strategy_->release(held, unstarted); }
-    void wake(std::string_view group) override { strategy_->wake(group); }
-    void abandon() noexcept override { strategy_->abandon(); }
 
 private:
     using Time = std::chrono::steady_clock::time_point;
@@ -56,6 +46,7 @@ private:
         ClaimResult claimed = {};
         std::set<Value> exhausted = {}; // the keys that gave fewer jobs than they were asked for
         bool searched_all = false;      // every key with due jobs has been found
+        bool found_suspect = false;
     };
 
     void search_until_claimed(Progress& progress);
@@ -68,7 +59,6 @@ private:
         const ClaimRequest& request, const Value& key, std::size_t wanted);
 
     const Queue& queue_;
-    const std::unique_ptr<Claims> strategy_;
     std::mutex mutex_; // guards the members below; held throughout a claim
     DueKeys due_keys_{queue_};
     TurnOrder turns_{queue_.key_weights};
@@ -77,9 +67,9 @@ private:
 
 ClaimResult FairClaims::claim(const ClaimRequest& request) {
     if (request.key || (!queue_.table.fair() && request.quota == nullptr))
-        return strategy_->claim(request);
+        return inner().claim(request);
     const std::lock_guard lock(mutex_);
-    strategy_->recover_expired_jobs();
+    inner().recover_expired_jobs();
     Progress progress{request};
     if (!turns_.empty() && turns_.wants_keys()) search_next_keys(progress, keys_to_search());
     take_turns(progress);
@@ -125,12 +115,15 @@ void FairClaims::add_keys(const Progress& progress, std::vector<Value> keys) {
     turns_.add(keys);
 }
 
+// A key whose jobs include a poison suspect keeps its turn. The suspect is released, and the
+// isolated claim that follows must find it again.
 void FairClaims::take_turns(Progress& progress) try {
     const auto& rows = progress.claimed.rows;
     const int max_turns = queue_.batch > 1 ? 1 : max_turns_per_claim;
     for (int turn = 0; !turns_.empty() && rows.size() < progress.request.limit; ++turn) {
         if (progress.request.stop.stop_requested() || (turn >= max_turns && !rows.empty())) return;
         take_turn(progress);
+        if (progress.found_suspect) return;
     }
 } catch (const Error&) {
     turns_.remove(); // or a key whose claims always fail would keep its turn
@@ -145,7 +138,11 @@ void FairClaims::take_turn(Progress& progress) {
     const auto turn = turns_.next(batches ? 1 : wanted);
     auto claimed = claim_key(progress.request, turn.key, batches ? wanted : turn.count);
     progress.claimed.blocked |= claimed.blocked;
-    for (auto& job : claimed.rows) progress.claimed.rows.push_back(std::move(job));
+    for (auto& job : claimed.rows) {
+        progress.found_suspect |= job->content.attempt_uncounted;
+        progress.claimed.rows.push_back(std::move(job));
+    }
+    if (progress.found_suspect) return;
     if (!claimed.rows.empty()) turns_.served(claimed.rows.size());
     if (claimed.full && !claimed.rows.empty()) return;
     turns_.remove();
@@ -157,12 +154,12 @@ ClaimResult FairClaims::claim_key(
     ClaimRequest of_key = request;
     of_key.key = key;
     of_key.limit = wanted;
-    if (request.quota == nullptr) return strategy_->claim(of_key);
+    if (request.quota == nullptr) return inner().claim(of_key);
     const auto text = as_text(key);
     of_key.limit = std::min(wanted, request.quota->allowance(text, wanted));
     if (of_key.limit == 0) return {};
     try {
-        auto claimed = strategy_->claim(of_key);
+        auto claimed = inner().claim(of_key);
         request.quota->claimed(text, of_key.limit, claimed.rows);
         return claimed;
     } catch (...) {

@@ -34,7 +34,8 @@ bool HolderLock::try_lock() try {
     auto session = database_.connect_unpooled();
     db::Call call{&ledger_.statements().lock_holder, {}};
     call.parameters.push_back(ledger_.holder());
-    if (!as_bool(session->run({&call, 1}).front().at(0, 0)).value_or(false)) return false;
+    const auto results = session->run({&call, 1}, {.limits = ledger_.timeouts()});
+    if (!as_bool(results.front().at(0, 0)).value_or(false)) return false;
     session_ = std::move(session);
     return true;
 } catch (const Error&) {
@@ -57,7 +58,7 @@ bool HolderLock::is_intact(Time now) try {
     next_check_ = now + holder_lock_check_interval;
     if (!ledger_.is_locked(ledger_.holder())) return false;
     const db::Call call{&ledger_.statements().keep_alive, {}};
-    session_->run({&call, 1});
+    session_->run({&call, 1}, {.limits = ledger_.timeouts()});
     return true;
 } catch (const Error&) {
     return session_->usable();

@@ -16,12 +16,13 @@ LimitAccount::LimitAccount(Limit limit, std::chrono::milliseconds lease)
 
 void LimitAccount::set_limit(const Limit& limit) {
     if (limit == limit_) return;
+    if (limit.rate != limit_.rate) unused_tokens_ = 0;
     limit_ = limit;
     invalidate();
 }
 
 std::optional<LimitAccount::Grant> LimitAccount::try_reserve(std::int64_t jobs, Time now) {
-    if (now < no_tokens_until_) return Grant{.retry_at = no_tokens_until_};
+    if (now < no_tokens_until_ && unused_tokens_ == 0) return Grant{.retry_at = no_tokens_until_};
     if (limit_.concurrency) {
         const auto spare = verified(now) ? held_ - running_ : 0;
         const bool no_more = now < no_slots_until_;
@@ -44,21 +45,28 @@ void LimitAccount::finish_jobs(std::int64_t count, Time now) noexcept {
     running_ -= count;
 }
 
+void LimitAccount::refund(const Grant& grant, std::int64_t count) noexcept {
+    if (!grant.rate || grant.rate != limit_.rate || count == 0) return;
+    if (unused_tokens_ == 0 || grant.taken_at < unused_since_) unused_since_ = grant.taken_at;
+    unused_tokens_ += count;
+}
+
 // Running jobs keep their slots even beyond the limit, so that no other job starts in their place.
 LimitAccount::Update LimitAccount::plan(
-    LimitUsage usage, Timestamp now, const Holder& holder, const Request& request) const {
+    LimitUsage usage, Timestamp now, const Holder& holder, std::int64_t jobs) const {
     const LimitUsage before = usage;
     auto own = std::ranges::find(usage.shares, holder.id, &SlotShare::holder);
     if (own == usage.shares.end()) own = usage.shares.insert(own, {.holder = holder.id});
 
-    Update update{.usage = {}, .planned_at = now, .limit = limit_, .granted = request.jobs};
+    Update update{.usage = {}, .planned_at = now, .limit = limit_, .granted = jobs};
     if (limit_.concurrency) {
         const auto free = *limit_.concurrency - (usage.slots() - own->slots) - running_;
         update.granted = std::clamp<std::int64_t>(free, 0, update.granted);
     }
     if (limit_.rate) {
         TokenBucket bucket(*limit_.rate, usage.refilled_at, now);
-        bucket.refund(request.refund, request.taken_at);
+        bucket.refund(unused_tokens_, unused_since_);
+        update.refunded = unused_tokens_;
         update.granted = std::min(update.granted, bucket.tokens());
         bucket.take(update.granted);
         usage.refilled_at = bucket.refilled_at();
@@ -86,6 +94,7 @@ LimitAccount::Grant LimitAccount::commit(const Update& update, Time read_at, Tim
     const auto& concurrency = update.limit.concurrency;
     running_ += update.granted;
     held_ = update.held;
+    unused_tokens_ -= std::min(update.refunded, unused_tokens_);
     stale_ = false;
     exceeded_ = concurrency && update.usage.slots() > *concurrency;
     verified_until_ = exceeded_ ? Time{} : read_at + std::min<Duration>(renewal_interval_, 1s);
@@ -106,13 +115,15 @@ LimitAccount::Grant LimitAccount::commit(const Update& update, Time read_at, Tim
         no_tokens_until_ = now + std::min<Time::duration>(update.token_wait, max_wait);
 
     const Grant grant{
-        update.granted, std::max({now, no_slots_until_, no_tokens_until_}), update.planned_at};
+        update.granted, std::max({now, no_slots_until_, no_tokens_until_}), update.planned_at,
+        update.limit.rate};
     if (update.limit != limit_ || (concurrency && running_ > held_)) invalidate();
     return grant;
 }
 
 void LimitAccount::fail(Time now) noexcept {
     invalidate();
+    unused_tokens_ = 0;
     next_retry_ = now + std::min<Duration>(renewal_interval_, 1s);
 }
 
@@ -124,11 +135,11 @@ void LimitAccount::invalidate() noexcept {
 bool LimitAccount::needs_sync(Time now, bool flush) const noexcept {
     if (now < next_retry_) return false;
     if (held_ > running_ && (flush || now >= spare_since_ + linger)) return true;
-    return stale_ || (held_ > 0 && now >= next_renewal_);
+    return stale_ || unused_tokens_ > 0 || (held_ > 0 && now >= next_renewal_);
 }
 
 bool LimitAccount::is_idle(Time now) const noexcept {
-    return running_ == 0 && held_ == 0 && !stale_ &&
+    return running_ == 0 && held_ == 0 && !stale_ && unused_tokens_ == 0 &&
            now >= std::max(no_slots_until_, no_tokens_until_) + 1s;
 }
 

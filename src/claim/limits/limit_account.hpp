@@ -15,7 +15,7 @@ namespace rowq::detail::claim {
 // has ended is kept for a moment, so a saturated concurrency limit costs no statement per job.
 //
 // A synchronization reads the row, calls plan(), writes the row if that says so, and calls commit()
-// or fail(). Only add_job(), finish_jobs() and set_limit() may be called in between.
+// or fail(). Only add_job(), finish_jobs(), refund() and set_limit() may be called in between.
 //
 // A state machine without I/O, locks or a clock. Not thread safe.
 class LimitAccount {
@@ -31,13 +31,9 @@ public:
     // Permission to claim jobs. They count as running until finish_jobs().
     struct Grant {
         std::int64_t jobs = 0;
-        Time retry_at = {};      // if there are no jobs: when to ask again
-        Timestamp taken_at = {}; // see TokenBucket::refund()
-    };
-    struct Request {
-        std::int64_t jobs = 0;
-        std::int64_t refund = 0; // unused tokens of a grant
-        Timestamp taken_at = {};
+        Time retry_at = {};            // if there are no jobs: when to ask again
+        Timestamp taken_at = {};       // see TokenBucket::refund()
+        std::optional<Rate> rate = {}; // at which its tokens were taken
     };
     struct Holder {
         std::int64_t id = 0;
@@ -50,6 +46,7 @@ public:
         Limit limit = {}; // that it was planned with
         std::int64_t granted = 0;
         std::int64_t held = 0;
+        std::int64_t refunded = 0;
         Duration token_wait = {};
     };
 
@@ -65,9 +62,12 @@ public:
     // Counts a job that started without a grant, before there was a limit.
     void add_job() noexcept;
     void finish_jobs(std::int64_t count, Time now) noexcept;
+    // Returns `count` unused tokens of a grant with the next synchronization. They are lost if that
+    // fails, since it may have been committed, or if the rate has changed.
+    void refund(const Grant& grant, std::int64_t count) noexcept;
 
     [[nodiscard]] Update plan(
-        LimitUsage usage, Timestamp now, const Holder& holder, const Request& request) const;
+        LimitUsage usage, Timestamp now, const Holder& holder, std::int64_t jobs) const;
     // `read_at`: when the row was asked for.
     Grant commit(const Update& update, Time read_at, Time now);
     void fail(Time now) noexcept;
@@ -80,7 +80,8 @@ public:
     }
     // Whether the last synchronization found more slots in use than the limit allows.
     [[nodiscard]] bool exceeded() const noexcept { return exceeded_; }
-    // Whether slots are to be renewed, recorded or returned. With `flush`, none lingers.
+    // Whether slots are to be renewed, recorded or returned, or tokens refunded. With `flush`, no
+    // slot lingers.
     [[nodiscard]] bool needs_sync(Time now, bool flush) const noexcept;
     // Whether the account holds and remembers nothing, so that it can be dropped.
     [[nodiscard]] bool is_idle(Time now) const noexcept;
@@ -97,6 +98,8 @@ private:
     std::int64_t held_ = 0;    // slots in the row
     bool stale_ = false;       // the row may differ from `held_`, or lacks slots for `running_`
     bool exceeded_ = false;
+    std::int64_t unused_tokens_ = 0;
+    Timestamp unused_since_{}; // when the oldest of them was taken
     Time verified_until_{};
     Time spare_since_{};     // since when `held_` has exceeded `running_`
     Time no_slots_until_{};  // no further slots are asked for until then

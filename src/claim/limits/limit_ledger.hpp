@@ -39,6 +39,7 @@ public:
     // A random number that identifies this object's shares.
     [[nodiscard]] std::int64_t holder() const noexcept { return holder_; }
     [[nodiscard]] const sql::LimitSql& statements() const noexcept { return *sql_; }
+    [[nodiscard]] const db::Limits& timeouts() const noexcept { return limits_; }
 
     [[nodiscard]] Row read(const std::string& queue, LimitBucket bucket);
     // Returns the first 10,000 rows of partition keys that are in use.

@@ -1,6 +1,7 @@
 #include "claim/limits/limited_claims.hpp"
 
 #include "claim/fair/key_quota.hpp"
+#include "claim/forwarding_claims.hpp"
 #include "claim/schema_tracker.hpp"
 
 #include <algorithm>
@@ -43,12 +44,12 @@ public:
         if (!limiter_.confirm(reservation_, jobs)) lost_slots_ = true;
     }
 
-    // Frees the slots of the jobs that are not among `kept`. A custom fetch can fail or drop jobs
+    // Frees the slots and tokens of the jobs that are not among `kept`. A custom fetch can fail or drop jobs
     // after they were claimed.
     void keep_only(std::span<const std::unique_ptr<ClaimedJob>> kept) noexcept {
         for (const auto& signal : jobs_) {
             if (std::ranges::none_of(kept, [&](const auto& job) { return job->signal == signal; }))
-                limiter_.finish(*signal);
+                limiter_.finish(*signal, true);
         }
     }
 
@@ -65,13 +66,13 @@ private:
     bool lost_slots_ = false;
 };
 
-class LimitedClaims final : public Claims {
+class LimitedClaims final : public ForwardingClaims {
 public:
     LimitedClaims(const Queue& queue, Limiter& limiter, std::unique_ptr<Claims> claims)
-        : queue_(queue), limiter_(limiter), claims_(std::move(claims)) {}
+        : ForwardingClaims(std::move(claims)), queue_(queue), limiter_(limiter) {}
 
     ClaimResult claim(const ClaimRequest& request) override {
-        if (!limiter_.active()) return claims_->claim(request);
+        if (!limiter_.active()) return inner().claim(request);
         const auto limits = limiter_.limits();
         if (!limits.problem.empty()) throw Error(ErrorCode::invalid_config, limits.problem);
         const bool per_key = limits.per_key.has_value();
@@ -83,20 +84,8 @@ public:
         FinishedJob finished, std::stop_token stop) override {
         if (limiter_.active())
             return Claims::settle_and_claim(std::move(finished), std::move(stop));
-        return claims_->settle_and_claim(std::move(finished), std::move(stop));
+        return inner().settle_and_claim(std::move(finished), std::move(stop));
     }
-
-    std::size_t max_prefetch() const noexcept override { return claims_->max_prefetch(); }
-    void settle(FinishedJob finished, bool flush_now) override {
-        claims_->settle(std::move(finished), flush_now);
-    }
-    void settle_batch(std::vector<FinishedJob> batch, bool flush_now) override {
-        claims_->settle_batch(std::move(batch), flush_now);
-    }
-    void release(ClaimedJob& held, bool unstarted) override { claims_->release(held, unstarted); }
-    void wake(std::string_view group) override { claims_->wake(group); }
-    void poll_all_groups() override { claims_->poll_all_groups(); }
-    void abandon() noexcept override { claims_->abandon(); }
 
 private:
     using Time = Limiter::Time;
@@ -109,7 +98,6 @@ private:
 
     const Queue& queue_;
     Limiter& limiter_;
-    const std::unique_ptr<Claims> claims_;
     std::atomic<Time> jobs_wait_until_{}; // due jobs are assumed to exist until then
 };
 
@@ -129,12 +117,12 @@ ClaimResult LimitedClaims::claim_in_queue_limit(ClaimRequest request, bool per_k
 }
 
 ClaimResult LimitedClaims::claim_in_key_limit(ClaimRequest request, bool per_key) {
-    if (!per_key) return claims_->claim(request);
+    if (!per_key) return inner().claim(request);
     LimitedKeys keys(limiter_, queue_.database.kind());
     request.quota = &keys;
     ClaimResult claimed;
     try {
-        claimed = claims_->claim(request);
+        claimed = inner().claim(request);
     } catch (...) {
         keys.keep_only({});
         throw;
@@ -168,8 +156,8 @@ bool LimitedClaims::has_due_jobs() const {
 }
 
 ClaimResult LimitedClaims::release_all(ClaimResult claimed) {
-    for (const auto& job : claimed.rows) limiter_.finish(*job->signal);
-    for (const auto& job : claimed.rows) claims_->release(*job, true);
+    for (const auto& job : claimed.rows) limiter_.finish(*job->signal, true);
+    for (const auto& job : claimed.rows) inner().release(*job, true);
     ClaimResult none;
     none.full = true;
     return none;

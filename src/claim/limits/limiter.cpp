@@ -19,6 +19,12 @@ constexpr int max_ledger_tries = 8;
 // An unused HolderLock keeps its connection for this long.
 constexpr auto holder_lock_linger = 30s;
 
+// A statement that hangs holds up all renewals, so it must fail long before the slots expire.
+db::Limits ledger_timeouts(std::chrono::milliseconds lease) {
+    const auto response = std::max<std::chrono::milliseconds>(1s, lease / 4);
+    return {.response = response, .lock = response / 2};
+}
+
 } // namespace
 
 Limiter::~Limiter() {
@@ -32,7 +38,7 @@ bool Limiter::configure(
     const std::lock_guard lock(mutex_);
     if (limits == limits_) return false;
     if (!thread_.joinable()) {
-        ledger_.emplace(queue_.database, std::move(sql));
+        ledger_.emplace(queue_.database, std::move(sql), ledger_timeouts(queue_.lease));
         holder_lock_.emplace(queue_.database, *ledger_);
         thread_ = std::jthread([this] { maintain(); });
         was_active_ = true;
@@ -68,7 +74,9 @@ Limiter::Reservation Limiter::reserve(LimitBucket bucket, std::size_t jobs) {
     Lock lock(mutex_);
     if (const auto grant = account(bucket).try_reserve(wanted, Time::clock::now()))
         return {bucket, *grant};
-    return {bucket, synchronize(lock, bucket, {.jobs = wanted})};
+    if (const auto grant = synchronize(lock, bucket, wanted)) return {bucket, *grant};
+    const auto delay = Backoff{10ms, 10ms}.delay(1, random_jitter());
+    return {bucket, {.retry_at = Time::clock::now() + delay}};
 }
 
 bool Limiter::confirm(
@@ -80,19 +88,17 @@ bool Limiter::confirm(
     Lock lock(mutex_);
     for (const auto& job : jobs) {
         auto& slots = jobs_[job->signal.get()];
-        if (bucket == queue_bucket)
-            slots.in_queue = true;
-        else
-            slots.key = bucket;
+        (bucket == queue_bucket ? slots.queue : slots.key) = reservation;
     }
     auto& one = account(bucket);
     const Time now = Time::clock::now();
     if (unused > 0) one.finish_jobs(unused, now);
+    one.refund(grant, unused);
     const bool verified = jobs.empty() || one.verified(now);
     if (verified && (unused == 0 || !one.limit().rate)) return true;
     try {
-        synchronize(lock, bucket, {.refund = unused, .taken_at = grant.taken_at});
-        return verified || !one.exceeded();
+        const bool synchronized = synchronize(lock, bucket, 0).has_value();
+        return verified || (synchronized && !one.exceeded());
     } catch (const Error&) {
         return verified; // the tokens are lost, and the next claim reports the error
     }
@@ -102,28 +108,28 @@ void Limiter::adopt(const Cancellation& job, const std::optional<std::string>& p
     if (!active_) return;
     const std::lock_guard lock(mutex_);
     auto& slots = jobs_[&job];
-    if (limits_.whole_queue && !slots.in_queue) {
+    if (limits_.whole_queue && !slots.queue) {
         account(queue_bucket).add_job();
-        slots.in_queue = true;
+        slots.queue = Reservation{queue_bucket};
     }
     if (limits_.per_key && partition_key && !slots.key) {
         const auto bucket = key_bucket(queue_.database.kind(), *partition_key);
         account(bucket).add_job();
-        slots.key = bucket;
+        slots.key = Reservation{bucket};
     }
 }
 
-void Limiter::finish(const Cancellation& job) noexcept {
+void Limiter::finish(const Cancellation& job, bool unstarted) noexcept {
     if (!was_active_) return;
     const std::lock_guard lock(mutex_);
     const auto entry = jobs_.extract(&job);
     if (entry.empty()) return;
-    const auto finish_in = [&](LimitBucket bucket) { // an account with jobs is never dropped
-        accounts_.find(bucket)->second.finish_jobs(1, Time::clock::now());
-    };
-    const JobSlots& slots = entry.mapped();
-    if (slots.in_queue) finish_in(queue_bucket);
-    if (slots.key) finish_in(*slots.key);
+    for (const auto& slot : {entry.mapped().queue, entry.mapped().key}) {
+        if (!slot) continue;
+        auto& one = accounts_.find(slot->bucket)->second; // an account with jobs is never dropped
+        one.finish_jobs(1, Time::clock::now());
+        if (unstarted) one.refund(slot->grant, 1);
+    }
 }
 
 void Limiter::flush(Time deadline) {
@@ -147,8 +153,8 @@ void Limiter::check_holder_lock() {
 }
 
 // Under leases a crash frees no job before its lease ends, so slots need no HolderLock.
-LimitAccount::Grant Limiter::synchronize(
-    Lock& lock, LimitBucket bucket, const LimitAccount::Request& request) {
+std::optional<LimitAccount::Grant> Limiter::synchronize(
+    Lock& lock, LimitBucket bucket, std::int64_t jobs) {
     auto& one = account(bucket);
     auto& ledger = ledger_.value();
     const Limit limit = one.limit();
@@ -160,7 +166,7 @@ LimitAccount::Grant Limiter::synchronize(
             const Time read_at = Time::clock::now();
             const auto row = ledger.read(limit.queue, bucket);
             lock.lock();
-            const auto update = one.plan(row.usage, row.now, {ledger.holder(), locked}, request);
+            const auto update = one.plan(row.usage, row.now, {ledger.holder(), locked}, jobs);
             lock.unlock();
             if (update.changed && !ledger.replace(limit.queue, bucket, row, update.usage)) continue;
             lock.lock();
@@ -172,7 +178,7 @@ LimitAccount::Grant Limiter::synchronize(
         throw;
     }
     lock.lock();
-    return {.retry_at = Time::clock::now() + Backoff{10ms, 10ms}.delay(1, random_jitter())};
+    return std::nullopt;
 }
 
 void Limiter::maintain() {
@@ -212,7 +218,7 @@ void Limiter::maintain_accounts() {
             Lock lock(mutex_);
             if (stopping_) return;
             if (account(bucket).needs_sync(Time::clock::now(), flushing_))
-                synchronize(lock, bucket, {});
+                synchronize(lock, bucket, 0);
         } catch (const std::exception&) {
             continue;
         }

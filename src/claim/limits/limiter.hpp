@@ -51,9 +51,10 @@ public:
         const Reservation& reservation, std::span<const std::unique_ptr<ClaimedJob>> jobs);
 
     // A job in flight is identified by its signal. adopt() counts a job against the limits that
-    // were set after its claim. finish() frees a job's slots, if it has any.
+    // were set after its claim. finish() frees a job's slots, if it has any. It also refunds
+    // the tokens of a job that is `unstarted`, whose handler was not and will not be called.
     void adopt(const Cancellation& job, const std::optional<std::string>& partition_key);
-    void finish(const Cancellation& job) noexcept;
+    void finish(const Cancellation& job, bool unstarted) noexcept;
 
     // Returns the free slots to other processes now. Waits for that until the deadline, or for 2 s.
     void flush(Time deadline);
@@ -61,10 +62,10 @@ public:
 private:
     using Lock = std::unique_lock<std::mutex>;
 
-    // The accounts in which a job counts.
+    // The accounts in which a job counts. The grant is empty if the job was adopted.
     struct JobSlots {
-        bool in_queue = false;
-        std::optional<LimitBucket> key = {};
+        std::optional<Reservation> queue = {};
+        std::optional<Reservation> key = {};
     };
 
     // These need `mutex_`.
@@ -74,8 +75,9 @@ private:
 
     // These need `database_mutex_`. Those that take a Lock release it while they do I/O.
     void check_holder_lock();
-    LimitAccount::Grant synchronize(
-        Lock& lock, LimitBucket bucket, const LimitAccount::Request& request);
+    // Returns nothing, and changes nothing, if other processes kept changing the row first.
+    std::optional<LimitAccount::Grant> synchronize(
+        Lock& lock, LimitBucket bucket, std::int64_t jobs);
 
     void maintain();
     void maintain_accounts();

@@ -43,15 +43,15 @@ SubscriptionLimits select_limits(
         const bool applies =
             reads_every_queue(table) ? limit.queue != queue.dead_letter : is_own_queue(limit.queue);
         if (!applies || is_met_by_order(table, limit)) continue;
-        if (const auto obstacle = obstacle_to(table, limit); !obstacle.empty())
-            return {
-                .problem = fmt::format(
-                    "cannot enforce the {}limit of {}, because {}, or remove the limit with "
-                    "\"rowq limit --remove\"",
-                    limit.per_key ? "per-key " : "",
-                    limit.queue.empty() ? "the table" : "queue " + printable(limit.queue),
-                    obstacle)};
-        (limit.per_key ? selected.per_key : selected.whole_queue) = limit;
+        const auto obstacle = obstacle_to(table, limit);
+        if (obstacle.empty())
+            (limit.per_key ? selected.per_key : selected.whole_queue) = limit;
+        else if (selected.problem.empty())
+            selected.problem = fmt::format(
+                "cannot enforce the {}limit of {}, because {}, or remove the limit with "
+                "\"rowq limit --remove\"",
+                limit.per_key ? "per-key " : "",
+                limit.queue.empty() ? "the table" : "queue " + printable(limit.queue), obstacle);
     }
     return selected;
 }

@@ -16,6 +16,7 @@ struct SubscriptionLimits {
     std::optional<Limit> whole_queue = {};
     std::optional<Limit> per_key = {};
     // Why a limit cannot be enforced, and what to do. The subscription must then claim nothing.
+    // Its running jobs still count against the other limit.
     std::string problem = {};
 
     [[nodiscard]] bool any() const noexcept { return whole_queue || per_key || !problem.empty(); }

@@ -188,7 +188,7 @@ std::unique_ptr<consume::Consumer> BrokerCore::open(
             *options_.observer, options_.middleware, *monitor_, *settler_, *renewer_, threads_,
             idle_workers_, [this] { stop_if_drained(); },
             [this](std::string_view table, std::string_view queue) { wake(table, queue); }},
-        pools.find(config.options->worker_pool));
+        pools.get_or_create(config.options->worker_pool));
     consumer->reporter().report({.kind = Event::Kind::opened});
     for (const auto& warning : opened.warnings) consumer->reporter().warn(warning.text());
     return consumer;

@@ -32,6 +32,10 @@ void Pruner::check() const {
     require(
         age_.count() >= 0 && age_ <= std::chrono::hours(24 * 36'525),
         "the age must be between 0 and 100 years");
+    require(
+        config.options->custom.where.empty(),
+        "the subscription's custom where selects only unfinished jobs, so it cannot tell whose "
+        "finished jobs to delete: move the condition to the table's where, or leave the option out");
     if (state_ == JobState::done) {
         require(
             config.table.keeps_done_jobs(),
@@ -86,10 +90,8 @@ Pruner::Progress Pruner::step() {
     try {
         deleted = remove(sql::delete_statements(view(), filter, ended_by), expired);
     } catch (const Error& error) {
-        // SQLite's only lock covers all rows, so the next page would fare no better.
-        if (error.cause() == ErrorCause::lock_not_available &&
-            queue_.database.kind() == db::Kind::sqlite)
-            cursor_ = std::move(page_start);
+        // Locked rows are skipped, so this lock probably covers the next page too.
+        if (error.cause() == ErrorCause::lock_not_available) cursor_ = std::move(page_start);
         throw;
     }
     if (deleted > 0)

@@ -25,7 +25,8 @@ public:
         bool finished = false; // the next step starts a new pass
     };
     // Examines one page. Throws Error if the database fails; the next step then skips the page if
-    // it could be read, so that a row that cannot be deleted does not stop the pass.
+    // it could be read, so that a row that cannot be deleted does not stop the pass. After a lock
+    // timeout, it tries the page again.
     Progress step();
 
     // The time between passes: a tenth of the age, from 1 s to 1 h.

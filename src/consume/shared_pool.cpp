@@ -47,7 +47,8 @@ std::size_t SharedPool::free_workers() const noexcept {
     return free;
 }
 
-std::shared_ptr<SharedPool> SharedPools::find(const std::optional<SharedWorkers>& described) {
+std::shared_ptr<SharedPool> SharedPools::get_or_create(
+    const std::optional<SharedWorkers>& described) {
     if (!described) return nullptr;
     auto& pool = pools_[described->name];
     if (!pool) pool = std::make_shared<SharedPool>(described->count);

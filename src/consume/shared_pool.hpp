@@ -58,7 +58,8 @@ class SharedPools {
 public:
     // Returns null for a subscription without a pool. Throws Error `invalid_config` if the name is
     // known with another size.
-    [[nodiscard]] std::shared_ptr<SharedPool> find(const std::optional<SharedWorkers>& described);
+    [[nodiscard]] std::shared_ptr<SharedPool> get_or_create(
+        const std::optional<SharedWorkers>& described);
     void start() const;
 
 private:

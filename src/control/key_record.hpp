@@ -12,11 +12,11 @@
 namespace rowq::detail::control {
 
 // A job that has a unique key. The fingerprint tells it from a later job with the same id.
-struct KeyedJob {
+struct TwinRef {
     Id id = {};
     std::int64_t fingerprint = 0;
 
-    bool operator==(const KeyedJob&) const = default;
+    bool operator==(const TwinRef&) const = default;
 };
 
 // A row of rowq_unique_keys. Settlements never touch it, so its jobs may have finished.
@@ -26,17 +26,17 @@ struct KeyRecord {
     // Incremented by each push that inserts or locks the key's last job. A transaction that sees
     // another value than the committed one therefore holds that job's row itself.
     std::int64_t revision = 0;
-    std::optional<KeyedJob> job = {};
-    std::optional<KeyedJob> next = {}; // the follower, which waits for `job`
-    Timestamp next_due = {};           // the follower's own due time
-    Timestamp held_until = {};         // the retry_after that keeps the follower waiting
+    std::optional<TwinRef> job = {};
+    std::optional<TwinRef> next = {}; // the follower, which waits for `job`
+    Timestamp next_due = {};          // the follower's own due time
+    Timestamp held_until = {};        // the retry_after that keeps the follower waiting
     Timestamp window_end = {};
     Timestamp check_at = {}; // when to look at a record without a follower again
 
     bool operator==(const KeyRecord&) const = default;
 };
 
-// The state of a KeyedJob in the job table.
+// The state of a TwinRef in the job table.
 struct Twin {
     enum class Phase : std::uint8_t {
         gone,    // done or deleted, or the id now belongs to another job

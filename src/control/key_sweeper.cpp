@@ -30,8 +30,7 @@ void KeySweeper::sweep(Time now) try {
     if (now < next_sweep_) return;
     const bool was_idle = std::exchange(next_sweep_, now + idle_sweep_interval) != Time();
     const auto read = calls_on(database_, limits_);
-    if (!keys_) keys_ = UniqueKeys::open(database_.kind(), table_, read).keys;
-    if (!keys_) return;
+    if (!keys_ && !open()) return;
     const db::Call any{&keys_->statements().any, {}};
     if (was_idle && read({&any, 1}).front().rows() == 0) return;
     const auto found =
@@ -41,8 +40,20 @@ void KeySweeper::sweep(Time now) try {
     review_followers(keys_->decode(found[1]), Time::clock::now() + max_sweep_time);
     review_old_keys(keys_->decode(found[2]), Time::clock::now() + max_sweep_time);
 } catch (const Error& error) {
-    if (error.code() != ErrorCode::schema) throw;
-    keys_.reset(); // a table was dropped or changed
+    // A table may have been changed, or dropped, which is no failure.
+    if (error.code() != ErrorCode::schema || !keys_ || open()) throw;
+}
+
+bool KeySweeper::open() {
+    keys_.reset();
+    auto opened = UniqueKeys::open(database_.kind(), table_, calls_on(database_, limits_));
+    if (opened.access == TableAccess::denied)
+        throw Error(
+            ErrorCode::schema, "the database user may not read it",
+            {.cause = ErrorCause::permission_denied});
+    if (opened.keys && !opened.keys->table().catalog.columns.empty())
+        keys_ = std::move(opened.keys);
+    return keys_ != nullptr;
 }
 
 db::Call KeySweeper::select_old_keys() const {

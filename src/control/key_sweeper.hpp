@@ -24,10 +24,12 @@ public:
         Wake wake);
 
     // Does a bounded amount of work; call it once a second. Mostly does nothing while there are no
-    // keys. Throws Error if the database fails.
+    // keys. Throws Error if the database fails or denies access.
     void sweep(Time now);
 
 private:
+    // Sets keys_. Returns false if the control table or the job table is missing.
+    [[nodiscard]] bool open();
     void review_followers(std::vector<KeyState> states, Time deadline);
     void review_old_keys(std::vector<KeyState> states, Time deadline);
     // Applies review_key() in one transaction, and returns the number of records that changed.

@@ -12,8 +12,8 @@ namespace {
     throw Error(ErrorCode::schema, text).at(schema.job_table(), "");
 }
 
-std::optional<Registration> read_registration(Schema& schema) {
-    const auto rows = schema.read(schema.statements().select_registration());
+std::optional<Registration> decode_registration(
+    const db::Result& rows, const std::string& job_table) {
     if (rows.rows() == 0) return std::nullopt;
     const auto order = as_text(rows.at(0, 2));
     Registration found{
@@ -23,13 +23,27 @@ std::optional<Registration> read_registration(Schema& schema) {
     const bool advisory = strategy == ClaimStrategy::advisory;
     if (!strategy || advisory == found.lock_key.empty() ||
         (order && (advisory || !found.fifo_order)))
-        throw_schema_error(
-            schema,
+        throw Error(
+            ErrorCode::schema,
             fmt::format(
                 "the table is registered in {} with settings that this version of rowq does not "
                 "support: upgrade rowq, or run \"{} --remove\"",
-                sql::registrations_table, command_for("register", schema.job_table())));
+                sql::registrations_table, command_for("register", job_table)))
+            .at(job_table, "");
     return found;
+}
+
+std::optional<Registration> read_registration(Schema& schema) {
+    return decode_registration(
+        schema.read(schema.statements().select_registration()), schema.job_table());
+}
+
+// Turns a missing privilege into a result.
+Lookup unless_denied(const std::function<Lookup()>& look_up) try {
+    return look_up();
+} catch (const Error& error) {
+    if (error.cause() != ErrorCause::permission_denied || error.code() == ErrorCode::connect) throw;
+    return {.denied = true};
 }
 
 void check_job_table(Schema& schema, const Table& table) {
@@ -55,13 +69,26 @@ std::optional<Registration> find_registration(Schema& schema) {
     return read_registration(schema);
 }
 
-Lookup look_up_registration(Schema& schema) try {
-    const auto access = schema.locate(sql::registrations_table);
-    if (access != TableAccess::readable) return {.denied = access == TableAccess::denied};
-    return {.registration = read_registration(schema)};
-} catch (const Error& error) {
-    if (error.cause() != ErrorCause::permission_denied || error.code() == ErrorCode::connect) throw;
-    return {.denied = true};
+Lookup look_up_registration(Schema& schema) {
+    return unless_denied([&]() -> Lookup {
+        const auto access = schema.locate(sql::registrations_table);
+        if (access != TableAccess::readable) return {.denied = access == TableAccess::denied};
+        return {.registration = read_registration(schema)};
+    });
+}
+
+Lookup look_up_registration(
+    db::Kind kind, const std::string& job_table,
+    const std::function<db::Result(const std::string&)>& read) {
+    return unless_denied([&]() -> Lookup {
+        sql::ControlSql statements(kind, job_table);
+        const auto found = read(statements.locate(sql::registrations_table));
+        const auto readable = as_bool(found.at(0, 1));
+        if (readable != true) return {.denied = readable.has_value()};
+        statements.set_schema(as_text(found.at(0, 0)).value_or(""));
+        return {
+            .registration = decode_registration(read(statements.select_registration()), job_table)};
+    });
 }
 
 void register_table(Schema& schema, const Table& table, const RegisterOptions& options) {

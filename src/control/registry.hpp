@@ -4,6 +4,8 @@
 #include "control/registration.hpp"
 #include "control/schema.hpp"
 
+#include <functional>
+
 namespace rowq::detail::control {
 
 // See the functions of the same names in <rowq/control.hpp>. Only the claim settings of `table`
@@ -18,6 +20,10 @@ struct Lookup {
 };
 // Like find_registration(), but a missing privilege is no error: control tables are optional.
 [[nodiscard]] Lookup look_up_registration(Schema& schema);
+// The same through `read`, for a caller that may hold the database's only connection.
+[[nodiscard]] Lookup look_up_registration(
+    db::Kind kind, const std::string& job_table,
+    const std::function<db::Result(const std::string& statement)>& read);
 
 // Call before creating `table`. Removes the registration that a dropped table of that name has
 // left behind. Throws `invalid_config` if the table exists and is registered differently.

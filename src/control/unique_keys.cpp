@@ -106,10 +106,10 @@ std::vector<KeyState> UniqueKeys::decode(const db::Result& records) const {
     return states;
 }
 
-std::optional<KeyedJob> UniqueKeys::decode_job(const Value& id, const Value& fingerprint) const {
+std::optional<TwinRef> UniqueKeys::decode_job(const Value& id, const Value& fingerprint) const {
     const auto text = as_text(id);
     if (!text) return std::nullopt;
-    KeyedJob job{*text, as_integer(fingerprint).value_or(0)};
+    TwinRef job{*text, as_integer(fingerprint).value_or(0)};
     const auto* column = t_.find(Role::id);
     const auto number = parse_number<std::int64_t>(*text);
     if (number && column != nullptr && sql::is_integer(*column)) job.id = *number;
@@ -140,7 +140,7 @@ void UniqueKeys::inspect(
 }
 
 // An expired lease counts as running, because its length may be unknown and its holder alive.
-Twin UniqueKeys::decode_twin(const db::Result& row, const KeyedJob& job) const {
+Twin UniqueKeys::decode_twin(const db::Result& row, const TwinRef& job) const {
     if (row.rows() > 1)
         throw Error(ErrorCode::schema, "several rows have this id, but unique keys need unique ids")
             .at(table_.name(), "", job.id);

@@ -47,7 +47,7 @@ public:
     // A job to inspect, and where to store the result.
     struct Lookup {
         const std::string& queue;
-        KeyedJob job;
+        TwinRef job;
         Twin& twin;
     };
     enum class Locking : std::uint8_t { none, skip_locked }; // a skipped row looks gone
@@ -64,9 +64,9 @@ public:
     [[nodiscard]] db::Call reschedule_job(const Id& id, Timestamp due) const;
 
 private:
-    [[nodiscard]] std::optional<KeyedJob> decode_job(
+    [[nodiscard]] std::optional<TwinRef> decode_job(
         const Value& id, const Value& fingerprint) const;
-    [[nodiscard]] Twin decode_twin(const db::Result& row, const KeyedJob& job) const;
+    [[nodiscard]] Twin decode_twin(const db::Result& row, const TwinRef& job) const;
 
     Table table_;
     sql::Catalog catalog_;

@@ -213,10 +213,17 @@ Findings check_columns(
          check_role_options(request.table, catalog, request.options.max_attempts.value_or(0)))
         findings.push_back(std::move(finding));
     if (auto error = check_filter(dialect, request.table)) findings.push_back(std::move(*error));
-    if (!request.options.ordered_by_key) return findings;
-    // A job without a key would belong to no FIFO group.
+    if (!request.options.ordered_by_key && !request.options.fair) return findings;
     const auto* key = catalog.find(request.table.column(Role::partition_key));
-    if (key != nullptr && key->nullable)
+    if (key == nullptr) return findings;
+    // MySQL sorts these types by position but compares them as text, so a search would skip keys.
+    if (request.options.fair && dialect.index_features().hints &&
+        (key->type.starts_with("enum") || key->type.starts_with("set")))
+        findings.push_back(
+            {ErrorCode::schema, "fair cannot step through a partition key of type ENUM or SET",
+             "change the column \"" + key->name + "\" to VARCHAR"});
+    // A job without a key would belong to no FIFO group.
+    if (request.options.ordered_by_key && key->nullable)
         findings.push_back(
             {ErrorCode::schema, "ordered_by_key() needs a partition key column that cannot be NULL",
              "declare the column \"" + key->name +

@@ -74,11 +74,22 @@ std::vector<PushResult> PublisherCore::KeyedPush::execute(const Destination& to)
     return std::move(results_);
 }
 
+// Pushes that wait for a key must leave a connection free, because the key's holder and lease
+// renewals need one. Only a push that had to wait accepts that limit: running handlers may hold all
+// the connections that it allows.
 void PublisherCore::KeyedPush::run_in_new_transaction() {
     prepare(control::calls_on(*database_));
-    db::retry_on_conflict(*database_, [&] {
-        return database_->transact([&](db::Transaction& transaction) { return work(transaction); });
-    });
+    const auto push = [&](db::Limits limits) {
+        db::retry_on_conflict(*database_, [&] {
+            return database_->transact([&](db::Transaction& own) { return work(own); }, limits);
+        });
+    };
+    try {
+        push({.lock = std::chrono::milliseconds(250)});
+    } catch (const Error& error) {
+        if (error.cause() != ErrorCause::lock_not_available || database_->pool() == nullptr) throw;
+        push({.spare = true});
+    }
     guard_.reset();
     if (needs_wake()) state_.wake_callback()();
 }

@@ -1,7 +1,7 @@
 #include "publish/unique_push.hpp"
 
 #include "base/value_conversions.hpp"
-#include "control/registration.hpp"
+#include "control/registry.hpp"
 #include "query/bind.hpp"
 
 #include <fmt/format.h>
@@ -25,6 +25,36 @@ bool claims_without_writing(const Table& table, db::Kind kind) {
     const auto strategy = table.strategy();
     return kind == db::Kind::sqlite && strategy != ClaimStrategy::lease &&
            (strategy == ClaimStrategy::row_lock || !table.has(Role::attempt));
+}
+
+// Throws unless the description shows a twin's state as the table's workers record it.
+void check_shows_twins(db::Kind kind, const sql::TableSql& t, const control::RunCalls& run) {
+    const auto read = [&](const std::string& statement) {
+        const db::Query query(statement);
+        return std::move(run(std::array{db::Call{&query, {}}}).front());
+    };
+    const auto registered = control::look_up_registration(kind, t.table.name(), read).registration;
+    const auto wanted = control::registration_of(t.table);
+    // As in a subscription, the description may add FIFO order.
+    if (registered && *registered != wanted &&
+        *registered != Registration{wanted.claim, wanted.lock_key})
+        throw control::conflict_error(t.table.name(), *registered, wanted);
+
+    const auto require = [&](Role role, bool is_known_otherwise, std::string_view state) {
+        const auto name = to_string(role);
+        if (is_known_otherwise || t.has(role) || t.catalog.find(name) == nullptr ||
+            t.table.find_named(name) != nullptr)
+            return;
+        throw Error(
+            ErrorCode::invalid_config,
+            fmt::format(
+                "the description omits the table's column {}, so a unique push would take a {} twin "
+                "for a waiting one: describe the table as its workers do",
+                name, state));
+    };
+    require(Role::failed_at, t.table.has(Status::dead), "dead");
+    require(Role::processed_at, t.has(Role::status), "done");
+    require(Role::locked_until, registered.has_value(), "running");
 }
 
 } // namespace
@@ -74,6 +104,7 @@ std::shared_ptr<const control::UniqueKeys> UniquePush::open(
                 control::command_for("migrate", table.name())));
     const auto& t = opened.keys->table();
     if (t.catalog.columns.empty()) throw Error(ErrorCode::schema, "the table does not exist");
+    check_shows_twins(kind, t, run);
     if (kind != db::Kind::sqlite || t.has(Role::created_at) || !table.find(Role::id)->generated ||
         t.find(Role::id) == nullptr || t.find(Role::id)->default_value != "identity")
         return std::move(opened.keys);
@@ -91,7 +122,7 @@ UniquePush::UniquePush(
     const Request& request)
     : database_(database), keys_(keys), clock_(clock), request_(request) {}
 
-const control::KeyedJob* UniquePush::Entry::twin() const noexcept {
+const control::TwinRef* UniquePush::Entry::twin() const noexcept {
     if (state.record.next && state.next.unfinished()) return &*state.record.next;
     return state.record.job && state.job.unfinished() ? &*state.record.job : nullptr;
 }
@@ -216,7 +247,7 @@ void UniquePush::inspect_twins(const control::RunCalls& run, const Entries& entr
     for (std::size_t i = 0; i < used.size(); ++i) {
         auto& state = used[i]->state;
         const auto& before = used[i]->committed = std::move(copies[i].record);
-        const auto add = [&](const std::optional<control::KeyedJob>& job, control::Twin& twin) {
+        const auto add = [&](const std::optional<control::TwinRef>& job, control::Twin& twin) {
             if (!job) return;
             auto& lookups = job == before.job || job == before.next ? committed : own;
             lookups.push_back({request_.queue, *job, twin});
@@ -247,6 +278,18 @@ void UniquePush::lock_waiting_twins(db::Transaction& transaction, const Entries&
     keep_unclaimed(reads_through_broker() ? nullptr : &transaction, waiting);
     for (const auto* list : {&waiting, &held_already}) {
         for (auto* entry : *list) entry->is_twin_free = true;
+    }
+    // A held follower is not running. A job behind it would make the key forget the running twin.
+    const auto soon = clock_.now() + twin_clock_margin;
+    for (const auto* entry : entries) {
+        const auto& state = entry->state;
+        if (!entry->is_twin_free && state.job.unfinished() && state.holds_follower() &&
+            state.record.held_until > soon)
+            throw Error(
+                ErrorCode::database,
+                "another session has locked the job that waits for this key's running twin: repeat "
+                "the transaction",
+                {.retryable = true, .cause = ErrorCause::conflict});
     }
 }
 
@@ -334,13 +377,14 @@ void UniquePush::record_job(
         entry.result.outcome = PushOutcome::replaced;
     }
     const auto now = clock_.now();
-    const control::KeyedJob job{entry.result.id, inserted.fingerprint};
+    const control::TwinRef job{entry.result.id, inserted.fingerprint};
     control::KeyRecord record = state.record;
     record.job = ahead != nullptr ? *ahead : job;
     record.next = ahead != nullptr ? std::optional(job) : std::nullopt;
     record.next_due = inserted.due_at.value_or(now);
     record.held_until = {};
-    if (ahead != nullptr && !table_.fifo()) { // a FIFO group runs one job at a time anyway
+    // In strict order, and without due times, a FIFO group keeps the follower behind its twin.
+    if (ahead != nullptr && !table_.strict_order() && table_.has(Role::retry_after)) {
         record.held_until = control::hold_time(record.next_due, now);
         calls.push_back(keys_.reschedule_job(job.id, record.held_until));
     }

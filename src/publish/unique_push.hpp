@@ -43,7 +43,8 @@ public:
 
     // Throws `invalid_config` if the request is invalid or the table does not support it.
     static void check(const Table& table, db::Kind kind, const Request& request);
-    // Throws `schema` without the control table, and `invalid_config` if the table reuses ids.
+    // Throws `schema` without the control table, and `invalid_config` if the table reuses ids, or
+    // its description contradicts its registration or omits a column that tells a job's state.
     [[nodiscard]] static std::shared_ptr<const control::UniqueKeys> open(
         db::Kind kind, const Table& table, const control::RunCalls& run);
 
@@ -67,7 +68,7 @@ private:
         bool is_twin_free = false; // the last twin waits, and no worker can claim it for now
 
         // The newest unfinished job with the key, or null.
-        [[nodiscard]] const control::KeyedJob* twin() const noexcept;
+        [[nodiscard]] const control::TwinRef* twin() const noexcept;
     };
     using Entries = std::vector<Entry*>;
 

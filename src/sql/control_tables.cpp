@@ -166,7 +166,8 @@ std::string ControlSql::grant_reading() const {
 
 std::string ControlSql::grant_shared_state() const {
     std::vector<std::string> names;
-    for (const auto table : {pauses_table, requests_table, workers_table, counters_table})
+    for (const auto table :
+         {pauses_table, requests_table, workers_table, counters_table, unique_keys_table})
         names.push_back(qualified(table));
     return "GRANT SELECT, INSERT, UPDATE, DELETE on " + joined(names, ", ") + " to this user";
 }

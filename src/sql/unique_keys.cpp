@@ -47,7 +47,8 @@ UniqueKeySql::UniqueKeySql(const ControlSql& control) {
         control.on_duplicate(
             "unique_key, queue, table_name", control.pick("revision = 0 WHERE false", "", ""))));
     find = db::Query(select + of_key);
-    find_reserved = db::Query(select + of_key + control.pick("", " FOR UPDATE", ""));
+    // An old snapshot on PostgreSQL may also show a deleted row of the key. Locking it is a conflict.
+    find_reserved = db::Query(select + of_key + control.pick(" FOR UPDATE", " FOR UPDATE", ""));
     try_lock = db::Query(select + of_key + control.pick(skip_locked, skip_locked, ""));
     save = db::Query(fmt::format(
         "UPDATE {} SET revision = {}, job_id = {}, job_fingerprint = {}, next_id = {},"

@@ -15,7 +15,9 @@ protected:
         const auto ended = run(command_line + " --drain");
         const bool was_quick = std::chrono::steady_clock::now() - begin < std::chrono::seconds(3);
         EXPECT_NE(ended.err.find("8 done, 0 dropped, 0 retried"), std::string::npos) << ended.err;
-        EXPECT_TRUE(!was_quick || lines("order").at(0) == turns) << lines("order").at(0);
+        const auto order = lines("order").at(0);
+        if (!was_quick && order != turns) GTEST_SKIP() << "too slow to judge the order " << order;
+        EXPECT_EQ(order, turns);
     }
 
     static constexpr const char* exclusive =

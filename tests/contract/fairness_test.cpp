@@ -190,6 +190,26 @@ TEST_P(Fairness, gives_each_batch_to_one_key) {
     EXPECT_EQ(started(), "aa bb aa b a ") << recorder->troubles();
 }
 
+TEST_P(Fairness, weights_count_batches) {
+    add_jobs("'a'", 8);
+    add_jobs("'b'", 4);
+    Broker broker = this->broker();
+    const auto run = [&](std::span<const std::string>, std::span<const Delivery> deliveries) {
+        note(deliveries.front().partition_key().value());
+    };
+    broker.subscribe(tenants(), "q", run).batch(2).fair({{"a", 2}}).poll_interval(often).drain();
+    broker.run();
+    EXPECT_EQ(started(), "aabaab") << recorder->troubles();
+}
+
+TEST_P(Fairness, refuses_a_key_that_sorts_by_position) {
+    if (!mysql()) GTEST_SKIP() << "only MySQL and MariaDB compare such keys as text";
+    session().run("ALTER TABLE jobs MODIFY account enum('b', 'a')");
+    Broker broker = this->broker();
+    record(broker, tenants()).fair();
+    EXPECT_NE(start_error(broker).value().text().find("ENUM"), std::string::npos);
+}
+
 TEST_P(Fairness, two_brokers_run_every_job_once) {
     add_jobs("CAST(id % 7 AS char(1))", 70);
     std::mutex mutex;

@@ -91,6 +91,9 @@ TEST_P(Retention, is_refused_where_it_cannot_work) {
     refused(jobs(), "failed_at", dead);
     refused(jobs().status("account", {.pending = "new", .done = "sent"}), "a job's age", done);
     refused(kept().fifo(FifoOrder::strict), "strict", dead);
+    refused(kept(), "custom where", [](Subscription one) {
+        one.sql({.where = "account = 'mine'"}).keep_done(1h);
+    });
     refused(kept(), "100 years", [](Subscription one) { one.keep_done(-1s); });
     refused(kept(), "rowq purge", [](Subscription one) {
         one.max_attempts(1).dead_letter("dead").keep_dead(1h);

@@ -30,6 +30,8 @@ protected:
     void SetUp() override {
         QueueTest::SetUp();
         if (IsSkipped() || HasFatalFailure()) return;
+        session().run("ALTER TABLE jobs DROP COLUMN processed_at");
+        if (!lease()) session().run("ALTER TABLE jobs DROP COLUMN locked_until");
         pushing.emplace(database().url(), options().pool_size(8));
         migrate(*pushing);
         publisher.emplace(*pushing, jobs(), "q");
@@ -145,7 +147,10 @@ TEST_P(UniqueJobs, one_follower_waits_for_a_running_twin) {
     };
     worker.subscribe(jobs(), "q", handler).workers(2).poll_interval(often);
     worker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    ASSERT_TRUE(eventually([&] {
+        const std::lock_guard lock(mutex);
+        return !log.empty();
+    }));
 
     EXPECT_EQ(push("b"), (PushResult{first.id, duplicate}));
     const auto second = push("c", OnConflict::replace);
@@ -376,6 +381,81 @@ TEST_P(UniqueKeys, what_cannot_work_is_refused) {
     EXPECT_EQ(count(), 0);
 }
 
+TEST_P(UniqueKeys, a_description_that_hides_a_state_is_refused) {
+    const auto refusal = [&](const Table<void>& described) {
+        Publisher<std::string> other(*pushing, described, "q");
+        const auto error = error_of([&] { other.push_unique("key", "x"); });
+        return error && error->code() == ErrorCode::invalid_config ? error->text() : "";
+    };
+    const auto unleased = describe(ClaimStrategy::row_lock);
+    EXPECT_NE(refusal(unleased).find("locked_until"), std::string::npos);
+    register_table(*pushing, describe(ClaimStrategy::advisory));
+    EXPECT_NE(refusal(unleased).find("registered"), std::string::npos);
+    unregister_table(*pushing, "jobs");
+    const auto time = of("timestamptz", "TEXT", "datetime(6)");
+    session().run("ALTER TABLE jobs ADD failed_at " + time);
+    EXPECT_NE(refusal(jobs()).find("failed_at"), std::string::npos);
+    session().run("ALTER TABLE jobs ADD processed_at " + time);
+    EXPECT_NE(refusal(jobs().failed_at("failed_at")).find("processed_at"), std::string::npos);
+    EXPECT_EQ(count(), 0);
+    refusal(jobs({.processed_at = true}).failed_at("failed_at"));
+    EXPECT_EQ(count(), 1);
+}
+
+TEST_P(UniqueKeys, pushes_that_wait_for_a_key_leave_its_holder_a_connection) {
+    if (sqlite()) GTEST_SKIP() << "writers do not use the pool";
+    publisher.reset();
+    pushing.emplace(database().url(), options().pool_size(2));
+    publisher.emplace(*pushing, jobs(), "q");
+    push("a");
+    const auto own = database().connect();
+    begin(*own, "READ COMMITTED");
+    push_on(*own, "b", OnConflict::follow);
+    std::atomic<int> begun = 0;
+    concurrently(3, [&](std::size_t i) {
+        if (i > 0) {
+            ++begun;
+            EXPECT_EQ(push("c").outcome, duplicate);
+            return;
+        }
+        EXPECT_TRUE(eventually([&] { return begun == 2; }));
+        std::this_thread::sleep_for(100ms); // only makes it likely that both wait for the key
+        EXPECT_FALSE(error_of([&] { push_on(*own, "d", OnConflict::replace); }));
+        own->run("COMMIT");
+    });
+    EXPECT_EQ(payloads(), Texts{"d"});
+}
+
+TEST_P(UniqueKeys, a_follower_is_held_in_relaxed_order_but_not_in_strict_order) {
+    const auto in_half_a_minute = instant_from_now(database(), 30);
+    for (const auto order : {FifoOrder::relaxed, FifoOrder::strict}) {
+        session().run("DELETE FROM jobs");
+        publisher.emplace(*pushing, jobs().fifo(order), "q");
+        push("a");
+        session().run("UPDATE jobs SET locked_until = " + in_half_a_minute);
+        const auto follower = push("b", OnConflict::replace);
+        EXPECT_EQ(follower.outcome, queued_behind);
+        EXPECT_EQ(
+            session().number("SELECT count(*) FROM rowq_unique_keys WHERE held_until_us > 0"),
+            order == FifoOrder::relaxed ? 1 : 0);
+    }
+}
+
+TEST_P(UniqueKeys, a_locked_follower_does_not_get_a_follower) {
+    if (sqlite()) GTEST_SKIP() << "there are no row locks";
+    push("a");
+    session().run("UPDATE jobs SET locked_until = retry_after");
+    const auto follower = publisher->push_unique(
+        "key", "b", {.on_conflict = OnConflict::replace, .push = {.delay = 24h}});
+    const auto other = database().connect();
+    other->run("BEGIN; SELECT id FROM jobs WHERE id = " + to_string(follower.id) + " FOR UPDATE");
+    const auto error = error_of([&] { push("c", OnConflict::replace); });
+    EXPECT_EQ(error.value().cause(), ErrorCause::conflict);
+    other->run("COMMIT");
+    EXPECT_EQ(push("d", OnConflict::replace).outcome, replaced);
+    EXPECT_EQ(payloads(), (Texts{"a", "d"}));
+}
+
 TEST_P(UniqueKeys, work_with_binary_ids_and_without_a_queue_column) {
     session().run(
         "CREATE TABLE events (id " + of("bytea", "BLOB", "binary(16)") +
@@ -393,6 +473,26 @@ class UniqueKeysOnPostgres : public UniqueJobs {};
 ROWQ_CASES(UniqueKeysOnPostgres, cases_where([](const Case& c) {
                return c.server == Server::postgres && c.strategy == ClaimStrategy::row_lock;
            }));
+
+TEST_P(UniqueKeysOnPostgres, the_date_style_of_the_connection_does_not_matter) {
+    session().run("ALTER TABLE jobs ADD created_at timestamptz NOT NULL DEFAULT now()");
+    publisher.emplace(*pushing, jobs().created_at("created_at", generated), "q");
+    const auto own = database().connect();
+    own->run("SET DateStyle = 'German, DMY'; BEGIN");
+    const auto first = push_on(*own, "a", OnConflict::keep);
+    EXPECT_EQ(own->one("SHOW DateStyle"), "German, DMY");
+    own->run("COMMIT");
+    EXPECT_EQ(push("b"), (PushResult{first.id, duplicate}));
+}
+
+TEST_P(UniqueKeysOnPostgres, a_key_that_was_deleted_after_the_snapshot_is_a_conflict) {
+    const auto own = database().connect();
+    push("a");
+    begin(*own, "REPEATABLE READ");
+    session().run("DELETE FROM jobs; DELETE FROM rowq_unique_keys");
+    const auto error = error_of([&] { push_on(*own, "b", OnConflict::keep); });
+    EXPECT_EQ(error.value().cause(), ErrorCause::conflict);
+}
 
 TEST_P(UniqueKeysOnPostgres, a_lost_race_does_not_abort_a_serializable_handler) {
     const auto rival = database().connect();

@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 class KeyReview : public testing::Test {
 protected:
     const Timestamp now{1'000'000s};
-    const KeyedJob first{Id(1), 11}, second{Id(2), 22};
+    const TwinRef first{Id(1), 11}, second{Id(2), 22};
     KeyState state{
         .record = {.job = first, .next = second, .next_due = now - 5s, .held_until = now + 50s},
         .job = {Twin::Phase::running},

@@ -143,7 +143,7 @@ void FairClaims::take_turn(Progress& progress) {
         progress.claimed.rows.push_back(std::move(job));
     }
     if (progress.found_suspect) return;
-    if (!claimed.rows.empty()) turns_.served(claimed.rows.size());
+    if (!claimed.rows.empty()) turns_.served(batches ? 1 : claimed.rows.size());
     if (claimed.full && !claimed.rows.empty()) return;
     turns_.remove();
     progress.exhausted.insert(turn.key);

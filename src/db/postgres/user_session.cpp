@@ -21,8 +21,8 @@ namespace rowq::detail::db {
 namespace {
 
 // These must match rowq's own connections: they affect column defaults, triggers and text decoding.
-constexpr std::array<std::pair<const char*, std::string_view>, 2> needed_settings{
-    {{"TimeZone", "UTC"}, {"client_encoding", "UTF8"}}};
+constexpr std::array<std::pair<const char*, std::string_view>, 3> needed_settings{
+    {{"TimeZone", "UTC"}, {"DateStyle", "ISO"}, {"client_encoding", "UTF8"}}};
 
 // Keeps the connection in non-blocking pipeline mode for the lifetime of the object.
 class ScopedPipelineMode {
@@ -97,7 +97,9 @@ private:
 void PostgresUserSession::set_up(PgPipeline& pipeline) {
     for (const auto& [name, needed] : needed_settings) {
         const char* const now = PQparameterStatus(connection_, name);
-        if (now == nullptr || now == needed) continue;
+        if (now == nullptr) continue;
+        const std::string_view value(now); // DateStyle is reported as "ISO, MDY"
+        if (value.substr(0, value.find(',')) == needed) continue;
         pipeline.execute(fmt::format("SET LOCAL {} = '{}'", name, needed).c_str());
         std::string quoted;
         for (const char* c = now; *c != '\0'; ++c) quoted.append(*c == '\'' ? 2 : 1, *c);

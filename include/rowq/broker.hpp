@@ -95,8 +95,8 @@ public:
     }
     /// Sets whether the running broker uses the control tables, if they exist. Default: on.
     ///
-    /// If off, it ignores pauses and cancel requests, runs no schedules, and writes no heartbeats or
-    /// counters, so Admin does not see it. The table's registration is checked either way.
+    /// If off, it ignores pauses, limits and cancel requests, runs no schedules, and writes no
+    /// heartbeats or counters, so Admin does not see it. The registration is checked either way.
     BrokerOptions& remote_control(bool on) {
         config_.remote_control = on;
         return *this;

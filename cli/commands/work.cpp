@@ -104,9 +104,12 @@ std::vector<WorkSubscription> from_file(const GlobalOptions& globals, bool drain
                 {resolve_route(with_table, one.route, one.options.queue), one.options});
         }
     }
-    if (subscriptions.empty() && (drains || load_config(globals).schedules.empty()))
+    if (subscriptions.empty() && load_config(globals).schedules.empty())
         throw UsageError(fmt::format(
             "{} has no [[subscription]] to serve: add one, or pass --exec", globals.config));
+    if (subscriptions.empty() && drains)
+        throw UsageError(
+            "--drain needs a [[subscription]]; to only store a schedule, use \"rowq schedule add\"");
     return subscriptions;
 }
 
@@ -171,6 +174,8 @@ void add_subscription(
     const GlobalOptions& globals, const Watchdog& watchdog,
     const std::shared_ptr<WorkObserver>& observer) {
     const auto& options = work.options;
+    if (options.timeout == 0ms)
+        throw UsageError("a timeout of 0 would fail every job: leave it out, or make it positive");
     const detail::Table table(detail::Access::description(work.route.table));
     const ShellHandler shell(
         watchdog, {.text = options.exec,

@@ -79,6 +79,7 @@ Outcome ShellHandler::run(const Payload& payload, const Delivery& delivery) cons
     command.environment.emplace_back("ROWQ_ID", to_string(delivery.id()));
     command.environment.emplace_back("ROWQ_ATTEMPT", std::to_string(delivery.attempt()));
     command.environment.emplace_back("ROWQ_HEADERS", delivery.headers());
+    command.environment.emplace_back("ROWQ_PARTITION_KEY", delivery.partition_key());
     set_trace_variables(command, std::span(&delivery, 1));
     set_schedule_variables(command, delivery);
     return run(command, std::span(&delivery, 1));
@@ -99,6 +100,8 @@ Outcome ShellHandler::run_batch(
             {"attempt", std::to_string(delivery.attempt())},
             {"queue", quote_json(delivery.queue())},
             {"headers", detail::is_valid_json(headers) ? headers : quote_json(headers)}};
+        if (const auto& key = delivery.partition_key())
+            job.push_back({"partition_key", quote_json(*key)});
         if (options_.row_json)
             job.push_back({"row", payloads[i].value()});
         else

@@ -35,11 +35,6 @@ db::Limits agent_limits(const db::Database& database) {
     return limits;
 }
 
-// The form in which a case-insensitive collation compares names, as far as ASCII goes.
-std::string folded_name(std::string_view name) {
-    return sql::lower(name.substr(0, name.find_last_not_of(' ') + 1));
-}
-
 // Heartbeats store only differences between times, so any clock will do.
 Timestamp as_wall_time(TableAgent::Time time) {
     return Timestamp(std::chrono::floor<Timestamp::duration>(time.time_since_epoch()));
@@ -138,15 +133,22 @@ bool TableAgent::is_paused(const std::string& queue, const consume::JobSuperviso
 // A directive must match a queue's name as claims do, which on MySQL often ignores case.
 bool TableAgent::is_same_queue(const std::string& queue, const std::string& name) {
     if (name == queue) return true;
-    if (folded_name(name) != folded_name(queue)) return false;
-    if (!queues_ignore_case_) {
-        const auto probe = queue_.dialect.queues_ignore_case(consumers_.front()->config().table);
-        queues_ignore_case_ =
-            probe &&
-            query::run_in(queue_.database, agent_limits(queue_.database))(query::bind(*probe, {}))
-                    .rows() > 0;
-    }
-    return *queues_ignore_case_;
+    if (Collation().folded(name) != Collation().folded(queue)) return false;
+    if (!collation_) collation_ = read_collation();
+    return collation_->folded(name) == collation_->folded(queue);
+}
+
+TableAgent::Collation TableAgent::read_collation() const {
+    const auto probe = queue_.dialect.queue_collation(consumers_.front()->config().table);
+    if (!probe) return {false, false};
+    const auto row =
+        query::run_in(queue_.database, agent_limits(queue_.database))(query::bind(*probe, {}));
+    return {as_bool(row.at(0, 0)) == true, as_bool(row.at(0, 1)) == true};
+}
+
+std::string TableAgent::Collation::folded(std::string_view name) const {
+    if (ignores_trailing_spaces) name = name.substr(0, name.find_last_not_of(' ') + 1);
+    return ignores_case ? sql::lower(name) : std::string(name);
 }
 
 void TableAgent::write_state(Time now, bool stopping) {

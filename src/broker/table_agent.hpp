@@ -35,6 +35,14 @@ public:
     void sign_off();
 
 private:
+    // How the queue column compares names, as far as ASCII goes. The default is the most lenient.
+    struct Collation {
+        bool ignores_case = true;
+        bool ignores_trailing_spaces = true;
+        [[nodiscard]] std::string folded(std::string_view name) const;
+    };
+
+    [[nodiscard]] Collation read_collation() const;
     void locate(Time now);
     void apply(control::Directives directives);
     [[nodiscard]] bool is_paused(
@@ -54,7 +62,7 @@ private:
     LimitAgent limits_;
     bool available_ = false;
     Time next_search_{};
-    std::optional<bool> queues_ignore_case_; // found out when first needed
+    std::optional<Collation> collation_; // found out when first needed
     std::vector<control::CancelRequest> requests_;
     std::size_t next_request_ = 0;
 

@@ -204,8 +204,9 @@ public:
         return "DROP SCHEMA " + quote(name);
     }
 
-    // Returns a row if the queue column's collation ignores case. Empty if that is not checked.
-    [[nodiscard]] virtual std::optional<Statement> queues_ignore_case(const Table&) const {
+    // Selects whether the queue column's collation ignores case, and whether it ignores trailing
+    // spaces. Empty if that is not checked.
+    [[nodiscard]] virtual std::optional<Statement> queue_collation(const Table&) const {
         return {};
     }
 

@@ -38,6 +38,18 @@ TEST_P(FairWorkOptions, come_from_the_config_file) {
     EXPECT_EQ(run("rowq work --config rowq.toml --drain").out, "abbb=caa");
 }
 
+TEST_P(FairWorkOptions, pass_the_key_to_the_command) {
+    push_two_tenants();
+    const std::string work = "rowq work --table t --drain ";
+    EXPECT_EQ(
+        run(work + "--exec 'test $ROWQ_PARTITION_KEY = $(cat) && echo' --max-attempts 1")
+            .out.size(),
+        6U);
+    ASSERT_EQ(run("rowq push --table t --partition-key a x").status, 0);
+    EXPECT_NE(
+        run(work + "--batch 2 --exec cat").out.find(R"("partition_key":"a")"), std::string::npos);
+}
+
 TEST_P(FairWorkOptions, are_checked) {
     const auto fails = [&](const std::string& arguments, const char* words) {
         const auto ended = run("rowq " + arguments);
@@ -48,6 +60,7 @@ TEST_P(FairWorkOptions, are_checked) {
     fails("work --exec true --weight a=2", "--fair");
     fails("work --exec true --fair --weight a=0", "KEY=N");
     fails("work --exec true --fair --weight a=1 --weight a=2", "already has a weight");
+    fails("work --exec true --timeout 0s --drain", "would fail every job");
     fails("init --partition-key", "no column partition_key");
 }
 

@@ -370,6 +370,15 @@ TEST_P(OperatingOnMysql, a_pause_follows_the_collation_of_the_queue_column) {
     }
 }
 
+TEST_P(OperatingOnMysql, a_pause_ignores_trailing_spaces_if_the_queue_column_does) {
+    session().run("ALTER TABLE jobs MODIFY queue varchar(50) NOT NULL COLLATE utf8mb4_bin");
+    admin().pause("q");
+    auto worker = broker();
+    worker.subscribe(mortal_jobs(), "q ", [](const std::string&) {});
+    worker.start();
+    EXPECT_TRUE(worker.health().subscriptions.at(0).paused);
+}
+
 class WithoutControlTables : public QueueTest {};
 
 ROWQ_CASES(WithoutControlTables, cases_of(ClaimStrategy::lease));

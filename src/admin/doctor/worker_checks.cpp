@@ -128,7 +128,7 @@ void check_control_tables(Examination& exam) {
             {"control_tables",
              Severity::info,
              fmt::format(
-                 "the control tables are {}, so workers cannot be listed or paused",
+                 "the control tables are {}, so features such as pauses, limits or schedules are unavailable",
                  none ? "missing or hidden from this user" : "outdated"),
              {},
              control::command_for("migrate", table)});

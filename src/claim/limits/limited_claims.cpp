@@ -20,7 +20,7 @@ constexpr std::chrono::milliseconds waiting_jobs_check_interval{1'000};
 // Asks for another claim when one of this subscription's jobs ends, or at the latest at `retry_at`.
 void mark_held_back(ClaimResult& claimed, Limiter::Time retry_at) {
     claimed.blocked = true;
-    claimed.rescan_at = std::min(claimed.rescan_at.value_or(retry_at), retry_at);
+    if (!claimed.rescan_at || retry_at < *claimed.rescan_at) claimed.rescan_at = retry_at;
 }
 
 // Applies the per-key limit during one claim.
@@ -139,7 +139,7 @@ ClaimResult LimitedClaims::hold_back(Time retry_at) {
         if (!has_due_jobs()) return {};
         jobs_wait_until_ = now + waiting_jobs_check_interval;
     }
-    ClaimResult claimed;
+    ClaimResult claimed{.rows = {}, .rescan_at = Time::max()};
     mark_held_back(claimed, std::min(retry_at, jobs_wait_until_.load()));
     return claimed;
 }

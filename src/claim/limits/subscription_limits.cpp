@@ -49,7 +49,7 @@ SubscriptionLimits select_limits(
         else if (selected.problem.empty())
             selected.problem = fmt::format(
                 "cannot enforce the {}limit of {}, because {}, or remove the limit with "
-                "\"rowq limit --remove\"",
+                "\"rowq limit --remove\" and that limit's --queue",
                 limit.per_key ? "per-key " : "",
                 limit.queue.empty() ? "the table" : "queue " + printable(limit.queue), obstacle);
     }

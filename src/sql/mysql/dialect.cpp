@@ -66,10 +66,10 @@ public:
         return mysql_plan({*this, table, catalog, dead_letter}, row_lock_cursor_);
     }
     // The empty subquery gives the result of COALESCE the column's collation.
-    std::optional<Statement> queues_ignore_case(const Table& table) const override {
-        return Statement(
-            "SELECT 1 FROM DUAL WHERE COALESCE((SELECT " + quote(table.column(Role::queue)) +
-            " FROM " + quote_table(table.name()) + " LIMIT 0), 'a') = 'A'");
+    std::optional<Statement> queue_collation(const Table& table) const override {
+        const auto name = "COALESCE((SELECT " + quote(table.column(Role::queue)) + " FROM " +
+                          quote_table(table.name()) + " LIMIT 0), 'a')";
+        return Statement("SELECT " + name + " = 'A', " + name + " = 'a '");
     }
     std::string advisory_key_is_free(const TableSql& t) const override {
         return "IS_USED_LOCK(" + mysql_lock_name(t) + ") IS NULL";

@@ -146,9 +146,9 @@ TEST(ErrorCodes, have_the_names_of_their_enumerators) {
 }
 
 TEST(Ids, are_formatted_as_plain_text) {
-    EXPECT_EQ(to_string(Id{std::int64_t{9007199254740993}}), "9007199254740993");
-    EXPECT_EQ(to_string(Id{std::int64_t{-1}}), "-1");
-    EXPECT_EQ(to_string(Id{std::string("0c2f\"x")}), "0c2f\"x");
+    EXPECT_EQ(rowq::to_string(Id{std::int64_t{9007199254740993}}), "9007199254740993");
+    EXPECT_EQ(rowq::to_string(Id{std::int64_t{-1}}), "-1");
+    EXPECT_EQ(rowq::to_string(Id{std::string("0c2f\"x")}), "0c2f\"x");
 }
 
 }} // namespace rowq::test

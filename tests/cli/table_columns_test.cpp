@@ -81,7 +81,8 @@ TEST_P(TableColumns, binary_ids_are_uuid_text_in_every_command) {
     EXPECT_EQ(
         succeeds("work --queue a --drain --batch 2 --exec cat"),
         R"({"id":")" + event_id +
-            R"(","attempt":1,"queue":"a","headers":{"topic":"a","entity":"e"},"payload":null})"
+            R"(","attempt":1,"queue":"a","headers":{"topic":"a","entity":"e"},)"
+            R"("partition_key":"e","payload":null})"
             "\n");
     session().run("UPDATE t SET done = '2020-01-01 00:00:00'");
     succeeds("purge --older-than 1s");

@@ -117,7 +117,8 @@ TEST_P(Schedules, keep_their_state_when_declared_again) {
     admin().add_schedule(rare());
     EXPECT_EQ(admin().schedule_stats().paused, 1);
     EXPECT_FALSE(run_once(jobs()));
-    EXPECT_EQ(to_string(admin().run_schedule("s").value()), session().one("SELECT id FROM jobs"));
+    const auto id = admin().run_schedule("s").value();
+    EXPECT_EQ(to_string(id), session().one("SELECT id FROM jobs"));
     EXPECT_TRUE(stored().paused());
     EXPECT_TRUE(admin().resume_schedule("s"));
     EXPECT_FALSE(run_once(jobs())) << "the runs during the pause are left out";

@@ -116,9 +116,10 @@ bool Listener::receive(db::Connection& session, const std::stop_token& stop) {
         }
         if (SteadyClock::now() >= next_heartbeat) {
             if (!probe_received) return false;
-            // Heartbeat: an empty transaction checks that the server still responds.
-            static_cast<void>(session.run(
-                {}, {.begin = true, .commit = true, .limits = {.response = interval_}}));
+            // Heartbeat: checks that the server still responds, and that it is still the primary.
+            const std::array calls{query::bind(read_only_, {})};
+            if (session.run(calls, {.limits = {.response = interval_}}).front().rows() > 0)
+                throw listener_on_read_only_server();
             next_heartbeat = SteadyClock::now() + interval_;
             continue;
         }

@@ -340,13 +340,14 @@ TEST_P(ExplainServerLocks, names_a_migration_that_waits_for_its_lock) {
     reader->run("SELECT * FROM jobs");
     auto altered = std::async(
         std::launch::async, [&] { migration->run("ALTER TABLE jobs ADD COLUMN extra int"); });
-    const auto reason = await_holder(1, "table_locked", pid);
+    Reason reason;
+    EXPECT_NO_THROW(reason = await_holder(1, "table_locked", pid));
+    reader->run("COMMIT");
+    altered.get();
     EXPECT_PRED2(explanation_mentions, reason_evidence(reason, "query"), "ALTER TABLE");
     if (postgres()) {
         EXPECT_EQ(reason_evidence(reason, "waits_for"), reader_pid);
     }
-    reader->run("COMMIT");
-    altered.get();
 }
 
 TEST_P(ExplainServerLocks, turns_missing_privileges_into_notes) {

@@ -39,6 +39,8 @@ public:
     void gather();
 
 private:
+    [[nodiscard]] bool report_unreadable_table();
+    void inspect_readable_table();
     void describe_table(const Target& target);
     void read_row(const JobTables& tables);
     void look_for_invalid_id(const Target& target);
@@ -53,11 +55,27 @@ private:
 
 void FactGatherer::gather() {
     // This comes first, because even PostgreSQL's catalog functions wait for an exclusive lock.
-    if (locks_.readers_are_blocked()) {
-        facts_.unreadable = true;
-        facts_.table_lock = locks_.table_lock_holders();
-        return notes_.add("Could not read the job, because the table's lock also blocks readers.");
+    if (report_unreadable_table()) return;
+    const JobFacts before = facts_;
+    try {
+        inspect_readable_table();
+    } catch (const Error& error) {
+        // A migration may have requested its lock in the meantime.
+        facts_ = before;
+        if (error.cause() != ErrorCause::lock_not_available || !report_unreadable_table()) throw;
     }
+}
+
+// Returns false, and reports nothing, if the table can be read.
+bool FactGatherer::report_unreadable_table() {
+    if (!locks_.readers_are_blocked()) return false;
+    facts_.unreadable = true;
+    facts_.table_lock = locks_.table_lock_holders();
+    notes_.add("Could not read the job, because the table's lock also blocks readers.");
+    return true;
+}
+
+void FactGatherer::inspect_readable_table() {
     const JobTables tables(source_.open());
     const Target& target = tables.target();
     describe_table(target);

@@ -79,6 +79,13 @@ groups:
         annotations:
           summary: Jobs of queue {{ $labels.queue }} lost their lease or lock and may have run twice. Run rowq doctor.
 
+      - alert: RowqScheduleOverdue
+        expr: max by (job, table) (rowq_schedule_overdue_seconds) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A schedule of {{ $labels.table }} does not enqueue its jobs. rowq doctor says why.
+
       - alert: RowqPoolExhausted
         expr: rowq_pool_waiting > 0
         for: 10m

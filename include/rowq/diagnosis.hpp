@@ -49,7 +49,7 @@ struct DoctorOptions {
     std::chrono::milliseconds max_transaction_age = std::chrono::minutes(5);
     /// How long a session may wait for a lock.
     std::chrono::milliseconds max_lock_wait = std::chrono::seconds(5);
-    /// How long a job may be due in a queue that has no worker.
+    /// How long a job may be due in a queue that has no worker, and how long a schedule may be due.
     std::chrono::milliseconds max_due_age = std::chrono::minutes(1);
 };
 

@@ -346,6 +346,19 @@ TEST_P(DoctorOnEachDatabase, reports_queues_without_workers_pauses_and_stuck_job
     worker.stop();
 }
 
+TEST_P(DoctorOnEachDatabase, reports_failing_and_overdue_schedules) {
+    add_control_tables();
+    Broker own = broker();
+    for (const char* name : {"failing", "overdue", "future"})
+        Admin(own, jobs()).add_schedule({.name = name, .every = 24h * 365, .queue = "q"});
+    session().run("UPDATE rowq_schedules SET next_ms = 1000 WHERE name <> 'future'");
+    session().run("UPDATE rowq_schedules SET error = 'rejected' WHERE name = 'failing'");
+    const auto report = examine();
+    EXPECT_TRUE(report.has("warning schedule_failing", "[error=rejected]"));
+    EXPECT_TRUE(report.has("warning schedule_overdue", "[schedule=overdue]"));
+    EXPECT_FALSE(report.has("warning schedule_overdue", "[schedule=f"));
+}
+
 TEST_P(DoctorOnEachDatabase, reports_a_dead_job_that_blocks_a_strict_fifo_group) {
     const auto table = initialize(strategy(), "ordered", FifoOrder::strict);
     session().run("INSERT INTO ordered (id, queue, payload) VALUES"

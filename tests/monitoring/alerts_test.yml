@@ -9,6 +9,7 @@ tests:
       - {series: 'rowq_backlog_up{table="t"}', values: 1x60}
       - {series: 'rowq_backlog_age_seconds{table="t"}', values: 9x60}
       - {series: 'rowq_pool_waiting', values: 0x60}
+      - {series: 'rowq_schedule_overdue_seconds{table="t"}', values: 1x60}
       - {series: 'rowq_jobs_stuck{queue="q"}', values: 0x60}
       - {series: 'rowq_leases_lost_total{queue="q"}', values: 3x60}
       - {series: 'rowq_jobs_settled_total{queue="q",outcome="ack"}', values: 0+100x60}
@@ -39,6 +40,7 @@ tests:
       - {series: 'rowq_live', values: 0x20}
       - {series: 'rowq_ready', values: 0x20}
       - {series: 'rowq_pool_waiting', values: 2x20}
+      - {series: 'rowq_schedule_overdue_seconds{table="t"}', values: 0+60x20}
       - {series: 'rowq_jobs_stuck{queue="q"}', values: 1x20}
       - {series: 'rowq_backlog_up{table="failing"}', values: 0x20}
       - {series: 'rowq_backlog_age_seconds{table="hanging"}', values: 500+60x20}
@@ -50,6 +52,7 @@ tests:
           - {labels: '{alertname="RowqNotReady"}', value: 1}
           - {labels: '{alertname="RowqPoolExhausted"}', value: 1}
           - {labels: '{alertname="RowqJobsStuck"}', value: 1}
+          - {labels: '{alertname="RowqScheduleOverdue"}', value: 1}
           - {labels: '{alertname="RowqBacklogUnknown"}', value: 2}
 
   - name: failing jobs

@@ -27,6 +27,7 @@ void check_control_tables(Examination& exam);
 void check_registration(Examination& exam);
 void check_workers(Examination& exam);
 void check_pauses(Examination& exam);
+void check_schedules(Examination& exam);
 void check_fifo_groups(Examination& exam);
 
 // Reports the findings of a startup check under one code. Throws the error of a statement that

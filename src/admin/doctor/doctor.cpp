@@ -34,6 +34,7 @@ constexpr std::array checks{
     Check{"registration", check_registration},
     Check{"workers", check_workers, as_worker},
     Check{"pauses", check_pauses, as_worker},
+    Check{"schedules", check_schedules, as_worker},
     Check{"fifo_groups", check_fifo_groups, as_worker}};
 
 bool connects(Examination& exam) try {

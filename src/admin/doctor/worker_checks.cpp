@@ -3,6 +3,7 @@
 #include "control/registration.hpp"
 #include "control/registration_check.hpp"
 #include "control/schema.hpp"
+#include "cron/schedule_store.hpp"
 #include "query/bind.hpp"
 #include "sql/strict_fifo.hpp"
 
@@ -194,6 +195,36 @@ void check_pauses(Examination& exam) {
                  delays_jobs ? " and has due jobs" : ""),
              about_queue(name, {{"paused for", age_text(exam.target().now - pause.since)}}),
              "rowq resume" + queue_option(name)});
+    }
+}
+
+// A schedule stays due while it fails, so the failing ones are among those with the earliest runs.
+void check_schedules(Examination& exam) {
+    auto& database = exam.database();
+    cron::ScheduleStore store(
+        database, exam.described().table.name(), database.lock_limits(std::chrono::seconds(2)));
+    const auto access = store.locate();
+    if (access == control::TableAccess::denied)
+        return exam.skip("the database user may not read the schedules", store.grants());
+    if (access == control::TableAccess::missing) return;
+    for (const auto& run : store.upcoming(sql::threshold::findings)) {
+        const auto found = store.find(run.name).found;
+        if (found.empty()) continue;
+        const auto& error = found.front().info.error;
+        if (!error.empty())
+            exam.add(
+                {"schedule_failing",
+                 Severity::warning,
+                 "a schedule cannot enqueue its job",
+                 {{"schedule", run.name}, {"error", error}},
+                 "remove the cause of the error, or replace the schedule with: rowq schedule add"});
+        else if (run.due_in.count() < 0 && -run.due_in >= exam.options().max_due_age)
+            exam.add(
+                {"schedule_overdue",
+                 Severity::warning,
+                 "a schedule is due, but no process enqueues its job",
+                 {{"schedule", run.name}, {"due for", age_text(-run.due_in)}},
+                 "start a worker for this table, as with: rowq work --exec COMMAND"});
     }
 }
 

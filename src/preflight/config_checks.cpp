@@ -2,6 +2,7 @@
 #include "preflight/config_checks.hpp"
 
 #include "preflight/role_checks.hpp"
+#include "sql/key_plans.hpp"
 
 #include <rowq/table.hpp>
 
@@ -216,9 +217,7 @@ Findings check_columns(
     if (!request.options.ordered_by_key && !request.options.fair) return findings;
     const auto* key = catalog.find(request.table.column(Role::partition_key));
     if (key == nullptr) return findings;
-    // MySQL sorts these types by position but compares them as text, so a search would skip keys.
-    if (request.options.fair && dialect.index_features().hints &&
-        (key->type.starts_with("enum") || key->type.starts_with("set")))
+    if (request.options.fair && !sql::can_search_keys(dialect, request.table, catalog))
         findings.push_back(
             {ErrorCode::schema, "fair cannot step through a partition key of type ENUM or SET",
              "change the column \"" + key->name + "\" to VARCHAR"});

@@ -19,12 +19,6 @@ namespace {
 constexpr std::array<std::string_view, 4> action_names{
     "mark_dead", "mark_done", "discard", "remove"};
 
-db::Call call_with(const db::Query& query, std::initializer_list<Value> parameters = {}) {
-    db::Call call{&query, {}};
-    for (const auto& parameter : parameters) call.parameters.push_back(parameter);
-    return call;
-}
-
 std::string text_at(const db::Result& result, std::size_t row, std::size_t column) {
     return as_text(result.at(row, column)).value_or("");
 }
@@ -75,8 +69,8 @@ void SharedState::require(std::string_view feature) {
 }
 
 Directives SharedState::directives(const sql::LimitSql* limits) {
-    std::vector calls{call_with(sql_.select_directives)};
-    if (limits != nullptr) calls.push_back(call_with(limits->select_limits));
+    std::vector calls{db::make_call(sql_.select_directives)};
+    if (limits != nullptr) calls.push_back(db::make_call(limits->select_limits));
     const auto results = database_.read(calls, limits_);
     const auto& rows = results.front();
     Directives found;
@@ -98,40 +92,43 @@ Directives SharedState::directives(const sql::LimitSql* limits) {
     return found;
 }
 
-void SharedState::pause(const std::string& queue) { write(call_with(sql_.insert_pause, {queue})); }
+void SharedState::pause(const std::string& queue) {
+    write(db::make_call(sql_.insert_pause, {queue}));
+}
 
 bool SharedState::resume(const std::string& queue) {
-    if (queue.empty()) return write(call_with(sql_.delete_pauses)) > 0;
-    return write(call_with(sql_.delete_pause, {queue})) > 0;
+    if (queue.empty()) return write(db::make_call(sql_.delete_pauses)) > 0;
+    return write(db::make_call(sql_.delete_pause, {queue})) > 0;
 }
 
 void SharedState::add_request(const CancelRequest& request) {
     const std::string action(action_names.at(static_cast<std::size_t>(request.effect)));
-    write(call_with(sql_.insert_request, {request.id, request.job, action, request.fingerprint}));
+    write(
+        db::make_call(sql_.insert_request, {request.id, request.job, action, request.fingerprint}));
 }
 
 void SharedState::remove_request(const std::string& id) {
-    write(call_with(sql_.delete_request, {id}));
+    write(db::make_call(sql_.delete_request, {id}));
 }
 
 void SharedState::report(const WorkerInfo& worker, const CountersByQueue& counters) {
     write_with_counters(
-        call_with(
+        db::make_call(
             sql_.upsert_worker, {worker.id, worker.name, worker.version, encode_status(worker)}),
         counters);
 }
 
 void SharedState::sign_off(const std::string& worker_id, const CountersByQueue& counters) {
-    write_with_counters(call_with(sql_.delete_worker, {worker_id}), counters);
+    write_with_counters(db::make_call(sql_.delete_worker, {worker_id}), counters);
 }
 
 void SharedState::prune() {
     database_.write(
-        std::array{call_with(sql_.prune_workers), call_with(sql_.prune_counters)}, limits_);
+        std::array{db::make_call(sql_.prune_workers), db::make_call(sql_.prune_counters)}, limits_);
 }
 
 std::vector<WorkerInfo> SharedState::workers() {
-    const auto rows = read(call_with(sql_.select_workers));
+    const auto rows = read(db::make_call(sql_.select_workers));
     std::vector<WorkerInfo> found;
     for (std::size_t i = 0; i < rows.rows(); ++i) {
         auto& worker = found.emplace_back();
@@ -151,8 +148,8 @@ std::map<Timestamp, Counters> SharedState::counters(
     const std::int64_t start =
         std::chrono::floor<std::chrono::milliseconds>(since).time_since_epoch().count();
     const auto rows = read(
-        queue ? call_with(sql_.select_queue_counters, {counter_key(*queue), start})
-              : call_with(sql_.select_table_counters, {start}));
+        queue ? db::make_call(sql_.select_queue_counters, {counter_key(*queue), start})
+              : db::make_call(sql_.select_table_counters, {start}));
     std::map<Timestamp, Counters> minutes;
     for (std::size_t i = 0; i < rows.rows(); ++i) {
         const auto at = [&](std::size_t column) { return integer_at(rows, i, column); };
@@ -176,7 +173,7 @@ void SharedState::write_with_counters(db::Call call, const CountersByQueue& coun
     std::vector<db::Call> calls;
     calls.push_back(std::move(call));
     for (const auto& [queue, c] : counters)
-        calls.push_back(call_with(
+        calls.push_back(db::make_call(
             sql_.add_counters, {counter_key(queue), c.started, c.succeeded, c.retried, c.dead,
                                 c.waits, c.total_wait_ms, c.max_wait_ms}));
     database_.write(calls, limits_);

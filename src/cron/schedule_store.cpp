@@ -16,12 +16,6 @@ namespace {
 
 constexpr std::size_t max_schedule_error_bytes = 1'000;
 
-db::Call schedule_call(const db::Query& query, std::initializer_list<Value> parameters = {}) {
-    db::Call call{&query, {}};
-    for (const auto& parameter : parameters) call.parameters.push_back(parameter);
-    return call;
-}
-
 // Leaves out the calls whose statement the dialect does not need.
 std::vector<db::Call> needed_calls(std::vector<db::Call> calls) {
     std::erase_if(calls, [](const db::Call& call) { return call.query->empty(); });
@@ -82,19 +76,19 @@ void ScheduleStore::require() {
 std::string ScheduleStore::grants() const { return sql_.grants; }
 
 ScheduleStore::Reading ScheduleStore::find(const std::string& name) {
-    return read_rows(schedule_call(sql_.select_one, {name}));
+    return read_rows(db::make_call(sql_.select_one, {name}));
 }
 
 ScheduleStore::Reading ScheduleStore::find_by_last_job(const std::string& id) {
-    return read_rows(schedule_call(sql_.select_by_job, {id}));
+    return read_rows(db::make_call(sql_.select_by_job, {id}));
 }
 
 ScheduleStore::Reading ScheduleStore::page(const std::string& after, std::size_t limit) {
-    return read_rows(schedule_call(sql_.select_page, {after, static_cast<std::int64_t>(limit)}));
+    return read_rows(db::make_call(sql_.select_page, {after, static_cast<std::int64_t>(limit)}));
 }
 
 std::vector<UpcomingRun> ScheduleStore::upcoming(std::size_t limit) {
-    const auto rows = read(schedule_call(sql_.select_upcoming, {static_cast<std::int64_t>(limit)}));
+    const auto rows = read(db::make_call(sql_.select_upcoming, {static_cast<std::int64_t>(limit)}));
     std::vector<UpcomingRun> runs;
     for (std::size_t i = 0; i < rows.rows(); ++i) {
         const auto time = [&](std::size_t column) {
@@ -109,7 +103,7 @@ std::vector<UpcomingRun> ScheduleStore::upcoming(std::size_t limit) {
 
 // A paused schedule has no error, because pausing clears it.
 ScheduleStats ScheduleStore::stats() {
-    const auto row = read(schedule_call(sql_.select_stats));
+    const auto row = read(db::make_call(sql_.select_stats));
     const auto at = [&](std::size_t column) { return as_integer(row.at(0, column)).value_or(0); };
     return {
         .active = at(1) - at(2),
@@ -119,7 +113,7 @@ ScheduleStats ScheduleStore::stats() {
 }
 
 bool ScheduleStore::insert(const Schedule& schedule, Timestamp next) try {
-    write(schedule_call(
+    write(db::make_call(
         sql_.insert, {schedule.name, to_epoch_ms(next), encode_definition(schedule),
                       copy_bytes(schedule.payload)}));
     return true;
@@ -130,22 +124,22 @@ bool ScheduleStore::insert(const Schedule& schedule, Timestamp next) try {
 
 bool ScheduleStore::redefine(
     const StoredSchedule& stored, const Schedule& schedule, std::optional<Timestamp> next) {
-    return write(schedule_call(
+    return write(db::make_call(
         sql_.redefine, {schedule.name, stored.revision, to_epoch_ms(next),
                         encode_definition(schedule), copy_bytes(schedule.payload)}));
 }
 
 bool ScheduleStore::set_next(const StoredSchedule& stored, std::optional<Timestamp> next) {
-    return write(schedule_call(
+    return write(db::make_call(
         sql_.set_next, {stored.info.schedule.name, stored.revision, to_epoch_ms(next)}));
 }
 
 bool ScheduleStore::remove(const std::string& name) {
-    return write(schedule_call(sql_.remove, {name}));
+    return write(db::make_call(sql_.remove, {name}));
 }
 
 void ScheduleStore::record_error(const UpcomingRun& run, std::string_view error) {
-    write(schedule_call(
+    write(db::make_call(
         sql_.record_error,
         {run.name, run.revision, printable(shortened(error, max_schedule_error_bytes))}));
 }
@@ -157,7 +151,7 @@ bool ScheduleStore::advance(const StoredSchedule& stored, const Enqueue& enqueue
             advanced = advance_in(transaction, stored, enqueue);
         } catch (...) {
             // The connection goes back to the pool, where it must not keep the short timeout.
-            if (const auto restore = needed_calls({schedule_call(sql_.restore_idle_time)});
+            if (const auto restore = needed_calls({db::make_call(sql_.restore_idle_time)});
                 !restore.empty())
                 static_cast<void>(db::capture_error([&] { return transaction.run(restore); }));
             throw;
@@ -174,24 +168,24 @@ bool ScheduleStore::advance_in(
     db::Transaction& transaction, const StoredSchedule& stored, const Enqueue& enqueue) const {
     const auto& name = stored.info.schedule.name;
     const auto locked = transaction.run(needed_calls(
-        {schedule_call(sql_.limit_idle_time), schedule_call(sql_.lock, {name, stored.revision})}));
+        {db::make_call(sql_.limit_idle_time), db::make_call(sql_.lock, {name, stored.revision})}));
     const bool is_locked = locked.back().rows() > 0;
     std::vector<db::Call> last;
     if (is_locked) {
         const auto state = enqueue(transaction);
-        last.push_back(schedule_call(
+        last.push_back(db::make_call(
             sql_.advance,
             {name, stored.revision, to_epoch_ms(state.next_run), to_epoch_ms(state.last_run),
              state.last_job ? Value(*state.last_job) : Value(), to_epoch_ms(state.last_skipped)}));
     }
-    last.push_back(schedule_call(sql_.restore_idle_time));
+    last.push_back(db::make_call(sql_.restore_idle_time));
     static_cast<void>(transaction.finish(needed_calls(std::move(last))));
     return is_locked;
 }
 
 ScheduleStore::Reading ScheduleStore::read_rows(db::Call call) {
     const auto results =
-        database_.read(std::array{std::move(call), schedule_call(sql_.select_now)}, limits_);
+        database_.read(std::array{std::move(call), db::make_call(sql_.select_now)}, limits_);
     Reading reading{from_epoch_ms(results.back().at(0, 0)).value_or(Timestamp()), {}};
     for (std::size_t i = 0; i < results.front().rows(); ++i)
         reading.found.push_back(to_stored_schedule(results.front().row(i)));

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <initializer_list>
 #include <span>
 #include <string>
 #include <utility>
@@ -53,6 +54,14 @@ struct Call {
     // The user wrote the statement: it may use $1 on every database, and gets column names.
     bool from_user = false;
 };
+
+// `query` must outlive the call.
+[[nodiscard]] inline Call make_call(
+    const Query& query, std::initializer_list<Value> parameters = {}) {
+    Call call{&query, {}};
+    for (const auto& parameter : parameters) call.parameters.push_back(parameter);
+    return call;
+}
 
 // The result of one Call: values in row-major order, and the number of rows changed or returned.
 struct Result {

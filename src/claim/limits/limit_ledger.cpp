@@ -21,12 +21,6 @@ std::int64_t random_holder() {
     return std::uniform_int_distribution<std::int64_t>(1, INT64_MAX / 2)(source);
 }
 
-db::Call ledger_call(const db::Query& query, std::initializer_list<Value> parameters) {
-    db::Call call{&query, {}};
-    for (const auto& parameter : parameters) call.parameters.push_back(parameter);
-    return call;
-}
-
 Value stored_time(Timestamp time) { return std::int64_t{time.time_since_epoch().count()}; }
 
 Timestamp loaded_time(const Value& value) {
@@ -47,13 +41,13 @@ LimitLedger::LimitLedger(
     : database_(database), sql_(std::move(statements)), limits_(limits), holder_(random_holder()) {}
 
 LimitLedger::Row LimitLedger::read(const std::string& queue, LimitBucket bucket) {
-    const auto call = ledger_call(sql_->select_usage, {queue, bucket});
+    const auto call = db::make_call(sql_->select_usage, {queue, bucket});
     return decode(database_.read({&call, 1}, limits_).front(), 0);
 }
 
 std::vector<LimitLedger::Row> LimitLedger::read_keys(const std::string& queue) {
     const auto call =
-        ledger_call(sql_->select_usages, {queue, LimitBucket{1}, LimitBucket{INT64_MAX}});
+        db::make_call(sql_->select_usages, {queue, LimitBucket{1}, LimitBucket{INT64_MAX}});
     const auto results = database_.read({&call, 1}, limits_);
     std::vector<Row> rows;
     for (std::size_t i = 0; i < results.front().rows(); ++i)
@@ -63,7 +57,7 @@ std::vector<LimitLedger::Row> LimitLedger::read_keys(const std::string& queue) {
 
 bool LimitLedger::replace(
     const std::string& queue, LimitBucket bucket, const Row& before, const LimitUsage& usage) {
-    auto call = ledger_call(
+    auto call = db::make_call(
         before.version ? sql_->update_usage : sql_->insert_usage,
         {queue, bucket, ++last_version_, stored_time(usage.refilled_at),
          encode_shares(usage.shares), stored_time(usage.expiry())});
@@ -76,7 +70,7 @@ bool LimitLedger::replace(
 bool LimitLedger::is_locked(std::int64_t holder) {
     if (auto* files = database_.file_locks())
         return !files->try_lock(static_cast<std::uint64_t>(holder));
-    const auto call = ledger_call(sql_->holder_is_locked, {holder});
+    const auto call = db::make_call(sql_->holder_is_locked, {holder});
     return as_bool(database_.read({&call, 1}, limits_).front().at(0, 0)).value_or(true);
 }
 

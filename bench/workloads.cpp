@@ -71,7 +71,7 @@ std::vector<Workload> all_workloads() {
         {"W10", monitoring_cost,
          "8 workers on the table of `rowq init`; every 100th job fails once. On: metrics that are "
          "scraped every second, heartbeats and error recording. The dashboard makes the queries of "
-         "its start page every 2 s."}};
+         "its start page every 2 s, through its cache."}};
 }
 
 std::vector<WorkloadCase> selected_cases(const Workload& workload, const Options& options) {

@@ -143,6 +143,8 @@ foreach(source ${programs})
     set_target_properties(rowq_${name} PROPERTIES
         OUTPUT_NAME ${name} RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bench)
 endforeach()
+target_sources(rowq_workloads PRIVATE ${PROJECT_SOURCE_DIR}/cli/dashboard/result_cache.cpp)
+target_include_directories(rowq_workloads PRIVATE ${PROJECT_SOURCE_DIR}/cli)
 if(TARGET rowq_cli)
     add_dependencies(rowq_http_handlers rowq_cli)
 endif()

@@ -1,5 +1,6 @@
 // W10: what metrics, heartbeats, error recording and an open dashboard cost the workers.
 #include "admin/init.hpp"
+#include "dashboard/result_cache.hpp"
 #include "workloads/comparison.hpp"
 #include "workloads/workloads.hpp"
 
@@ -71,6 +72,13 @@ double monitored_rate(const WorkloadCase& run, Monitoring monitoring) {
 
     MetricsExporter exporter(metrics, broker);
     const Admin admin(reader, table);
+    cli::dashboard::ResultCache cache;
+    const auto request = [&](const std::string& name, const auto& call) {
+        static_cast<void>(cache.get(name, false, [&] {
+            call();
+            return name;
+        }));
+    };
     std::jthread scraper, dashboard;
     if (on) {
         migrate(reader, {.table = "jobs"});
@@ -79,9 +87,9 @@ double monitored_rate(const WorkloadCase& run, Monitoring monitoring) {
     }
     if (monitoring == Monitoring::on_with_dashboard)
         dashboard = repeat_every(2s, [&] {
-            static_cast<void>(admin.info());
-            static_cast<void>(admin.stats());
-            static_cast<void>(admin.activity());
+            request("info", [&] { return admin.info(); });
+            request("stats", [&] { return admin.stats(); });
+            request("activity", [&] { return admin.activity(); });
         });
     broker.run();
     errors->require_none();

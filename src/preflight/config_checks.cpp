@@ -2,7 +2,6 @@
 #include "preflight/config_checks.hpp"
 
 #include "preflight/role_checks.hpp"
-#include "sql/key_plans.hpp"
 
 #include <rowq/table.hpp>
 
@@ -214,15 +213,10 @@ Findings check_columns(
          check_role_options(request.table, catalog, request.options.max_attempts.value_or(0)))
         findings.push_back(std::move(finding));
     if (auto error = check_filter(dialect, request.table)) findings.push_back(std::move(*error));
-    if (!request.options.ordered_by_key && !request.options.fair) return findings;
+    if (!request.options.ordered_by_key) return findings;
     const auto* key = catalog.find(request.table.column(Role::partition_key));
-    if (key == nullptr) return findings;
-    if (request.options.fair && !sql::can_search_keys(dialect, request.table, catalog))
-        findings.push_back(
-            {ErrorCode::schema, "fair cannot step through a partition key of type ENUM or SET",
-             "change the column \"" + key->name + "\" to VARCHAR"});
     // A job without a key would belong to no FIFO group.
-    if (request.options.ordered_by_key && key->nullable)
+    if (key != nullptr && key->nullable)
         findings.push_back(
             {ErrorCode::schema, "ordered_by_key() needs a partition key column that cannot be NULL",
              "declare the column \"" + key->name +

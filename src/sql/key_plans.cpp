@@ -83,12 +83,6 @@ Statement select_keys_recursively(const TableSql& t, const Sql& start) {
 
 } // namespace
 
-bool can_search_keys(const Dialect& dialect, const Table& table, const Catalog& catalog) {
-    const auto* key = catalog.find(table.column(Role::partition_key));
-    return key == nullptr || !dialect.index_features().hints ||
-           !(key->type.starts_with("enum") || key->type.starts_with("set"));
-}
-
 std::optional<KeyPlans> key_plans(
     const Dialect& dialect, const Table& table, const Catalog& catalog,
     std::string_view dead_letter) {
@@ -103,7 +97,6 @@ std::optional<KeyPlans> key_plans(
     KeySearchPlan search{
         select_front_keys({dialect, table, catalog}), select_key_page(t, " IS NOT NULL"),
         select_key_page(t, " > " + Parameter::key)};
-    search.finds_every_key = can_search_keys(dialect, table, catalog);
     if (t.nullable(Role::partition_key))
         search.null_is_due =
             t.statement("SELECT " + key_is_due(t, t.column(Role::partition_key) + " IS NULL"));

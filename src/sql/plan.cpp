@@ -99,7 +99,7 @@ std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
 }
 
 std::vector<NamedStatement> list_statements(const KeyPlans& plans) {
-    const auto& [front, first_page, next_page, null_is_due, key_is_due, complete] = plans.search;
+    const auto& [front, first_page, next_page, null_is_due, key_is_due] = plans.search;
     StatementList list;
     list.add_all("claiming by partition key", plans.one_key, plans.null_key);
     list.add_all("finding partition keys", front, first_page, next_page, null_is_due, key_is_due);

@@ -208,7 +208,6 @@ struct KeySearchPlan {
     std::optional<Statement> null_is_due = {}; // selects 1 or 0; set if the key may be NULL
     // Set if a page may cover only some jobs of its last key. Like `null_is_due`, for Parameter::key.
     std::optional<Statement> key_is_due = {};
-    bool finds_every_key = true; // see can_search_keys()
 };
 
 // For claims of one partition key. Both plans have the same alternatives as QueuePlan::claim.

@@ -207,13 +207,7 @@ TEST_P(Fairness, refuses_a_key_that_sorts_by_position) {
     session().run("ALTER TABLE jobs MODIFY account enum('b', 'a')");
     Broker broker = this->broker();
     record(broker, tenants()).fair();
-    EXPECT_NE(start_error(broker).value().text().find("ENUM"), std::string::npos);
-
-    Broker limited = this->broker();
-    migrate(limited, {.table = "jobs"});
-    Admin(limited, tenants()).set_limit({.queue = "q", .per_key = true, .concurrency = 1});
-    record(limited, tenants());
-    EXPECT_NE(start_error(limited).value().text().find("ENUM"), std::string::npos);
+    EXPECT_NE(start_error(broker).value().text().find("is enum("), std::string::npos);
 }
 
 TEST_P(Fairness, two_brokers_run_every_job_once) {

@@ -19,8 +19,7 @@ bool is_met_by_order(const Table& table, const Limit& limit) {
 }
 
 // Returns the reason and the remedy, or nothing if the limit can be enforced.
-std::string_view obstacle_to(const Queue& queue, const Limit& limit) {
-    const Table& table = queue.table;
+std::string_view obstacle_to(const Table& table, const Limit& limit) {
     if (reads_every_queue(table))
         return "the subscription reads all FIFO groups: subscribe to that queue by name";
     if (!limit.per_key) return {};
@@ -30,8 +29,6 @@ std::string_view obstacle_to(const Queue& queue, const Limit& limit) {
         return "the table's description has no partition key: add one";
     if (table.has_custom_claim())
         return "a custom claim query chooses the jobs: leave that query out";
-    if (queue.key_plans && !queue.key_plans->search.finds_every_key)
-        return "the partition key is an ENUM or SET: change the column to VARCHAR";
     return {};
 }
 
@@ -46,7 +43,7 @@ SubscriptionLimits select_limits(
         const bool applies =
             reads_every_queue(table) ? limit.queue != queue.dead_letter : is_own_queue(limit.queue);
         if (!applies || is_met_by_order(table, limit)) continue;
-        const auto obstacle = obstacle_to(queue, limit);
+        const auto obstacle = obstacle_to(table, limit);
         if (obstacle.empty())
             (limit.per_key ? selected.per_key : selected.whole_queue) = limit;
         else if (selected.problem.empty())

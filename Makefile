@@ -5,7 +5,7 @@ MAKEFLAGS += --no-print-directory
 .PHONY: build setup demo test test-all test-rest test-slow torture fuzz matrix bench bench-long \
 	bench-counts bench-build check check-static check-files check-asan check-tsan \
 	check-asan-slow check-tsan-slow test-frameworks test-monitoring test-opentelemetry test-browser \
-	demo-ui docs format clean help
+	test-guides demo-ui docs format clean help
 
 # Runs the tier $(2) of the preset $(1) against private servers. ONLY=regex narrows it.
 export ONLY
@@ -45,7 +45,7 @@ test-all:  ## everything: .ci/run, then test-rest
 
 test-rest:  ## the stages that .ci/run omits
 	@tools/stages test-slow test-frameworks torture check-asan-slow check-tsan-slow check-files \
-		bench-build bench-counts test-monitoring test-opentelemetry
+		bench-build bench-counts test-monitoring test-opentelemetry test-guides docs
 
 test-slow:  ## the tests that `make test` omits, except torture
 	@tools/setup test
@@ -66,6 +66,11 @@ test-opentelemetry:  ## test the OpenTelemetry adapter against the real SDK; nee
 	@tools/setup test
 	@tools/build dev rowq_test_support
 	@tests/opentelemetry/run
+
+test-guides:  ## run the tutorial, the grants, the Python and Node.js examples and packaging/
+	@tools/setup guides
+	@tools/build dev rowq_cli
+	@tools/servers run -- tests/guides/run $(if $(ONLY),-k "$$ONLY")
 
 test-browser:  ## test the dashboard in headless Chromium
 	@tools/setup browser
@@ -123,9 +128,11 @@ check-asan check-tsan check-asan-slow check-tsan-slow: check-%:
 	@tools/build $(*:-slow=) $(if $(filter %-slow,$*),all,core_tests)
 	@$(call run,$(*:-slow=),$*)
 
-docs:  ## check the links and examples in the documentation
+docs:  ## check the documentation, and build its site and the API reference in build/site
 	@tools/setup docs
 	@tools/docs
+	@tools/build demo
+	@tools/site build/demo/bin/rowq
 
 format:  ## format the sources with clang-format
 	@tools/check-format --fix

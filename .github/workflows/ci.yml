@@ -1,0 +1,56 @@
+# Runs the stages of .ci/run and `make docs` for each change, and `make test-rest` once a week.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: "17 3 * * 0"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  make:
+    name: make ${{ matrix.target }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ matrix.target == 'test-rest' && 300 || 60 }}
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [test, test-browser, check-static, check-asan, check-tsan, docs, test-rest]
+        exclude:
+          - target: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 'test-rest' || '' }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+
+      # The sanitizers of Debian 12 crash with the runner's default of 32 bits.
+      - name: Reduce address space randomization
+        run: sudo sysctl -w vm.mmap_rnd_bits=28
+
+      # The targets install their own packages. --init reaps the processes that the tests kill.
+      - name: Run the target on Debian 12
+        env:
+          TARGET: ${{ matrix.target }}
+        run: |
+          docker run --rm --init --tmpfs /dev/shm:exec,size=6g --volume "$PWD:/rowq" --workdir /rowq \
+            --env TARGET --env ROWQ_REQUIRE=all debian:12 sh -ec '
+              apt-get -qq update
+              apt-get -qq install -y --no-install-recommends git make >/dev/null
+              git config --global --add safe.directory /rowq
+              make "$TARGET"'
+
+      - name: Keep the documentation site
+        if: matrix.target == 'docs'
+        uses: actions/upload-artifact@v4
+        with:
+          name: site
+          path: build/site

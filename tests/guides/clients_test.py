@@ -1,0 +1,79 @@
+"""Runs the programs of docs/other-languages.md, with the privileges of a publisher."""
+
+import json
+import os
+import sys
+from datetime import datetime, timedelta, timezone
+
+import support
+
+EMAIL = "o'hara\\🙂@example.org"
+
+
+class Clients:
+    def sign_up(self, program, check=True):
+        interpreter = sys.executable if program.endswith(".py") else "node"
+        return support.run(
+            interpreter, support.ROOT / "examples/clients" / program, EMAIL, check=check,
+            env={**os.environ, "DATABASE_URL": self.urls["publisher"]})
+
+    def check(self, program):
+        self.sql(support.code_blocks("other-languages.md", "sql")[0])
+        if isinstance(self, support.Server):
+            self.sql(f"GRANT INSERT ON users TO {self.name}_publisher")
+        start = datetime.now(timezone.utc)
+        self.sign_up(program)
+        end = datetime.now(timezone.utc)
+
+        again = self.sign_up(program, check=False)
+        self.assertNotEqual(again.returncode, 0)
+        self.assertRegex(again.stderr, "(?i)duplicate|unique")
+        welcome, tips = self.rowq_json("owner", "ls")  # the second run has left no job
+        self.assertEqual([welcome["state"], tips["state"]], ["due", "delayed"])
+        enqueued = datetime.fromisoformat(tips["due"]) - timedelta(days=1)
+        self.assertTrue(start <= enqueued <= end, tips)
+
+        self.rowq("owner", "retry", str(tips["id"]))
+        work = self.rowq("worker", "work", "--queue", "emails", "--exec", "cat; echo", "--drain")
+        self.assertEqual(
+            [json.loads(line) for line in work.stdout.splitlines()],
+            [{"to": EMAIL, "template": "welcome"}, {"to": EMAIL, "template": "tips"}])
+
+
+class Postgres(Clients, support.Postgres):
+    def check(self, program):
+        with self.connect(self.urls["owner"]) as listener:
+            queues = []
+            listener.add_notify_handler(lambda notice: queues.append(notice.payload))
+            listener.execute("LISTEN rowq_jobs")
+            super().check(program)
+            listener.execute("SELECT 1")  # receives the notifications
+            self.assertIn("emails", queues)
+
+    def test_psycopg(self):
+        self.check("with_psycopg.py")
+
+    def test_pg(self):
+        self.check("with_pg.js")
+
+
+class MysqlClients(Clients):
+    def test_pymysql(self):
+        self.check("with_pymysql.py")
+
+    def test_mysql2(self):
+        self.urls["publisher"] += "?allowPublicKeyRetrieval=true"
+        self.check("with_mysql2.js")
+
+
+class Mysql(MysqlClients, support.Mysql):
+    pass
+
+
+class Mariadb(MysqlClients, support.Mariadb):
+    pass
+
+
+class Sqlite(Clients, support.Sqlite):
+    def test_sqlite3(self):
+        self.check("with_sqlite3.py")

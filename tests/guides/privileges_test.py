@@ -1,0 +1,69 @@
+"""Checks that each user of docs/privileges.md can do its work, and not that of the others."""
+
+import subprocess
+import time
+
+import support
+
+
+class Privileges:
+    def assert_refused(self, role, *arguments):
+        result = self.rowq(role, *arguments, check=False)
+        self.assertEqual(result.returncode, 1, arguments)
+        self.assertRegex(result.stderr, "(?i)denied|grant", arguments)
+
+    def wait_for_states(self, *states):
+        deadline = time.monotonic() + support.TIMEOUT
+        while (jobs := self.rowq_json("viewer", "ls")) or states:
+            if sorted(job["state"] for job in jobs) == sorted(states):
+                return
+            self.assertLess(time.monotonic(), deadline, jobs)
+            time.sleep(0.1)
+
+    def test_roles_suffice(self):
+        self.rowq("operator", "limit", "--concurrency", "2")
+        self.rowq("operator", "pause")
+        self.rowq("operator", "resume")
+        self.rowq("publisher", "push", "exit 1")
+        self.rowq("operator", "push", "sleep 600", "--unique", "key")
+        worker = self.enterContext(subprocess.Popen(
+            [support.ROWQ, "--db", self.urls["worker"], "work", "--exec", "sh", "--workers", "2",
+             "--max-attempts", "1", "--grace", "0s", "--log-format", "json"],
+            stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True))
+        self.addCleanup(worker.terminate)
+        self.wait_for_states("dead", "running")
+        for command in "stats", "workers", "limit", "schedule ls", "show 1", "explain 2":
+            self.rowq("viewer", *command.split())
+
+        self.rowq("operator", "delete", "2", "--wait", "60s")
+        self.rowq("operator", "redrive", "--to", "elsewhere")
+        self.rowq("operator", "delete", "1")
+        self.rowq("operator", "schedule", "add", "tick", "--every", "1s", "echo scheduled")
+        self.assertEqual(worker.stdout.readline(), "scheduled\n")
+        self.rowq("operator", "schedule", "rm", "tick")
+        self.rowq("operator", "limit", "--remove")
+        worker.terminate()
+        self.assertNotRegex(worker.communicate()[1], '(?i)denied|grant|"event":"error"')
+
+        report = self.rowq("worker", "doctor", check=False).stdout
+        self.assertIn("checks:", report)
+        self.assertNotIn("missing_privileges", report)
+
+    def test_roles_are_limited(self):
+        self.rowq("publisher", "push", "secret")
+        self.assert_refused("publisher", "show", "1")
+        self.assert_refused("worker", "limit", "--concurrency", "1")
+        self.assert_refused("viewer", "delete", "1")
+        self.assert_refused("viewer", "pause")
+
+
+class Postgres(Privileges, support.Postgres):
+    pass
+
+
+class Mysql(Privileges, support.Mysql):
+    pass
+
+
+class Mariadb(Privileges, support.Mariadb):
+    pass

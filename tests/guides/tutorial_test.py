@@ -1,0 +1,29 @@
+"""Runs every command of docs/tutorial.md in one shell, and compares the output that it shows."""
+
+import os
+import tempfile
+import unittest
+from pathlib import Path
+
+from support import ROWQ, code_blocks, run
+
+# Stands for the reader who opens the dashboard. It also lets the worker start.
+VISIT = """
+until python3 -c 'import urllib.request as r; r.urlopen("http://127.0.0.1:8642/")' 2>/dev/null &&
+    [ -s sent.txt ]; do sleep 0.1; done
+"""
+
+
+class Tutorial(unittest.TestCase):
+    def test_commands(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "rowq").symlink_to(ROWQ)
+        script = "".join(code_blocks("tutorial.md", "sh")).replace("rowq ui &", "rowq ui &" + VISIT)
+        environment = {**os.environ, "PATH": f"{folder}:{os.environ['PATH']}", "TMPDIR": folder,
+                       "no_proxy": "127.0.0.1"}
+        # timeout signals its whole process group, so that no worker outlives a failed test.
+        trap = "trap 'kill 0' ERR\n"
+        output = run("timeout", "100", "bash", "-c", trap + script, env=environment).stdout
+        for shown in code_blocks("tutorial.md", "text"):
+            self.assertIn(shown, output)
+        self.assertIn("the mail server is down", output)

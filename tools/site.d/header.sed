@@ -1,0 +1,8 @@
+# Prepares a header for Doxygen, and keeps its line numbers.
+
+# Doxygen ignores the global names of a file that is not documented.
+1s|^|/** @file */ |
+
+# Turns docs/NAME.md into a link to that page of the site.
+s|\]\((docs/[a-z-]+)\.md|](../\1.html|g
+s|(docs/[a-z-]+)\.md|<a href="../\1.html">&</a>|g

@@ -2,7 +2,7 @@
 MAKEFLAGS += --no-print-directory
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
-.PHONY: build setup demo test test-all test-rest test-slow torture fuzz matrix bench bench-long \
+.PHONY: build setup demo test test-all test-rest test-slow torture soak fuzz matrix bench bench-long \
 	bench-counts bench-build check check-static check-files check-asan check-tsan \
 	check-asan-slow check-tsan-slow test-frameworks test-monitoring test-opentelemetry test-browser \
 	test-guides demo-ui docs format clean help
@@ -82,6 +82,11 @@ torture:  ## kill and pause workers in every cell; SECONDS=600 sets the length o
 	@tools/build dev
 	@ROWQ_TORTURE=$(SECONDS) tools/servers run -- \
 		tools/run-tests -j6 --timeout $$((300 + 2 * $(or $(SECONDS),0))) "Torture.*($$ONLY)"
+
+soak:  ## inject random faults in all cells at once for 30 minutes; SECONDS=300 changes that
+	@tools/setup test
+	@tools/build dev rowq_soak
+	@tools/servers run -- tests/soak/run --seconds $(or $(SECONDS),1800) "$$ONLY"
 
 fuzz:  ## run each fuzzer for SECONDS=60; ONLY=regex selects fuzzers
 	@tools/setup check

@@ -104,6 +104,15 @@ add_custom_target(core_tests)
 add_dependencies(core_tests rowq_contract_core rowq_faults)
 set_property(TEST contract.rowq_contract_core faults.rowq_faults APPEND PROPERTY LABELS core)
 
+# Built only by `make soak`.
+file(GLOB soak CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/soak/*.cpp)
+add_executable(rowq_soak EXCLUDE_FROM_ALL ${soak})
+rowq_target(rowq_soak)
+rowq_unity(rowq_soak 1)
+target_link_libraries(rowq_soak PRIVATE rowq_test_support GTest::gtest_main)
+set_target_properties(rowq_soak PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+add_dependencies(rowq_soak rowq_process_worker)
+
 # Built only by tests/opentelemetry/run, which installs the SDK first. The SDK's folder also has its
 # own versions of other libraries, so its headers are searched last.
 set(sdk ${PROJECT_BINARY_DIR}/opentelemetry)

@@ -76,8 +76,9 @@ Pruner::Duration RetentionAgent::step(Task& task, const std::stop_token& stop) {
         const auto& reporter = task.pruner.reporter();
         const auto error = reporter.to_error(std::current_exception(), "pruning");
         task.due = Time::clock::now(); // lets the other pruners go first
-        if (stop.stop_requested() || error.cause() == ErrorCause::lock_not_available)
-            return max_rest;
+        const bool contended = error.cause() == ErrorCause::lock_not_available ||
+                               error.cause() == ErrorCause::conflict;
+        if (stop.stop_requested() || contended) return max_rest;
         reporter.report_error(error);
     }
     const auto wait = std::min<Pruner::Duration>(task.pruner.interval(), max_wait_after_error);

@@ -204,6 +204,7 @@ Consumer::ClaimReply Consumer::send_claim(
             : batch_wait_.claim(*claims_, {claim.limit, shutdown_.get_token(), threshold});
     if (!claimed) return Scheduler::ClaimFailure::not_sent;
     claim_error_.set("");
+    conflicting_claims_.store(0, std::memory_order_relaxed);
     Scheduler::ClaimResult result{
         .full = claimed->full,
         .whole_queue = claimed->whole_queue,
@@ -222,6 +223,8 @@ Consumer::ClaimReply Consumer::send_claim(
     return result;
 } catch (...) {
     const Error error = reporter_.to_error(std::current_exception(), "claim");
+    if (error.cause() == ErrorCause::conflict && ++conflicting_claims_ <= max_quiet_conflicts)
+        return Scheduler::ClaimFailure::conflict;
     claim_error_.set(error.what());
     if (error.cause() == ErrorCause::lock_not_available &&
         queue_.gate->locked()) { // as during a migration
@@ -461,6 +464,7 @@ void Consumer::poll_failed(const Error& error) {
     warn_about_table_lock();
     const std::lock_guard lock(mutex_);
     const Time now = Time::clock::now();
+    if (error.cause() == ErrorCause::read_only) scheduler_.pacer().shorten_backoff();
     scheduler_.poll_failed(now);
     dispatch(now);
 }

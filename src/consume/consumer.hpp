@@ -146,6 +146,9 @@ private:
     ActivityCounters counters_;
     Reporter reporter_{context_.observer, queue_, counters_};
     LastError claim_error_;
+    // Claims in a row that lost to other nodes of a cluster. That is routine, up to a point.
+    static constexpr int max_quiet_conflicts = 50;
+    std::atomic<int> conflicting_claims_{0};
     std::stop_source shutdown_;
     claim::Limiter limiter_{queue_};
     std::unique_ptr<claim::Claims> claims_;

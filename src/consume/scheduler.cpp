@@ -283,6 +283,7 @@ void Scheduler::claim_failed(const Claim& claim, ClaimFailure failure, Time now)
     switch (failure) {
     case ClaimFailure::read_only: pacer_.shorten_backoff(); [[fallthrough]];
     case ClaimFailure::error: return pacer_.claim_failed(now, jitter());
+    case ClaimFailure::conflict:
     case ClaimFailure::table_locked: return pacer_.table_was_locked(now, jitter());
     case ClaimFailure::not_sent: return pacer_.wake();
     }

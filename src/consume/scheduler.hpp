@@ -83,7 +83,7 @@ public:
         bool blocked = false;               // skipped jobs whose keys this subscription may hold
         std::optional<Time> rescan_at = {}; // the queue's head was skipped: claim again by then
     };
-    enum class ClaimFailure : std::uint8_t { error, read_only, table_locked, not_sent };
+    enum class ClaimFailure : std::uint8_t { error, read_only, conflict, table_locked, not_sent };
 
     // How a settlement or release affects later claims.
     enum class Feedback : std::uint8_t {

@@ -136,22 +136,33 @@ Scheme scheme_of(std::string_view url) noexcept {
     return Scheme::other;
 }
 
+std::vector<UrlHost> hosts_of(std::string_view url) {
+    std::vector<UrlHost> hosts;
+    for (auto list = split(url).hosts;;) {
+        const auto entry = list.substr(0, list.find(','));
+        const auto bracket = entry.starts_with('[') ? entry.find(']') : 0;
+        const auto colon = entry.find(':', bracket == none ? 0 : bracket);
+        auto name = entry.substr(0, colon);
+        if (name.starts_with('[') && name.ends_with(']')) name = name.substr(1, name.size() - 2);
+        hosts.push_back(
+            {percent_decoded(name), colon == none ? "" : percent_decoded(entry.substr(colon + 1))});
+        if (entry.size() == list.size()) return hosts;
+        list.remove_prefix(entry.size() + 1);
+    }
+}
+
 UrlParts parts_of(std::string_view url) {
     const Parts parts = split(url);
     const auto user_end = std::min(parts.user_part.find(':'), parts.user_part.size());
-    const auto bracket = parts.hosts.starts_with('[') ? parts.hosts.find(']') : 0;
-    const auto host_end =
-        std::min(parts.hosts.find(':', bracket == none ? 0 : bracket), parts.hosts.size());
-    auto host = parts.hosts.substr(0, host_end);
-    if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+    auto hosts = hosts_of(url);
     const auto decoded_after = [](std::string_view text, std::size_t mark) {
         return percent_decoded(text.substr(std::min(mark + 1, text.size())));
     };
     UrlParts decoded{
         .user = percent_decoded(parts.user_part.substr(0, user_end)),
         .password = decoded_after(parts.user_part, user_end),
-        .host = percent_decoded(host),
-        .port = decoded_after(parts.hosts, host_end),
+        .host = std::move(hosts.front().name),
+        .port = std::move(hosts.front().port),
         .path = decoded_after(parts.path, 0),
         .options = {}};
     for (const auto& [key, value, has_value] : split_options(parts.query)) {

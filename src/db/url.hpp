@@ -14,7 +14,7 @@ enum class Scheme : std::uint8_t { postgres, mysql, sqlite, other };
 [[nodiscard]] Scheme scheme_of(std::string_view url) noexcept;
 
 // The percent-decoded parts of scheme://user:password@host:port/path?key=value&... Missing parts
-// are empty.
+// are empty. Of several hosts, this is the first.
 struct UrlParts {
     std::string user;
     std::string password;
@@ -24,6 +24,13 @@ struct UrlParts {
     std::vector<std::pair<std::string, std::string>> options;
 };
 [[nodiscard]] UrlParts parts_of(std::string_view url);
+
+// The percent-decoded hosts of scheme://host:port,host:port/path. There is at least one.
+struct UrlHost {
+    std::string name;
+    std::string port;
+};
+[[nodiscard]] std::vector<UrlHost> hosts_of(std::string_view url);
 
 // Decodes %XX sequences. A % without two hexadecimal digits stays as it is.
 [[nodiscard]] std::string percent_decoded(std::string_view text);

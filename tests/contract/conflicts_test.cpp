@@ -1,6 +1,8 @@
 // Serialization failures and deadlocks, which rowq retries internally.
 #include "support/matrix.hpp"
 
+#include <fmt/format.h>
+
 #include <thread>
 #include <vector>
 
@@ -82,6 +84,34 @@ TEST_P(ConflictsOfSessions, settlement_is_retried_with_an_explicit_isolation_lev
     EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
     EXPECT_EQ(recorder->troubles(), "");
     EXPECT_EQ(count(), 0);
+}
+
+class CertificationFailures : public QueueTest {
+protected:
+    // Fails six of every seven such statements in a session, which outlasts one round of retries.
+    void fail_with(const std::string& event, int number, const std::string& message) {
+        session().run(fmt::format(
+            "CREATE TRIGGER on_{0} BEFORE {0} ON jobs FOR EACH ROW BEGIN "
+            "SET @{0}s = COALESCE(@{0}s, 0) + 1; IF @{0}s % 7 <> 0 THEN "
+            "SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = {1}, MESSAGE_TEXT = '{2}'; END IF; END",
+            event, number, message));
+    }
+};
+
+ROWQ_CASES(CertificationFailures, cases_where([](const Case& c) {
+               return of(c.server, false, false, true) && c.strategy == ClaimStrategy::lease;
+           }));
+
+TEST_P(CertificationFailures, are_retried_without_an_error) {
+    fail_with("update", 3101, "Plugin instructed the server to rollback the current transaction.");
+    fail_with("delete", 1180, "Got error 149 during COMMIT");
+    add({.id = 1});
+    Broker broker = this->broker();
+    broker.subscribe(jobs(), "q", [](const std::string&) {}).lease(std::chrono::hours(1));
+    broker.start();
+    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack));
+    EXPECT_EQ(recorder->troubles(), "");
+    EXPECT_GE(broker.conflicts(), 8U);
 }
 
 class ConflictsOfMany : public QueueTest {};

@@ -92,7 +92,10 @@ public:
         case Event::Kind::settled: tell("settled", name(event)); break;
         case Event::Kind::released: tell("released"); break;
         case Event::Kind::lost: tell("lost"); break;
-        case Event::Kind::error: tell("error", event.error->what()); break;
+        case Event::Kind::error:
+            tell("error", event.error->what());
+            if (event.error->outcome_unknown()) tell("unknown");
+            break;
         default: break;
         }
     }

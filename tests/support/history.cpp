@@ -141,11 +141,12 @@ std::string History::row_problems(
     std::size_t finished = 0;
     std::int64_t finished_at = 0;
     bool ran = false;
-    // A process may die after committing an outcome but before logging it.
+    // A process may die after committing an outcome but before logging it, or never get the reply.
     bool died_telling = false;
     for (const HistoryLine& line : lines) {
         ran = ran || line.what == "start";
-        died_telling = died_telling || (line.what == "end" && deaths_.contains(line.pid));
+        died_telling = died_telling || line.what == "unknown" ||
+                       (line.what == "end" && deaths_.contains(line.pid));
         if (line.what != "settled" || line.rest.starts_with("retry")) continue;
         ++finished;
         finished_at = line.at;

@@ -19,9 +19,9 @@ public:
     HistoryWriter(const HistoryWriter&) = delete;
     HistoryWriter& operator=(const HistoryWriter&) = delete;
 
-    // `what` is "start", "end", "settled", "lost", "error", "released" or "pushed" (the insert is
-    // committed). `row` is the job id or "-". `rest` is the outcome or error text; for "pushed",
-    // the FIFO group or key followed by the priority.
+    // `what` is "start", "end", "settled", "lost", "error", "released", "unknown" (a commit's
+    // reply was lost) or "pushed" (the insert is committed). `row` is the job id or "-". `rest` is
+    // the outcome or error text; for "pushed", the FIFO group or key followed by the priority.
     void line(std::string_view what, std::string_view row, int attempt, std::string_view rest = "");
 
 private:

@@ -4,6 +4,7 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <poll.h>
+#include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -16,6 +17,7 @@
 #include <string_view>
 #include <thread>
 #include <utility>
+#include <vector>
 
 namespace rowq::test {
 
@@ -36,8 +38,10 @@ public:
     }
     ~Relay() {
         thread_.request_stop();
+        wake();
         thread_.join();
         ::close(listener_);
+        ::close(wake_);
     }
     Relay(const Relay&) = delete;
     Relay& operator=(const Relay&) = delete;
@@ -48,7 +52,7 @@ public:
     // Pauses or resumes forwarding of replies. Takes effect before it returns.
     void hold_answers(bool hold = true) {
         hold_ = hold;
-        for (const int begun = rounds_; rounds_ < begun + 2;) std::this_thread::yield();
+        for (const int begun = rounds_; rounds_ < begun + 2;) wake();
     }
 
     // Replaces `what` in replies with `by`, which must be as long. Call before any client connects.
@@ -66,7 +70,7 @@ public:
     // Closes every connection abruptly and waits until that is done.
     void cut() {
         cut_ = true;
-        while (cut_) std::this_thread::yield();
+        while (cut_) wake();
     }
 
 private:
@@ -105,12 +109,29 @@ private:
         return -1;
     }
 
+    void wake() const {
+        ::eventfd_write(wake_, 1);
+        std::this_thread::yield();
+    }
+
+    // Waits for input or wake(). Returns whether a client wants to connect.
+    bool wait_for_input() const {
+        std::vector<pollfd> watched{{listener_, POLLIN, 0}, {wake_, POLLIN, 0}};
+        for (const Line& line : lines_) {
+            watched.push_back({line.client, POLLIN, 0});
+            if (!hold_) watched.push_back({line.server, POLLIN, 0});
+        }
+        ::poll(watched.data(), watched.size(), 1'000);
+        if (eventfd_t count = 0; watched[1].revents != 0) ::eventfd_read(wake_, &count);
+        return watched[0].revents != 0;
+    }
+
     void serve(const std::stop_token& stop) {
         while (!stop.stop_requested()) {
             ++rounds_;
-            pollfd ready{listener_, POLLIN, 0};
-            if (::poll(&ready, 1, 1) > 0)
-                lines_.push_back({::accept(listener_, nullptr, nullptr), connect_to_server()});
+            if (wait_for_input())
+                lines_.push_back(
+                    {::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC), connect_to_server()});
             const bool cut = cut_; // read once, so that a cut applies to all connections
             lines_.remove_if([this, cut](Line& line) {
                 bool asks = false;
@@ -167,6 +188,7 @@ private:
     std::string what_;
     std::string by_;
     int listener_ = -1;
+    int wake_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     int listening_ = 0;
     std::atomic<bool> hold_{false};
     std::atomic<int> rounds_{0};

@@ -18,10 +18,13 @@ public:
           url_(database.url()) {}
 
     // The connection URL that reaches the database through this relay.
-    [[nodiscard]] std::string url() const {
+    [[nodiscard]] std::string url() const { return url_with(host_and_port()); }
+
+    // The same URL with another host, or a list of hosts.
+    [[nodiscard]] std::string url_with(const std::string& hosts) const {
         const auto user = url_.find('@') + 1;
         const auto path = url_.substr(url_.find('/', user));
-        return url_.substr(0, user) + host_and_port() + path.substr(0, path.find('?'));
+        return url_.substr(0, user) + hosts + path.substr(0, path.find('?'));
     }
 
 private:

@@ -58,6 +58,20 @@ TEST(Url, is_shown_without_its_passwords) {
     for (const auto& [url, shown] : cases) EXPECT_EQ(redact(url), shown) << url;
 }
 
+TEST(Url, may_list_several_hosts) {
+    std::string found;
+    for (const auto& [name, port] : hosts_of("mysql://u:a,b@one:1,[::1]:2,three,[::2]/d?x=y,z"))
+        found += name + " " + port + ";";
+    EXPECT_EQ(found, "one 1;::1 2;three ;::2 ;");
+    EXPECT_EQ(hosts_of("mysql://u@/d").size(), 1U);
+#if ROWQ_WITH_MYSQL
+    EXPECT_FALSE(error_of_opening("mysql://u@one:1,two/d"));
+    for (const auto* url :
+         {"mysql://u@one,/d", "mysql://u@one,two:0/d", "mysql://u@one,two/d?socket=/s"})
+        EXPECT_TRUE(error_of_opening(url)) << url;
+#endif
+}
+
 TEST(Url, path_and_options_can_be_changed) {
     EXPECT_EQ(with_path("mysql://u:p@h:1/a?socket=/x/y", "b"), "mysql://u:p@h:1/b?socket=/x/y");
     EXPECT_EQ(with_path("mysql://h", "b"), "mysql://h/b");

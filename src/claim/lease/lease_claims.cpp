@@ -424,7 +424,8 @@ bool LeaseClaims::release(const Content& job, Timestamp token, bool unstarted) {
                            : SettlementCalls{query::bind(retry, {.id = job.id, .token = token})};
     // After a lock timeout, the job is redelivered when its lease expires.
     const db::Limits limits{.lock = std::chrono::seconds(1)};
-    return !changed_nothing(queue_.database.write(calls, limits));
+    return !changed_nothing(db::retry_on_conflict(
+        queue_.database, [&] { return queue_.database.write(calls, limits); }));
 }
 
 } // namespace

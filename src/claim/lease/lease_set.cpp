@@ -1,5 +1,6 @@
 #include "claim/lease/lease_renewer.hpp"
 #include "claim/schema_tracker.hpp"
+#include "db/conflict_retry.hpp"
 
 #include <algorithm>
 #include <array>
@@ -187,16 +188,17 @@ std::map<Id, Timestamp> LeaseRenewer::LeaseSet::send(
     auto inputs = inputs_of(round);
     const auto* returning = std::get_if<sql::LeasePlan::RenewReturning>(&renewal_plan(queue_));
     std::map<Id, Timestamp> tokens;
-    queue_.database.transact(
-        [&](db::Transaction& transaction) {
-            inputs.expiry = expiry = queue_.lease_expiry(queue_.clock.now() + extra);
-            if (returning == nullptr) return lock_and_renew(round, transaction, inputs, tokens);
-            auto results = transaction.finish(std::array{query::bind(returning->update, inputs)});
-            tokens = read_tokens(returning->update, results.back());
-            return results;
-        },
-        // extend() runs during a settlement, so the short renewal response timeout does not apply.
-        extra.count() > 0 ? db::Limits{.lock = renewal_lock_timeout} : limits());
+    const auto work = [&](db::Transaction& transaction) {
+        inputs.expiry = expiry = queue_.lease_expiry(queue_.clock.now() + extra);
+        if (returning == nullptr) return lock_and_renew(round, transaction, inputs, tokens);
+        auto results = transaction.finish(std::array{query::bind(returning->update, inputs)});
+        tokens = read_tokens(returning->update, results.back());
+        return results;
+    };
+    // extend() runs during a settlement, so the short renewal response timeout does not apply.
+    const auto timeouts = extra.count() > 0 ? db::Limits{.lock = renewal_lock_timeout} : limits();
+    db::retry_on_conflict(
+        queue_.database, [&] { return queue_.database.transact(work, timeouts); });
     return tokens;
 }
 
@@ -294,7 +296,8 @@ std::map<Id, Timestamp> LeaseRenewer::LeaseSet::renew_with_custom_sql(
         }
         return results;
     };
-    queue_.database.transact(work, limits());
+    db::retry_on_conflict(
+        queue_.database, [&] { return queue_.database.transact(work, limits()); });
     return tokens;
 }
 
@@ -354,7 +357,7 @@ void LeaseRenewer::LeaseSet::failed(
     for (const auto& renewal : round) lease_table_.failed(renewal.number, unconfirmed);
     end_round();
     lock.unlock();
-    if (error.cause() == ErrorCause::lock_not_available)
+    if (error.cause() == ErrorCause::lock_not_available || error.cause() == ErrorCause::conflict)
         return; // not reported unless a lease expires as a result
     callbacks_.error(queue_.located(
         Error(error.code(), "renewing leases failed: " + error.text(), error.details())));

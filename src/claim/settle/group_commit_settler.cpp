@@ -339,11 +339,7 @@ void Settler::settle_alone(Item& item, Round& round) {
         return report_result(item, std::current_exception());
     }
     try {
-        report_result(
-            item, resolve_unchanged(
-                      item, unchanged_error(
-                                queue, item.settlement.kind, id,
-                                database_.read(find_row_calls(queue, id)), item.tokens)));
+        report_result(item, resolve_unchanged(item, database_.read(find_row_calls(queue, id))));
     } catch (const Error& error) {
         auto details = error.details();
         details.outcome_unknown = false; // the failed statement was only a read
@@ -355,25 +351,29 @@ void Settler::settle_alone(Item& item, Round& round) {
 
 // Decides the result of a settlement that changed no row; null means success.
 //
-// If an earlier commit's reply was lost and the token is gone while the lease is still valid, that
-// commit succeeded, because no other worker could have claimed the row. After expiry the result is
-// unknown. The earliest token counts, since an unconfirmed renewal may have failed.
-std::exception_ptr Settler::resolve_unchanged(const Item& item, const Error& unchanged) {
-    const bool gone =
-        unchanged.code() == ErrorCode::lease_lost || unchanged.code() == ErrorCode::lock_lost;
-    if (!gone || !item.outcome_unknown) return std::make_exception_ptr(unchanged);
+// If an earlier commit's reply was lost, a missing token does not prove that it succeeded: a
+// failover may have lost the claim or a renewal instead. A missing row does show that the job has
+// ended, and while the lease is valid no other worker should have ended it. The earliest token
+// counts, since an unconfirmed renewal may have failed.
+std::exception_ptr Settler::resolve_unchanged(const Item& item, db::Results found_rows) {
     const auto& queue = item.source->queue_;
+    const auto kind = item.settlement.kind;
+    const Id& id = item.held->content.id;
+    const bool row_exists = found_rows.front().rows() > 0;
+    const Error unchanged = unchanged_error(queue, kind, id, std::move(found_rows), item.tokens);
+    const bool lost =
+        unchanged.code() == ErrorCode::lease_lost || unchanged.code() == ErrorCode::lock_lost;
+    if (!lost || !item.outcome_unknown) return std::make_exception_ptr(unchanged);
     const auto end = *std::min_element(item.tokens.begin(), item.tokens.end());
-    if (queue.clock.now() < end) return nullptr;
+    if (!row_exists && queue.clock.now() < end) return nullptr;
     Error::Details details;
     details.connection_lost = details.outcome_unknown = true;
     const Error error(
         ErrorCode::database,
-        "the connection was lost before the commit was confirmed, and the lease has "
-        "since expired; either the job was settled or another worker has claimed it",
+        "the connection was lost before the commit was confirmed, and the row no longer has this "
+        "worker's lease; either the outcome was saved or the job runs again",
         std::move(details));
-    return std::make_exception_ptr(
-        settlement_error(queue, error, item.settlement.kind, item.held->content.id));
+    return std::make_exception_ptr(settlement_error(queue, error, kind, id));
 }
 
 // Retries or reports a failed settlement. An unreachable database is retried until the lease

@@ -143,7 +143,7 @@ private:
     [[nodiscard]] std::optional<Error> commit(std::span<Item> items, Round& round);
     void settle_alone(Item& item, Round& round);
     [[nodiscard]] static std::exception_ptr resolve_unchanged(
-        const Item& item, const Error& unchanged);
+        const Item& item, db::Results found_rows);
     [[nodiscard]] std::span<Item> postpone_locked(
         std::span<Item> items, const std::shared_ptr<const Error>& locked, Round& round);
     [[nodiscard]] std::vector<bool> are_locked(std::span<const Item> items) const;

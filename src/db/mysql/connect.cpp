@@ -1,5 +1,6 @@
 #include "db/mysql/connect.hpp"
 
+#include "db/deadline.hpp"
 #include "db/mysql/error.hpp"
 #include "db/mysql/tls.hpp"
 
@@ -10,8 +11,11 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <new>
+#include <optional>
 #include <string>
+#include <utility>
 
 namespace rowq::detail::db {
 
@@ -52,6 +56,39 @@ void configure_socket(int socket) {
     set(IPPROTO_TCP, TCP_KEEPCNT, 3);
 }
 
+// Adds a connection's socket to a SocketGroup while the library is still connecting. The library
+// reveals the socket only to a replacement for its own wait function.
+class EarlySocketRegistration {
+public:
+    EarlySocketRegistration(MYSQL* connection, SocketGroup* sockets) : connection_(connection) {
+        group = sockets;
+        if (sockets != nullptr) mysql_optionsv(connection, MARIADB_OPT_IO_WAIT, &wait);
+    }
+    ~EarlySocketRegistration() {
+        if (std::exchange(group, nullptr) != nullptr)
+            mysql_optionsv(connection_, MARIADB_OPT_IO_WAIT, nullptr);
+    }
+    EarlySocketRegistration(const EarlySocketRegistration&) = delete;
+    EarlySocketRegistration& operator=(const EarlySocketRegistration&) = delete;
+
+private:
+    // Returns 1 if the socket is ready, and 0 on a timeout or failure.
+    static int wait(my_socket socket, my_bool reads, int milliseconds) noexcept try {
+        group->add(socket);
+        const auto limit = milliseconds > 0 ? std::chrono::milliseconds(milliseconds) : max_timeout;
+        const Deadline deadline{std::chrono::steady_clock::now() + limit};
+        if (wait_for(socket, static_cast<short>(reads != 0 ? POLLIN : POLLOUT), deadline) != 0)
+            return 1;
+        errno = ETIMEDOUT;
+        return 0;
+    } catch (const std::exception&) {
+        return 0;
+    }
+
+    static inline thread_local SocketGroup* group = nullptr;
+    MYSQL* connection_;
+};
+
 bool set_up(MYSQL* connection) {
     const std::string text = mysql_session_setup(connection);
     int status = mysql_real_query(connection, text.data(), text.size());
@@ -72,7 +109,7 @@ std::string mysql_session_setup(MYSQL* connection) {
 
 MysqlHandle connect_mysql(
     const MysqlUrl& url, const ConnectHooks& hooks, std::chrono::milliseconds timeout,
-    SocketWatchdog& watchdog) {
+    SocketWatchdog& watchdog, SocketGroup* sockets) {
     const auto fetched = hooks.fetch_password(url.name());
     const std::string& password = fetched ? *fetched : url.password;
     // The library must be initialized once before any thread uses it.
@@ -85,6 +122,7 @@ MysqlHandle connect_mysql(
     mysql_options(handle.get(), MYSQL_OPT_CONNECT_TIMEOUT, &limit);
     mysql_options(handle.get(), MYSQL_SET_CHARSET_NAME, "utf8mb4");
     const MysqlTlsSetup tls(handle.get(), url);
+    std::optional<EarlySocketRegistration> registration(std::in_place, handle.get(), sockets);
     const auto or_null = [](const std::string& text) {
         return text.empty() ? nullptr : text.c_str();
     };
@@ -95,12 +133,14 @@ MysqlHandle connect_mysql(
         mysql_real_connect(
             handle.get(), host, url.user.c_str(), password.c_str(), url.database.c_str(), url.port,
             or_null(url.socket), flags) != nullptr;
+    registration.reset();
     if (connected && url.tls >= MysqlTls::required && mysql_get_ssl_cipher(handle.get()) == nullptr)
         throw connect_error(
             url.name(), {CR_SSL_CONNECTION_ERROR, "HY000", ""}, "the server offers no TLS");
     if (connected) {
         const auto socket = static_cast<int>(mysql_get_socket(handle.get()));
         configure_socket(socket);
+        if (sockets != nullptr) sockets->add(socket);
         const SocketWatchdog::Timeout entry(
             watchdog, socket, SocketWatchdog::Time::clock::now() + seconds);
         if (set_up(handle.get())) return handle;

@@ -2,9 +2,11 @@
 #include "db/drivers.hpp"
 #include "db/mysql/connect.hpp"
 #include "db/mysql/connection.hpp"
+#include "db/mysql/host_check.hpp"
 #include "db/mysql/url.hpp"
 #include "db/server_database.hpp"
 
+#include <optional>
 #include <utility>
 
 namespace rowq::detail::db {
@@ -20,6 +22,7 @@ public:
           connect_timeout_(options.connect_timeout) {
         shared_.name = url_.name();
         shared_.statement_timeout = options.statement_timeout;
+        if (url_.hosts.size() > 1) select_hosts();
     }
     ~MysqlServerDatabase() override { close(); }
 
@@ -31,17 +34,36 @@ public:
     }
     void set_shutdown_deadline(std::chrono::steady_clock::time_point at) noexcept override {
         shared_.watchdog.set_shutdown_deadline(at);
+        if (selector_) selector_->set_shutdown_deadline(at);
     }
 
 private:
+    void select_hosts();
+    [[nodiscard]] MysqlHandle connect_to(const HostRoute& route);
+
     MysqlUrl url_;
     ConnectHooks hooks_;
     std::chrono::milliseconds connect_timeout_;
     MysqlShared shared_;
+    std::optional<HostSelector> selector_; // declared last, because it uses the other members
 };
 
+void MysqlServerDatabase::select_hosts() {
+    const auto check = [this](const HostRoute& route) {
+        return mysql_host_check(std::make_unique<MysqlConnection>(connect_to(route), shared_));
+    };
+    selector_.emplace(
+        url_.name(), url_.hosts.size(), connect_timeout_,
+        HostSelector::Callbacks{check, [this] { pool()->report_read_only(); }});
+}
+
+MysqlHandle MysqlServerDatabase::connect_to(const HostRoute& route) {
+    return connect_mysql(
+        url_.at_host(route.host), hooks_, connect_timeout_, shared_.watchdog, route.sockets.get());
+}
+
 ConnectedSession MysqlServerDatabase::connect() {
-    auto handle = connect_mysql(url_, hooks_, connect_timeout_, shared_.watchdog);
+    auto handle = connect_to(selector_ ? selector_->select(connect_timeout_) : HostRoute());
     Server server;
     server.kind = mariadb_connection(handle.get()) != 0 ? Kind::mariadb : Kind::mysql;
     const unsigned long number = mysql_get_server_version(handle.get());

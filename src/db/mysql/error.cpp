@@ -20,6 +20,8 @@ constexpr unsigned locked_nowait = 3572;
 constexpr unsigned idle_too_long = 4031;
 constexpr unsigned mysql_timeout = 3024;
 constexpr unsigned mariadb_timeout = 1969;
+constexpr unsigned replication_hook_failed = 3100;
+constexpr unsigned certification_failed = 3101;
 
 // The meaning of an error number. `reason` is appended to the error message.
 struct KnownMysqlError {
@@ -33,6 +35,8 @@ KnownMysqlError classify(unsigned number) {
     static constexpr auto known = std::to_array<KnownMysqlError>({
         {ER_LOCK_DEADLOCK, conflict, "the statement was part of a deadlock"},
         {changed_since_read, conflict, "it conflicts with a concurrent transaction"},
+        {certification_failed, conflict, "it conflicts with a transaction on another node"},
+        {replication_hook_failed, other, "the replication group did not accept the transaction"},
         {ER_XA_RBDEADLOCK, conflict},
         {ER_TABLE_DEF_CHANGED, conflict},
         {ER_LOCK_WAIT_TIMEOUT, lock_not_available, "a lock was not available in time"},
@@ -83,10 +87,18 @@ std::string sanitized_message(const MysqlFailure& failure) {
     return first == std::string::npos ? text : text.replace(first, last - first + 1, "...");
 }
 
-// Whether the error is a temporary server condition: read-only, or out of connections or space.
+// Whether the error is a temporary server condition, such as a lack of connections or space.
 bool is_transient(unsigned number) {
     return is_one_of(
-        number, {ER_CON_COUNT_ERROR, ER_READ_ONLY_MODE, ER_RECORD_FILE_FULL, ER_DISK_FULL});
+        number, {ER_CON_COUNT_ERROR, ER_READ_ONLY_MODE, ER_RECORD_FILE_FULL, ER_DISK_FULL,
+                 replication_hook_failed});
+}
+
+// Galera reports most certification failures as deadlocks. If a transaction from another node
+// aborts a commit, the message instead quotes the storage engine's error number for a deadlock.
+bool is_aborted_commit(const MysqlFailure& failure) {
+    return failure.number == ER_ERROR_DURING_COMMIT &&
+           failure.text.find(" 149 ") != std::string::npos;
 }
 
 // Whether the error means that the server or session is read-only. secure-file-priv causes the same
@@ -102,6 +114,7 @@ Error::Details details_of(const MysqlFailure& failure) {
     details.sqlstate = failure.state;
     details.server_text = fmt::format("{} ({})", sanitized_message(failure), failure.number);
     details.cause = is_read_only(failure) ? ErrorCause::read_only : classify(failure.number).cause;
+    if (is_aborted_commit(failure)) details.cause = ErrorCause::conflict;
     details.retryable =
         details.cause == ErrorCause::conflict || details.cause == ErrorCause::read_only ||
         details.cause == ErrorCause::lock_not_available || is_transient(failure.number);

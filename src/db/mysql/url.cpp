@@ -13,15 +13,27 @@ namespace rowq::detail::db {
 MysqlUrl::MysqlUrl(std::string_view url)
     : ServerUrl(url), kind(url.starts_with("mariadb:") ? Kind::mariadb : Kind::mysql) {
     UrlParts parts = parts_of(url);
-    host = std::move(parts.host);
     user = std::move(parts.user);
     password = std::move(parts.password);
     database = std::move(parts.path);
-    if (host.find(',') != std::string::npos) reject("it names several hosts; name one");
-    if (!parts.port.empty()) port = number("port", parts.port, 65'535);
+    for (const auto& one : hosts_of(url))
+        hosts.push_back({one.name, one.port.empty() ? 0 : number("port", one.port, 65'535)});
+    host = hosts.front().name;
+    port = hosts.front().port;
     for (const auto& [key, value] : parts.options) set(key, value);
     if (database.empty()) reject("it names no database; write mysql://user@host/database");
     if (user.empty()) reject("it names no user; write mysql://user@host/database");
+    if (hosts.size() == 1) return;
+    if (!socket.empty()) reject("it has a socket and several hosts; remove one or the other");
+    if (std::ranges::any_of(hosts, [](const Host& one) { return one.name.empty(); }))
+        reject("one of its hosts is empty; write mysql://user@host1,host2/database");
+}
+
+MysqlUrl MysqlUrl::at_host(std::size_t index) const {
+    MysqlUrl one = *this;
+    one.host = hosts.at(index).name;
+    one.port = hosts.at(index).port;
+    return one;
 }
 
 void MysqlUrl::set(std::string_view key, const std::string& value) {

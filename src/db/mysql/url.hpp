@@ -5,10 +5,12 @@
 #include "db/url.hpp"
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace rowq::detail::db {
 
@@ -21,7 +23,7 @@ enum class MysqlTls : std::uint8_t {
 };
 
 // Format: mysql://user:password@host:port/database?option=value. The scheme may also be mariadb://;
-// both work with either server. Options:
+// both work with either server. Several hosts are separated by commas. Options:
 //   socket=PATH            Unix socket to use instead of host and port
 //   ssl_mode=MODE          disabled, preferred (the default), required or verified
 //   ssl_ca=PATH            CA certificates to trust instead of the system's
@@ -31,9 +33,18 @@ public:
     // Throws `connect` if the URL is invalid.
     explicit MysqlUrl(std::string_view url);
 
+    struct Host {
+        std::string name;
+        unsigned port = 0;
+    };
+
+    // A copy whose `host` and `port` are those of `hosts[index]`.
+    [[nodiscard]] MysqlUrl at_host(std::size_t index) const;
+
     Kind kind = Kind::mysql;
-    std::string host;
-    unsigned port = 0; // 0 selects the default port
+    std::vector<Host> hosts; // never empty
+    std::string host;        // the first one
+    unsigned port = 0;       // 0 selects the default port
     std::string user;
     std::string password;
     std::string database;

@@ -44,7 +44,8 @@ void abandon(PgHandle& handle) {
 }
 
 // Completes the connection handshake. Returns an error message, or an empty string on success.
-std::string handshake(PGconn* connection, const PgOptions& options, Deadline deadline) {
+std::string handshake(
+    PGconn* connection, const PgOptions& options, Deadline deadline, SocketGroup* sockets) {
     if (connection == nullptr) return "out of memory";
     const auto ignore = [](void*, const PGresult*) {};
     PQsetNoticeReceiver(connection, ignore, nullptr); // libpq would print notices to stderr
@@ -54,6 +55,7 @@ std::string handshake(PGconn* connection, const PgOptions& options, Deadline dea
     while (next != PGRES_POLLING_OK) {
         if (next == PGRES_POLLING_FAILED || PQstatus(connection) == CONNECTION_BAD)
             return PQerrorMessage(connection);
+        if (sockets != nullptr) sockets->add(PQsocket(connection));
         const short events = next == PGRES_POLLING_READING ? POLLIN : POLLOUT;
         if (wait_for(PQsocket(connection), events, deadline) == 0) return timeout_message(options);
         next = PQconnectPoll(connection);
@@ -63,18 +65,21 @@ std::string handshake(PGconn* connection, const PgOptions& options, Deadline dea
 }
 
 // Opens the second connection for pooler detection. Returns null on failure or timeout.
-PgHandle connect_another(const PgOptions& options, Deadline deadline) {
+PgHandle connect_another(const PgOptions& options, Deadline deadline, SocketGroup* sockets) {
     PgHandle handle = start(options);
-    if (!handshake(handle.get(), options, deadline).empty()) abandon(handle);
+    if (!handshake(handle.get(), options, deadline, sockets).empty()) abandon(handle);
     return handle;
 }
 
 std::string set_up(
-    PGconn* connection, const PgOptions& options, Deadline deadline, PgShared& shared) {
+    PGconn* connection, const PgOptions& options, Deadline deadline, PgShared& shared,
+    SocketGroup* sockets) {
     using Status = SimpleQueryResult::Kind;
-    if (shared.pooling == Pooling::unknown)
-        shared.pooling = detect_pooling(
-            connection, [&] { return connect_another(options, deadline); }, deadline);
+    if (auto known = shared.pooling.load(); known == Pooling::unknown) {
+        const auto found = detect_pooling(
+            connection, [&] { return connect_another(options, deadline, sockets); }, deadline);
+        shared.pooling.compare_exchange_strong(known, found); // a faster host may have answered
+    }
     const bool pooled = shared.pools_transactions();
     const bool checks = !pooled && PQserverVersion(connection) >= 140000;
     const auto apply = [&](const std::string& settings) {
@@ -96,8 +101,17 @@ std::string without_location(std::string text) {
 } // namespace
 
 PgHandle connect_postgres(PgShared& shared, std::chrono::milliseconds timeout) {
+    return connect_postgres(
+        shared, timeout,
+        shared.selector != nullptr ? shared.selector->select(timeout) : HostRoute());
+}
+
+PgHandle connect_postgres(
+    PgShared& shared, std::chrono::milliseconds timeout, const HostRoute& route) {
     using std::chrono::milliseconds;
+    SocketGroup* const sockets = route.sockets.get();
     auto attempts = shared.url.attempts();
+    if (sockets != nullptr) attempts = std::vector<PgOptions>(1, attempts.at(route.host));
     const auto password = shared.hooks.fetch_password(shared.url.name());
     if (password) {
         for (auto& options : attempts) options["password"] = *password;
@@ -112,8 +126,8 @@ PgHandle connect_postgres(PgShared& shared, std::chrono::milliseconds timeout) {
         const auto deadline =
             deadline_after(limit ? milliseconds(*limit) : per_host, shared.shutdown_timer);
         PgHandle handle = start(attempts[i]);
-        std::string failure = handshake(handle.get(), attempts[i], deadline);
-        if (failure.empty()) failure = set_up(handle.get(), attempts[i], deadline, shared);
+        std::string failure = handshake(handle.get(), attempts[i], deadline, sockets);
+        if (failure.empty()) failure = set_up(handle.get(), attempts[i], deadline, shared, sockets);
         if (failure.empty()) return handle;
         abandon(handle);
         if (!failures.empty()) failures += "; ";

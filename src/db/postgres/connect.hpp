@@ -3,6 +3,7 @@
 
 #include "db/connect_hooks.hpp"
 #include "db/deadline.hpp"
+#include "db/host_selector.hpp"
 #include "db/postgres/handle.hpp"
 #include "db/postgres/pooler_detection.hpp"
 #include "db/postgres/url.hpp"
@@ -25,6 +26,7 @@ struct PgShared {
     std::shared_ptr<const PostgresDialect> dialect; // null: standard PostgreSQL
     ConnectHooks hooks = {};
     ShutdownTimer shutdown_timer = {};
+    HostSelector* selector = nullptr; // set if url.seeks_primary()
     // Behind a transaction pooler, each transaction may get a different server session. Statements
     // are then sent unnamed, and each run is a transaction that applies its own settings.
     std::atomic<Pooling> pooling{Pooling::unknown};
@@ -38,13 +40,17 @@ struct PgShared {
     }
 };
 
-// Tries the URL's hosts in order. Each gets the URL's connect_timeout if it has one, otherwise an
-// equal part of the remaining `timeout`. Only the resolver limits DNS lookups. Throws `connect`.
+// Connects to the selector's host or, without a selector, tries the URL's hosts in order. Each gets
+// the URL's connect_timeout if it has one, otherwise an equal part of the remaining `timeout`. Only
+// the resolver limits DNS lookups. Throws `connect`.
 //
 // The connection is non-blocking, in pipeline mode, and uses UTC and READ COMMITTED. Behind a
 // transaction pooler, the isolation level is set per transaction instead.
 //
 // Detects and stores `shared.pooling` if it is still unknown.
 [[nodiscard]] PgHandle connect_postgres(PgShared& shared, std::chrono::milliseconds timeout);
+// Like the above, for a given route.
+[[nodiscard]] PgHandle connect_postgres(
+    PgShared& shared, std::chrono::milliseconds timeout, const HostRoute& route);
 
 } // namespace rowq::detail::db

@@ -1,15 +1,33 @@
 // Creates PostgreSQL connections and reads the server's version and capabilities.
+#include "base/value_conversions.hpp"
 #include "db/drivers.hpp"
 #include "db/postgres/connect.hpp"
 #include "db/postgres/connection.hpp"
 #include "db/postgres/lock_monitor.hpp"
 #include "db/server_database.hpp"
 
+#include <array>
+#include <optional>
 #include <utility>
 
 namespace rowq::detail::db {
 
 namespace {
+
+class PostgresHostCheck final : public HostCheck {
+public:
+    PostgresHostCheck(PgHandle handle, PgShared& shared) : connection_(std::move(handle), shared) {}
+
+    std::string_view obstacle() override {
+        static const Query query("SHOW transaction_read_only");
+        const auto answer = connection_.run(
+            std::array{Call{&query, {}}}, {.limits = {.response = response_timeout}});
+        return as_text(answer.front().at(0, 0)) == "off" ? "" : "the server is read-only";
+    }
+
+private:
+    PostgresConnection connection_;
+};
 
 class PostgresServerDatabase final : public ServerDatabase {
 public:
@@ -21,7 +39,9 @@ public:
               .statement_timeout = options.statement_timeout,
               .lock_monitor = &lock_monitor_,
               .dialect = options.dialect,
-              .hooks = options.hooks} {}
+              .hooks = options.hooks} {
+        if (shared_.url.seeks_primary()) select_hosts();
+    }
     ~PostgresServerDatabase() override { close(); }
 
     Kind kind() const noexcept override { return Kind::postgres; }
@@ -32,13 +52,27 @@ public:
     }
     void set_shutdown_deadline(std::chrono::steady_clock::time_point at) noexcept override {
         shared_.shutdown_timer.set(at);
+        if (selector_) selector_->set_shutdown_deadline(at);
     }
 
 private:
+    void select_hosts();
+
     std::chrono::milliseconds connect_timeout_;
     PgShared shared_;
     PgLockMonitor lock_monitor_{shared_};
+    std::optional<HostSelector> selector_; // declared last, because it uses the other members
 };
+
+void PostgresServerDatabase::select_hosts() {
+    const auto check = [this](const HostRoute& route) {
+        return std::make_unique<PostgresHostCheck>(
+            connect_postgres(shared_, connect_timeout_, route), shared_);
+    };
+    shared_.selector = &selector_.emplace(
+        shared_.url.name(), shared_.url.attempts().size(), connect_timeout_,
+        HostSelector::Callbacks{check, [this] { pool()->report_read_only(); }});
+}
 
 ConnectedSession PostgresServerDatabase::connect() {
     auto handle = connect_postgres(shared_, connect_timeout_);

@@ -5,6 +5,7 @@
 
 #include <libpq-fe.h>
 
+#include <cstdlib>
 #include <utility>
 
 namespace rowq::detail::db {
@@ -105,6 +106,15 @@ PostgresUrl::PostgresUrl(std::string_view url, std::chrono::milliseconds stateme
     auto options = parse(std::string(url), *this);
     add_defaults(options, statement_timeout);
     attempts_ = with_preference(split_hosts(options));
+}
+
+bool PostgresUrl::seeks_primary() const {
+    if (attempts_.size() < 2) return false;
+    const auto found = attempts_.front().find("target_session_attrs");
+    const char* const wanted = found != attempts_.front().end()
+                                   ? found->second.c_str()
+                                   : std::getenv("PGTARGETSESSIONATTRS"); // as libpq does
+    return wanted == nullptr || std::string_view(wanted) == "read-write";
 }
 
 std::optional<std::chrono::seconds> PostgresUrl::connect_timeout() const {

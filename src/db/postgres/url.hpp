@@ -24,6 +24,9 @@ public:
     // unresponsive first host would use up the whole timeout.
     [[nodiscard]] const std::vector<PgOptions>& attempts() const noexcept { return attempts_; }
 
+    // Whether the URL has several hosts, of which a writable one is wanted. That is the default.
+    [[nodiscard]] bool seeks_primary() const;
+
     // The timeout for each attempt, if the URL sets one.
     [[nodiscard]] std::optional<std::chrono::seconds> connect_timeout() const;
 

@@ -1,0 +1,87 @@
+// Finds the writable host among those of a connection URL, and follows it through failovers.
+#pragma once
+
+#include "db/host_choice.hpp"
+#include "db/socket_group.hpp"
+
+#include <rowq/error.hpp>
+
+#include <chrono>
+#include <condition_variable>
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <thread>
+#include <vector>
+
+namespace rowq::detail::db {
+
+// Where a new connection goes. The driver adds its socket to `sockets` before it first waits on it.
+struct HostRoute {
+    std::size_t host = 0;                      // an index into the URL's hosts
+    std::shared_ptr<SocketGroup> sockets = {}; // null if the URL needs no HostSelector
+};
+
+// A connection that only asks whether its host accepts writes.
+class HostCheck {
+public:
+    // After this long the connection is replaced, because its host may have restarted unnoticed.
+    static constexpr std::chrono::seconds response_timeout{3};
+
+    virtual ~HostCheck() = default;
+
+    // Returns why the host accepts no writes, or an empty string if it does. Throws Error.
+    [[nodiscard]] virtual std::string_view obstacle() = 0;
+};
+
+// Runs the checks that HostChoice asks for. Each host has a thread, so that a frozen one delays
+// nothing else. The threads start with the first call of select(). Thread safe.
+class HostSelector {
+public:
+    using Time = HostChoice::Time;
+    struct Callbacks {
+        std::function<std::unique_ptr<HostCheck>(const HostRoute&)> connect; // throws `connect`
+        std::function<void()> moved; // earlier connections lead to the wrong host; must not block
+    };
+
+    // `name` identifies the database in errors.
+    HostSelector(
+        std::string name, std::size_t hosts, std::chrono::milliseconds connect_timeout,
+        Callbacks callbacks);
+    ~HostSelector();
+    HostSelector(const HostSelector&) = delete;
+    HostSelector& operator=(const HostSelector&) = delete;
+
+    // Returns a host that was writable during this call. Throws `connect` once all hosts have
+    // failed a check, or after `timeout`.
+    [[nodiscard]] HostRoute select(std::chrono::milliseconds timeout);
+
+    // Ends current and future waits of select() at `at`.
+    void set_shutdown_deadline(Time at) noexcept;
+
+private:
+    void watch(std::size_t host);
+    [[nodiscard]] std::optional<Error> check(
+        std::size_t host, std::unique_ptr<HostCheck>& connection) const;
+    void record(std::size_t host, std::optional<Error> failure);
+    [[nodiscard]] Error no_host_error(Time since) const;
+
+    const std::string name_;
+    const Callbacks callbacks_;
+    const std::shared_ptr<SocketGroup> check_sockets_ = std::make_shared<SocketGroup>();
+
+    std::mutex mutex_;
+    std::condition_variable changed_;
+    HostChoice choice_;
+    std::vector<std::optional<Error>> failures_; // the result of each host's last check
+    std::shared_ptr<SocketGroup> sockets_ = std::make_shared<SocketGroup>(); // of the chosen host
+    Time shutdown_at_ = Time::max();
+    bool stopping_ = false;
+    std::vector<std::jthread> threads_; // declared last, because they use the other members
+};
+
+} // namespace rowq::detail::db

@@ -1,0 +1,58 @@
+#include "db/mysql/host_check.hpp"
+
+#include "base/value_conversions.hpp"
+
+#include <array>
+#include <utility>
+
+namespace rowq::detail::db {
+
+namespace {
+
+class MysqlHostCheck final : public HostCheck {
+public:
+    explicit MysqlHostCheck(std::unique_ptr<Connection> connection)
+        : connection_(std::move(connection)) {
+        static const Query galera("SHOW GLOBAL VARIABLES LIKE 'wsrep_on'");
+        const auto found = ask(galera);
+        is_galera_ = found.rows() > 0 && as_text(found.at(0, 1)) != "OFF";
+    }
+
+    // super_read_only, which Group Replication sets on its secondaries, implies read_only. That is
+    // an enumeration in newer versions of MariaDB.
+    std::string_view obstacle() override {
+        static const Query read_only(
+            "SELECT 1 FROM DUAL WHERE CONCAT(@@read_only) NOT IN ('0', 'OFF') OR @@innodb_read_only");
+        if (is_galera_ && !is_in_primary_component())
+            return "the Galera node is not ready, or not in the primary component";
+        return ask(read_only).rows() > 0 ? "the server is read-only" : "";
+    }
+
+private:
+    [[nodiscard]] bool is_in_primary_component() {
+        static const Query status(
+            "SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_ready', 'wsrep_cluster_status')");
+        const auto found = ask(status);
+        for (std::size_t row = 0; row < found.rows(); ++row) {
+            const auto value = as_text(found.at(row, 1));
+            if (value != "ON" && value != "Primary") return false;
+        }
+        return true;
+    }
+
+    [[nodiscard]] Result ask(const Query& query) {
+        const Frame frame{.limits = {.response = response_timeout}};
+        return std::move(connection_->run(std::array{Call{&query, {}}}, frame).front());
+    }
+
+    std::unique_ptr<Connection> connection_;
+    bool is_galera_ = false;
+};
+
+} // namespace
+
+std::unique_ptr<HostCheck> mysql_host_check(std::unique_ptr<Connection> connection) {
+    return std::make_unique<MysqlHostCheck>(std::move(connection));
+}
+
+} // namespace rowq::detail::db

@@ -1,0 +1,64 @@
+#include "soak/resources.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <stdexcept>
+#include <system_error>
+
+namespace rowq::test {
+
+namespace {
+
+long long status_field(int pid, const std::string& field) {
+    std::ifstream status(fmt::format("/proc/{}/status", pid));
+    for (std::string line; std::getline(status, line);) {
+        if (line.starts_with(field + ":")) return std::stoll(line.substr(field.size() + 1));
+    }
+    throw std::runtime_error(fmt::format("process {} has ended", pid));
+}
+
+} // namespace
+
+void ResourceTrends::add(const std::string& name, long long value, long long slack) {
+    series_[name].values.push_back(value);
+    series_[name].slack = slack;
+}
+
+void ResourceTrends::add_process(const std::string& name, int pid) {
+    add(name + ".kib", status_field(pid, "RssAnon"), 1'024);
+    add(name + ".threads", status_field(pid, "Threads"), 2);
+    long long descriptors = 0, sockets = 0;
+    for (const auto& entry : std::filesystem::directory_iterator(fmt::format("/proc/{}/fd", pid))) {
+        std::error_code closed;
+        ++descriptors;
+        if (std::filesystem::read_symlink(entry, closed).string().starts_with("socket:")) ++sockets;
+    }
+    add(name + ".descriptors", descriptors, 3);
+    add(name + ".sockets", sockets, 3);
+}
+
+std::string ResourceTrends::latest() const {
+    std::string text;
+    for (const auto& [name, series] : series_)
+        text += fmt::format(" {}={}", name, series.values.back());
+    return text;
+}
+
+std::string ResourceTrends::problems() const {
+    std::string text;
+    for (const auto& [name, series] : series_) {
+        const auto& values = series.values;
+        const auto third = (std::ssize(values) + 2) / 3;
+        const auto early = *std::max_element(values.begin(), values.begin() + third);
+        const auto late = *std::min_element(values.end() - third, values.end());
+        if (late > early + series.slack)
+            text += fmt::format("{} grew: {}\n", name, fmt::join(values, " "));
+    }
+    return text;
+}
+
+} // namespace rowq::test

@@ -11,6 +11,7 @@
 #include "claim/row_lock/batch_claims.hpp"
 #include "claim/row_lock/row_lock_claims.hpp"
 #include "claim/schema_tracker.hpp"
+#include "claim/topology_guard.hpp"
 
 #include <rowq/error.hpp>
 
@@ -29,13 +30,15 @@ void Claims::settle_batch(std::vector<FinishedJob> batch, bool flush_now) {
 
 namespace {
 
-// Adds what every strategy needs around a claim: recovery from schema changes, and custom queries.
+// Adds what every strategy needs around a claim: reactions to changes of the schema and the
+// topology, and custom queries.
 class QueueClaims final : public ForwardingClaims {
 public:
     QueueClaims(const Queue& queue, std::unique_ptr<Claims> claims, ErrorCallback report)
         : ForwardingClaims(std::move(claims)), queue_(queue), report_(std::move(report)) {}
 
     ClaimResult claim(const ClaimRequest& request) override {
+        queue_.topology->before_claim();
         queue_.schema->poll_missing_indexes(queue_);
         auto claimed = retry_on_schema_change(queue_, [&] {
             return queue_.plan.custom.claim ? custom_claim_.claim(request) : inner().claim(request);
@@ -47,7 +50,7 @@ public:
     // Throws only if the claim fails; settlement errors go to `finished.owner` instead.
     std::optional<ClaimResult> settle_and_claim(
         FinishedJob finished, std::stop_token stop) override {
-        if (queue_.plan.custom.claim)
+        if (queue_.plan.custom.claim || !queue_.topology->is_current())
             return Claims::settle_and_claim(std::move(finished), std::move(stop));
         queue_.schema->poll_missing_indexes(queue_);
         std::optional<ClaimResult> claimed;
@@ -63,6 +66,7 @@ public:
 
 private:
     void finish_claim(ClaimResult& claimed) try {
+        queue_.topology->after_claim();
         if (claimed.full) *queue_.has_backlog = true;
         if (queue_.plan.custom.fetch && !claimed.rows.empty())
             run_custom_fetch(queue_, claimed.rows, report_);

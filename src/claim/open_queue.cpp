@@ -3,6 +3,7 @@
 #include "base/value_conversions.hpp"
 #include "claim/custom_statements.hpp"
 #include "claim/schema_tracker.hpp"
+#include "claim/topology_guard.hpp"
 #include "preflight/startup_checks.hpp"
 #include "query/json_columns.hpp"
 #include "sql/custom_sql.hpp"
@@ -135,6 +136,7 @@ Opened open_queue(
     queue.key_weights = request.options.weights;
     queue.schema =
         std::make_shared<SchemaTracker>(queue, catalog, dead_letter_destination(request));
+    queue.topology = std::make_shared<TopologyGuard>(database, request, checks.topology());
     return {std::move(queue), std::move(findings)};
 }
 

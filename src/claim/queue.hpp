@@ -83,6 +83,7 @@ private:
 };
 
 class SchemaTracker;
+class TopologyGuard;
 
 struct Queue {
     db::Database& database;
@@ -109,7 +110,8 @@ struct Queue {
 
     // Set by a claim that found as many jobs as it asked for, and cleared by the IdlePoller.
     std::shared_ptr<std::atomic<bool>> has_backlog = std::make_shared<std::atomic<bool>>();
-    std::shared_ptr<SchemaTracker> schema = {}; // set by open_queue()
+    std::shared_ptr<SchemaTracker> schema = {};   // set by open_queue()
+    std::shared_ptr<TopologyGuard> topology = {}; // set by open_queue()
     bool handler_takes_tx = false;
     std::optional<sql::KeyPlans> key_plans = {}; // see sql::key_plans()
     std::map<std::string, int> key_weights = {}; // see Subscription::fair()

@@ -2,13 +2,16 @@
 
 #include "base/value_conversions.hpp"
 #include "claim/file_lock/file_lock_claims.hpp"
+#include "preflight/topology_rules.hpp"
 #include "query/bind.hpp"
 #include "sql/cancel.hpp"
 
 namespace rowq::detail::control {
 
 ClaimGuard::ClaimGuard(db::Database& database, const sql::TableSql& table)
-    : file_locks_(database.file_locks()),
+    : refusals_(preflight::check_topology(
+          {.cluster = database.cluster()}, {preflight::feature_of(table.table.strategy())})),
+      file_locks_(database.file_locks()),
       by_key_(table.uses(ClaimStrategy::advisory)),
       table_name_(sql::lower(table.table.relation())) {
     if (by_key_ || (file_locks_ != nullptr && table.uses(ClaimStrategy::row_lock)))
@@ -17,6 +20,7 @@ ClaimGuard::ClaimGuard(db::Database& database, const sql::TableSql& table)
 
 std::vector<Id> ClaimGuard::unclaimed(
     db::Transaction& transaction, std::span<const Id> ids, Timestamp now) {
+    preflight::throw_errors(refusals_);
     if (!probe_ || ids.empty()) return {ids.begin(), ids.end()};
     std::vector<db::Call> calls;
     for (const auto& id : ids) calls.push_back(query::bind(*probe_, {.now = now, .id = id}));

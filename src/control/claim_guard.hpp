@@ -2,6 +2,7 @@
 #pragma once
 
 #include "db/database.hpp"
+#include "preflight/findings.hpp"
 #include "sql/table_sql.hpp"
 
 #include <map>
@@ -20,13 +21,15 @@ public:
 
     // Returns those of `ids` that no worker can be running. The transaction must have locked their
     // rows, which keeps workers from claiming them afterwards. With advisory locks, a waiting job is
-    // left out too if another job holds its key.
+    // left out too if another job holds its key. Throws `invalid_config` on a cluster whose other
+    // nodes may hold locks that this one cannot see.
     [[nodiscard]] std::vector<Id> unclaimed(
         db::Transaction& transaction, std::span<const Id> ids, Timestamp now);
 
 private:
     [[nodiscard]] bool take_file_lock(const Id& id, const Value& key);
 
+    preflight::Findings refusals_;
     db::FileLocks* file_locks_;
     bool by_key_;
     std::string table_name_;

@@ -1,6 +1,7 @@
 // The driver-independent database interface: reads, transactions, connections and file locks.
 #pragma once
 
+#include "db/cluster.hpp"
 #include "db/commit_watcher.hpp"
 #include "db/connect_hooks.hpp"
 #include "db/connection.hpp"
@@ -57,6 +58,10 @@ public:
 
     // Connects if no connection was made yet. Throws `connect`.
     [[nodiscard]] virtual Server server() = 0;
+
+    // The most restrictive cluster that any connection has led to, because that connection may still
+    // be in use. Does not connect.
+    [[nodiscard]] virtual Cluster cluster() const noexcept { return {}; }
 
     // Runs read-only calls on any connection. They see all earlier commits. On a server this is
     // write(), with its retry. On SQLite, only reads of an in-memory database queue behind writers.

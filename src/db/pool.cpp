@@ -80,7 +80,7 @@ std::unique_ptr<Connection> Pool::pop_idle() {
         for (auto& candidate : idle_) {
             if (is_stale(*candidate)) stale.push_back(std::move(candidate));
         }
-        std::erase(idle_, nullptr);
+        lost_ += std::erase(idle_, nullptr);
     }
     if (idle_.empty()) return nullptr;
     auto connection = std::move(idle_.back());
@@ -128,8 +128,10 @@ std::unique_ptr<Connection> Pool::open_connection() {
 // Returns an idle or new connection for a slot from take_slot(). Frees the slot if it throws.
 PooledConnection Pool::fill_slot(bool spare) {
     try {
-        while (auto connection = pop_idle())
+        while (auto connection = pop_idle()) {
             if (connection->usable()) return {*this, std::move(connection), spare};
+            ++lost_;
+        }
         return {*this, open_connection(), spare};
     } catch (...) {
         free_slot(nullptr, spare);
@@ -210,6 +212,7 @@ void Pool::free_slot(std::unique_ptr<Connection> connection, bool spare) noexcep
         surplus = std::move(connection);
     else if (connection)
         idle_.push_back(std::move(connection));
+    if (surplus) ++lost_;
     --taken_;
     if (spare) --spares_;
     serve_waiters();
@@ -219,13 +222,17 @@ void ReturnToPool::operator()(Connection* released) const noexcept {
     std::unique_ptr<Connection> connection(released);
     if (connection->in_transaction() && connection->usable()) connection->rollback();
     connection->reset_session();
-    if (!connection->usable()) connection.reset();
+    if (!connection->usable()) {
+        connection.reset();
+        ++pool->lost_;
+    }
     pool->free_slot(std::move(connection), spare);
 }
 
 void PooledConnection::discard() noexcept {
     if (!connection_) return;
     const auto [pool, spare] = connection_.get_deleter();
+    if (!connection_->usable()) ++pool->lost_;
     std::default_delete<Connection>()(connection_.release());
     pool->free_slot(nullptr, spare);
 }

@@ -7,6 +7,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <list>
 #include <memory>
@@ -87,6 +88,9 @@ public:
     // When the server was last found to be read-only; time_point::min() if never.
     [[nodiscard]] Time last_read_only() const noexcept { return last_read_only_; }
 
+    // Counts the connections that were found broken or were replaced after a failover.
+    [[nodiscard]] std::uint64_t lost() const noexcept { return lost_; }
+
     void reserve(std::size_t size);
     void close() noexcept;
     [[nodiscard]] std::size_t size() const;
@@ -113,6 +117,7 @@ private:
     const std::chrono::milliseconds acquire_timeout_;
     const Backoff reconnect_;
     std::atomic<Time> last_read_only_{Time::min()};
+    std::atomic<std::uint64_t> lost_{0};
 
     mutable std::mutex mutex_;
     std::size_t size_ = 0;

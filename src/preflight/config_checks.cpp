@@ -19,6 +19,10 @@ std::string dead_letter_destination(const Request& request) {
     return generated ? request.options.dead_letter : "";
 }
 
+std::string dead_letter_table(const Request& request) {
+    return request.table.moves_dead_letters_to_queue() ? "" : dead_letter_destination(request);
+}
+
 namespace {
 
 void check_key_options(const Request& request, Findings& findings) {

@@ -25,6 +25,9 @@ struct Request {
 // moves jobs to another table.
 [[nodiscard]] std::string dead_letter_destination(const Request& request);
 
+// The same, if it names a table instead of a queue.
+[[nodiscard]] std::string dead_letter_table(const Request& request);
+
 // Checks that the options are valid and fit the table description and the kind of database.
 [[nodiscard]] Findings check_options(const Request& request, db::Kind kind);
 

@@ -4,6 +4,7 @@
 #include "base/value_conversions.hpp"
 #include "preflight/content_checks.hpp"
 #include "preflight/role_checks.hpp"
+#include "preflight/topology_rules.hpp"
 #include "sql/text.hpp"
 
 #include <fmt/format.h>
@@ -23,8 +24,9 @@ Findings StartupChecks::check_table() {
         for (const auto& column : table.columns()) static_cast<void>(dialect_.quote(column.name));
         if (!table.schema().empty()) static_cast<void>(dialect_.quote(table.schema()));
         static_cast<void>(dialect_.quote(table.relation()));
-        if (findings_.empty()) findings_ = check_server(request_, database_.server());
+        if (findings_.empty()) check_server_and_cluster();
         if (findings_.empty()) read_catalog();
+        if (findings_.empty()) check_table_topology();
         if (!findings_.empty()) return findings_;
         findings_ = check_columns(request_, dialect_, catalog_);
         const auto unsafe_settings =
@@ -83,6 +85,21 @@ db::Result StartupChecks::read(const std::optional<sql::Statement>& statement) c
     return query::fetch(database_, *statement, {.queue = request_.queue});
 }
 
+// The cluster comes first, because TiDB's version number and catalog would cause misleading errors.
+void StartupChecks::check_server_and_cluster() {
+    const auto server = database_.server();
+    findings_ = check_topology({.cluster = database_.cluster()}, features_of(request_));
+    if (findings_.empty()) findings_ = check_server(request_, server);
+}
+
+// check_statements() reports a dead-letter table whose schema is inaccessible.
+void StartupChecks::check_table_topology() try {
+    topology_ = read_topology(database_, request_.table, dead_letter_table(request_));
+    findings_ = check_topology(topology_, features_of(request_));
+} catch (const Error& error) {
+    if (error.cause() != ErrorCause::permission_denied) throw;
+}
+
 void StartupChecks::read_catalog() try {
     const auto columns = read(dialect_.catalog_columns(request_.table));
     if (columns.rows() == 0) {
@@ -133,8 +150,8 @@ void StartupChecks::check_statements(std::span<const sql::NamedStatement> statem
 // MariaDB does not check these columns when it prepares the move. check_statements() reports a
 // table that is missing or inaccessible.
 void StartupChecks::check_dead_letter_columns() try {
-    const std::string name = dead_letter_destination(request_);
-    if (name.empty() || request_.table.moves_dead_letters_to_queue()) return;
+    const std::string name = dead_letter_table(request_);
+    if (name.empty()) return;
     const auto rows = read(dialect_.catalog_columns(request_.table.named(name)));
     if (rows.rows() == 0) return;
     const auto present = sql::read_catalog(rows.values, rows.columns, {}, 0).columns;

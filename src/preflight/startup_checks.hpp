@@ -2,6 +2,7 @@
 #pragma once
 
 #include "preflight/config_checks.hpp"
+#include "preflight/topology.hpp"
 #include "query/bind.hpp"
 
 #include <rowq/clock.hpp>
@@ -23,9 +24,11 @@ public:
     StartupChecks(db::Database& database, const sql::Dialect& dialect, const Request& request)
         : database_(database), dialect_(dialect), request_(request) {}
 
-    // Step 1: checks options, names, server, table and columns; fills catalog(). Never warns.
+    // Step 1: checks options, names, server, table, topology and columns; fills catalog() and
+    // topology(). Never warns.
     [[nodiscard]] Findings check_table();
     [[nodiscard]] const sql::Catalog& catalog() const noexcept { return catalog_; }
+    [[nodiscard]] const Topology& topology() const noexcept { return topology_; }
 
     // Step 2: statements, privileges, clock, session timeouts and indexes. `table` is the
     // description that the statements were generated from.
@@ -41,7 +44,9 @@ public:
 
 private:
     [[nodiscard]] db::Result read(const std::optional<sql::Statement>& statement) const;
+    void check_server_and_cluster();
     void read_catalog();
+    void check_table_topology();
     void check_statements(std::span<const sql::NamedStatement> statements);
     void check_dead_letter_columns();
     void check_privileges();
@@ -51,6 +56,7 @@ private:
     const sql::Dialect& dialect_;
     const Request& request_;
     sql::Catalog catalog_;
+    Topology topology_;
     Findings findings_; // collected by the running check_table() or check_access()
 };
 

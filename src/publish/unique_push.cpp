@@ -2,6 +2,7 @@
 
 #include "base/value_conversions.hpp"
 #include "control/registry.hpp"
+#include "preflight/topology_rules.hpp"
 #include "query/bind.hpp"
 
 #include <fmt/format.h>
@@ -55,6 +56,15 @@ void check_shows_twins(db::Kind kind, const sql::TableSql& t, const control::Run
     require(Role::failed_at, t.table.has(Status::dead), "dead");
     require(Role::processed_at, t.has(Role::status), "done");
     require(Role::locked_until, registered.has_value(), "running");
+}
+
+// Replacing or following a twin relies on seeing whether a worker holds it.
+void check_cluster_allows_push(db::Cluster cluster, const Table& table, OnConflict policy) {
+    if (cluster.kind == db::ClusterKind::none) return;
+    preflight::Features features{preflight::Feature::unique_keys};
+    if (policy != OnConflict::keep) features.push_back(preflight::feature_of(table.strategy()));
+    if (policy == OnConflict::follow) features.push_back(preflight::Feature::unique_follow);
+    preflight::throw_errors(preflight::check_topology({.cluster = cluster}, features));
 }
 
 } // namespace
@@ -128,6 +138,7 @@ const control::TwinRef* UniquePush::Entry::twin() const noexcept {
 }
 
 std::vector<PushResult> UniquePush::run(db::Transaction& transaction, const Insert& insert) {
+    check_cluster_allows_push(database_.cluster(), table_, request_.on_conflict);
     guard_.reset();
     auto all = distinct_keys();
     Entries entries;

@@ -12,6 +12,7 @@
 #include <atomic>
 #include <cstdlib>
 #include <list>
+#include <mutex>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -55,10 +56,10 @@ public:
         for (const int begun = rounds_; rounds_ < begun + 2;) wake();
     }
 
-    // Replaces `what` in replies with `by`, which must be as long. Call before any client connects.
+    // Replaces `what` in replies with `by`, which must be as long. Earlier replacements stay.
     void replace(std::string what, std::string by) {
-        what_ = std::move(what);
-        by_ = std::move(by);
+        const std::lock_guard lock(replacements_mutex_);
+        replacements_.emplace_back(std::move(what), std::move(by));
     }
 
     // Counts a client's first request and every request that follows a reply.
@@ -160,7 +161,7 @@ private:
         if (count <= 0) return false;
         passed = true;
         if (!answer) count_statements({bytes, static_cast<std::size_t>(count)});
-        if (answer && !what_.empty()) change(bytes, static_cast<std::size_t>(count));
+        if (answer) change(bytes, static_cast<std::size_t>(count));
         for (ssize_t done = 0; to >= 0 && done < count;) {
             const ssize_t sent =
                 ::send(to, bytes + done, static_cast<std::size_t>(count - done), MSG_NOSIGNAL);
@@ -177,16 +178,19 @@ private:
             ++statements_;
     }
 
-    void change(char* bytes, std::size_t count) const {
+    void change(char* bytes, std::size_t count) {
         const std::string_view said(bytes, count);
-        for (auto at = said.find(what_); at != said.npos; at = said.find(what_, at + by_.size()))
-            by_.copy(bytes + at, by_.size());
+        const std::lock_guard lock(replacements_mutex_);
+        for (const auto& [what, by] : replacements_) {
+            for (auto at = said.find(what); at != said.npos; at = said.find(what, at + by.size()))
+                by.copy(bytes + at, by.size());
+        }
     }
 
     std::string host_;
     std::string port_;
-    std::string what_;
-    std::string by_;
+    std::mutex replacements_mutex_;
+    std::vector<std::pair<std::string, std::string>> replacements_;
     int listener_ = -1;
     int wake_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     int listening_ = 0;

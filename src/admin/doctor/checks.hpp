@@ -16,6 +16,7 @@ void check_locked_rows(Examination& exam);
 
 // server_checks.cpp
 void check_read_only_server(Examination& exam);
+void check_cluster(Examination& exam);
 void check_pooler(Examination& exam);
 void check_clock(Examination& exam);
 void check_session_timeouts(Examination& exam);

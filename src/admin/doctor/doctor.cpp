@@ -25,6 +25,7 @@ constexpr std::array checks{
     Check{"claim_plan", check_claim_plan, as_worker},
     Check{"locked_rows", check_locked_rows, as_worker},
     Check{"read_only", check_read_only_server},
+    Check{"cluster", check_cluster},
     Check{"pooler", check_pooler},
     Check{"clock", check_clock},
     Check{"session_timeouts", check_session_timeouts},

@@ -23,6 +23,7 @@ public:
     [[nodiscard]] db::Kind kind() const noexcept override { return database_->kind(); }
     [[nodiscard]] std::string name() const override { return database_->name(); }
     [[nodiscard]] db::Server server() override { return database_->server(); }
+    [[nodiscard]] db::Cluster cluster() const noexcept override { return database_->cluster(); }
     db::Results read(std::span<const db::Call> calls, db::Limits limits = {}) override;
     void prepare(std::span<const db::Query> queries) override;
 

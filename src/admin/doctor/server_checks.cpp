@@ -2,10 +2,13 @@
 #include "admin/doctor/checks.hpp"
 #include "admin/doctor/sqlite_file.hpp"
 #include "base/value_conversions.hpp"
+#include "preflight/topology_rules.hpp"
 
 #include <rowq/clock.hpp>
 
 #include <fmt/format.h>
+
+#include <utility>
 
 namespace rowq::detail::admin {
 
@@ -18,6 +21,33 @@ void check_read_only_server(Examination& exam) {
          "the server or this user's sessions are read-only, so workers cannot use this connection",
          {{"database", exam.database().name()}},
          "connect to the primary; most of these checks see only the server that they run on"});
+}
+
+// What the startup checks refuse on the cluster, and TiDB as a whole, is an invalid_setup.
+void check_cluster(Examination& exam) {
+    const auto cluster = exam.database().cluster();
+    if (cluster.kind == db::ClusterKind::none || cluster.kind == db::ClusterKind::tidb) return;
+    Finding finding{
+        "cluster",
+        Severity::info,
+        "one node accepts writes, so all features work",
+        {{"topology", std::string(preflight::cluster_name(cluster.kind))}}};
+    if (cluster.several_writers()) {
+        finding.message =
+            "every node accepts writes, so workers need leases and cannot use ordered delivery";
+        finding.fix =
+            "for the other features, send all writes to one node, and use a connection URL with "
+            "one host and single_writer=true";
+    } else if (cluster.is_multi_primary()) {
+        finding.message =
+            "every node accepts writes, and rowq relies on single_writer=true without checking it";
+        finding.fix =
+            "make sure that all processes use the same node, and that a switch to another node "
+            "closes the old connections";
+    }
+    if (cluster.is_multi_primary() && cluster.routing == db::WriteRouting::one_of_several_hosts)
+        finding.evidence.push_back({"single_writer", "ignored, because the URL has several hosts"});
+    exam.add(std::move(finding));
 }
 
 // The startup checks reject advisory locks behind a pooler, which is an invalid_setup.

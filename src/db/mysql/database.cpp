@@ -1,11 +1,13 @@
 // Creates MySQL and MariaDB connections and reads the server's kind and version.
 #include "db/drivers.hpp"
+#include "db/mysql/cluster_detection.hpp"
 #include "db/mysql/connect.hpp"
 #include "db/mysql/connection.hpp"
 #include "db/mysql/host_check.hpp"
 #include "db/mysql/url.hpp"
 #include "db/server_database.hpp"
 
+#include <atomic>
 #include <optional>
 #include <utility>
 
@@ -28,6 +30,10 @@ public:
 
     Kind kind() const noexcept override { return url_.kind; }
     std::string name() const override { return shared_.name; }
+    Cluster cluster() const noexcept override {
+        if (!url_.single_writer) return {cluster_, WriteRouting::any_node};
+        return {cluster_, selector_ ? WriteRouting::one_of_several_hosts : WriteRouting::one_node};
+    }
     ConnectedSession connect() override;
     std::unique_ptr<UserSession> wrap_connection(void* handle) override {
         return wrap_mysql_connection(handle);
@@ -40,11 +46,13 @@ public:
 private:
     void select_hosts();
     [[nodiscard]] MysqlHandle connect_to(const HostRoute& route);
+    void record_cluster(ClusterKind found) noexcept;
 
     MysqlUrl url_;
     ConnectHooks hooks_;
     std::chrono::milliseconds connect_timeout_;
     MysqlShared shared_;
+    std::atomic<ClusterKind> cluster_{ClusterKind::none};
     std::optional<HostSelector> selector_; // declared last, because it uses the other members
 };
 
@@ -62,6 +70,12 @@ MysqlHandle MysqlServerDatabase::connect_to(const HostRoute& route) {
         url_.at_host(route.host), hooks_, connect_timeout_, shared_.watchdog, route.sockets.get());
 }
 
+void MysqlServerDatabase::record_cluster(ClusterKind found) noexcept {
+    auto known = cluster_.load();
+    while (known < found && !cluster_.compare_exchange_weak(known, found)) {
+    }
+}
+
 ConnectedSession MysqlServerDatabase::connect() {
     auto handle = connect_to(selector_ ? selector_->select(connect_timeout_) : HostRoute());
     Server server;
@@ -71,6 +85,9 @@ ConnectedSession MysqlServerDatabase::connect() {
     server.minor = static_cast<int>(number / 100 % 100);
     server.version = mysql_get_server_info(handle.get());
     auto connection = std::make_unique<MysqlConnection>(std::move(handle), shared_);
+    const auto found = detect_cluster(*connection, server.version, shared_.name);
+    record_cluster(found);
+    enable_causal_reads(*connection, found);
     if (hooks_.on_connect) connection->set_up(hooks_.on_connect);
     return {std::move(connection), std::move(server)};
 }

@@ -49,8 +49,12 @@ void MysqlUrl::set(std::string_view key, const std::string& value) {
         if (mode == modes.end())
             reject("ssl_mode must be disabled, preferred, required or verified");
         tls = static_cast<MysqlTls>(mode - modes.begin());
+    } else if (key == "single_writer") {
+        if (value != "true" && value != "false") reject("single_writer must be true or false");
+        single_writer = value == "true";
     } else {
-        reject("it has an option other than socket, ssl_mode, ssl_ca and connect_timeout");
+        reject("it has an option other than socket, ssl_mode, ssl_ca, connect_timeout and "
+               "single_writer");
     }
 }
 

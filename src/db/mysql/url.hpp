@@ -28,6 +28,7 @@ enum class MysqlTls : std::uint8_t {
 //   ssl_mode=MODE          disabled, preferred (the default), required or verified
 //   ssl_ca=PATH            CA certificates to trust instead of the system's
 //   connect_timeout=N      in seconds
+//   single_writer=BOOL     true declares that all writes go to one node of a cluster
 class MysqlUrl : public ServerUrl {
 public:
     // Throws `connect` if the URL is invalid.
@@ -52,6 +53,7 @@ public:
     MysqlTls tls = MysqlTls::preferred;
     std::string ca_file;
     std::optional<std::chrono::seconds> connect_timeout;
+    bool single_writer = false;
 
 private:
     void set(std::string_view key, const std::string& value);

@@ -1,0 +1,136 @@
+// The decision table of features and topologies, and how a server's variables name its cluster.
+#include "preflight/topology_rules.hpp"
+
+#include <rowq/table.hpp>
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#if ROWQ_WITH_MYSQL
+#include "db/mysql/cluster_detection.hpp"
+#endif
+
+namespace rowq::test { namespace {
+
+class TopologyRules : public ::testing::Test {
+protected:
+    using ClusterKind = detail::db::ClusterKind;
+    using Routing = detail::db::WriteRouting;
+    using Feature = detail::preflight::Feature;
+    using Features = detail::preflight::Features;
+
+    [[nodiscard]] static detail::preflight::Findings check(
+        detail::db::Cluster cluster, const Features& features) {
+        return detail::preflight::check_topology({.cluster = cluster}, features);
+    }
+    [[nodiscard]] Features allowed(detail::db::Cluster cluster) const {
+        Features features = all;
+        std::erase_if(features, [&](Feature one) { return !check(cluster, {one}).empty(); });
+        return features;
+    }
+    [[nodiscard]] Features used_by(const rowq::Table<void>& described) const {
+        return detail::preflight::features_of(
+            {.table = detail::Table(detail::Access::description(described)),
+             .queue = queue,
+             .options = options,
+             .lease = std::chrono::seconds(30)});
+    }
+
+    const Features all{Feature::lease,        Feature::row_lock,     Feature::advisory,
+                       Feature::ordering,     Feature::serializable, Feature::unique_keys,
+                       Feature::unique_follow};
+    const std::string queue;
+    detail::SubscriptionOptions options;
+};
+
+TEST_F(TopologyRules, one_writable_node_allows_everything) {
+    for (const auto kind : {ClusterKind::none, ClusterKind::group_single_primary}) {
+        for (const auto routing :
+             {Routing::any_node, Routing::one_node, Routing::one_of_several_hosts})
+            EXPECT_EQ(allowed({kind, routing}), all);
+    }
+}
+
+TEST_F(TopologyRules, several_writers_allow_what_certification_protects) {
+    const Features certified{Feature::lease, Feature::unique_keys};
+    for (const auto kind : {ClusterKind::galera, ClusterKind::group_multi_primary}) {
+        EXPECT_EQ(allowed({kind, Routing::any_node}), certified);
+        EXPECT_EQ(allowed({kind, Routing::one_of_several_hosts}), certified);
+        EXPECT_EQ(allowed({kind, Routing::one_node}), all);
+    }
+}
+
+TEST_F(TopologyRules, tidb_allows_nothing) {
+    EXPECT_EQ(allowed({ClusterKind::tidb, Routing::any_node}), Features());
+    EXPECT_EQ(allowed({ClusterKind::tidb, Routing::one_node}), Features());
+    EXPECT_EQ(check({ClusterKind::tidb}, all).size(), 1U);
+}
+
+TEST_F(TopologyRules, refusal_names_the_topology_and_what_works) {
+    const auto findings = check({ClusterKind::galera}, {Feature::row_lock, Feature::ordering});
+    ASSERT_EQ(findings.size(), 2U);
+    EXPECT_EQ(findings[0].code, ErrorCode::invalid_config);
+    EXPECT_EQ(
+        findings[0].text(),
+        "the row-lock strategy is not safe on a Galera cluster, because one node does not see the "
+        "row locks of another: use the lease strategy, or send all writes to one node and add "
+        "single_writer=true to the connection URL");
+
+    const auto several = check(
+        {ClusterKind::group_multi_primary, Routing::one_of_several_hosts}, {Feature::advisory});
+    EXPECT_NE(several.at(0).message.find("multi-primary Group Replication"), std::string::npos);
+    EXPECT_NE(several.at(0).hint.find("no effect with several hosts"), std::string::npos);
+}
+
+TEST_F(TopologyRules, foreign_tables_are_refused_by_name) {
+    const auto findings =
+        detail::preflight::check_topology({.foreign_tables = {"a", "b"}}, {Feature::lease});
+    ASSERT_EQ(findings.size(), 1U);
+    EXPECT_NE(findings[0].message.find("(a, b)"), std::string::npos);
+}
+
+TEST_F(TopologyRules, features_follow_from_the_description_and_the_options) {
+    const auto plain = rowq::table("jobs").id("id").queue("queue").payload("payload");
+    const auto leased = plain.locked_until("locked_until");
+    EXPECT_EQ(used_by(plain), Features{Feature::row_lock});
+    EXPECT_EQ(used_by(plain.lock_key("{id}")), Features{Feature::advisory});
+    EXPECT_EQ(used_by(leased.isolation(Isolation::repeatable_read)), Features{Feature::lease});
+    EXPECT_EQ(
+        used_by(leased.isolation(Isolation::serializable)),
+        (Features{Feature::lease, Feature::serializable}));
+    const Features ordered{Feature::lease, Feature::ordering};
+    EXPECT_EQ(used_by(leased.fifo()), ordered);
+    options.ordered_by_key = true;
+    EXPECT_EQ(used_by(leased), ordered);
+}
+
+#if ROWQ_WITH_MYSQL
+TEST_F(TopologyRules, cluster_follows_from_the_variables) {
+    struct Variables final : detail::db::Runner {
+        detail::db::Results run(std::span<const detail::db::Call>, detail::db::Frame) override {
+            detail::db::Results results;
+            results.push_back({2, 0, {shown.begin(), shown.end()}});
+            return results;
+        }
+        std::vector<std::string> shown;
+    };
+    const auto detect = [](std::vector<std::string> shown, const char* version = "8.4.2") {
+        Variables server;
+        server.shown = std::move(shown);
+        return detail::db::detect_cluster(server, version, "");
+    };
+    EXPECT_EQ(detect({}), ClusterKind::none);
+    EXPECT_EQ(detect({}, "8.0.11-TiDB-v8.5.0"), ClusterKind::tidb);
+    EXPECT_EQ(detect({"wsrep_on", "ON", "wsrep_provider", "/galera.so"}), ClusterKind::galera);
+    EXPECT_EQ(detect({"wsrep_on", "OFF", "wsrep_provider", "/galera.so"}), ClusterKind::none);
+    EXPECT_EQ(detect({"wsrep_on", "ON", "wsrep_provider", "none"}), ClusterKind::none);
+    const std::string group = "group_replication_group_name";
+    const std::string single = "group_replication_single_primary_mode";
+    EXPECT_EQ(detect({group, "", single, "OFF"}), ClusterKind::none);
+    EXPECT_EQ(detect({group, "a", single, "ON"}), ClusterKind::group_single_primary);
+    EXPECT_EQ(detect({group, "a", single, "OFF"}), ClusterKind::group_multi_primary);
+}
+#endif
+
+}} // namespace rowq::test

@@ -64,13 +64,14 @@ public:
         direct_ = with_database(server_, name_);
         url_ = with_database(proxy == nullptr ? server_ : proxy, name_);
         PostgresSession session(server_);
-        session.run("DROP DATABASE IF EXISTS " + name_ + " WITH (FORCE)");
+        drop(session);
         session.run("CREATE DATABASE " + name_);
     }
 
     ~PostgresDatabase() override {
         try {
-            PostgresSession(server_).run("DROP DATABASE IF EXISTS " + name_ + " WITH (FORCE)");
+            PostgresSession session(server_);
+            drop(session);
         } catch (const std::exception&) {
             return; // the server has already stopped
         }
@@ -83,6 +84,16 @@ public:
     }
 
 private:
+    // FORCE needs PostgreSQL 13.
+    void drop(Session& session) const {
+        const bool forces = PQserverVersion(static_cast<PGconn*>(session.handle())) >= 130'000;
+        if (!forces)
+            session.run(
+                "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = " +
+                literal(name_));
+        session.run("DROP DATABASE IF EXISTS " + name_ + (forces ? " WITH (FORCE)" : ""));
+    }
+
     std::string server_;
     std::string name_;
     std::string direct_;

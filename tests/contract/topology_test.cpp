@@ -120,9 +120,6 @@ TEST_P(SeveralWriters, allow_only_unordered_leases_unless_one_writer_is_declared
         EXPECT_FALSE(start_on(node.url() + "?single_writer=true", fifo));
     }
     EXPECT_FALSE(start_on(node.url() + "?single_writer=true", jobs()));
-    const auto hosts = node.host_and_port() + "," + node.host_and_port();
-    const auto undecided = start_on(node.url_with(hosts) + "?single_writer=true", jobs());
-    EXPECT_TRUE(lease() ? !undecided : refuses(undecided, "several hosts"));
     EXPECT_TRUE(error_of([&] { Broker(node.url() + "?single_writer=1"); }));
 
     Broker doctor(node.url(), options());

@@ -5,7 +5,7 @@ MAKEFLAGS += --no-print-directory
 .PHONY: build setup demo test test-all test-rest test-slow torture soak fuzz matrix bench bench-long \
 	bench-counts bench-build check check-static check-files check-asan check-tsan \
 	check-asan-slow check-tsan-slow test-frameworks test-monitoring test-opentelemetry test-browser \
-	test-guides demo-ui docs format clean help
+	test-guides test-clusters demo-ui docs format clean help
 
 # Runs the tier $(2) of the preset $(1) against private servers. ONLY=regex narrows it.
 export ONLY
@@ -76,6 +76,11 @@ test-browser:  ## test the dashboard in headless Chromium
 	@tools/setup browser
 	@tools/build dev rowq_cli
 	@tests/browser/run
+
+test-clusters:  ## fail over Galera, Group Replication and Patroni under load; ONLY=regex selects clusters
+	@tools/setup clusters
+	@tools/build dev rowq_clusters
+	@tests/clusters/run "$$ONLY"
 
 torture:  ## kill and pause workers in every cell; SECONDS=600 sets the length of each test
 	@tools/setup test

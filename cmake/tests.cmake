@@ -125,6 +125,16 @@ target_link_libraries(rowq_opentelemetry PRIVATE rowq_test_support GTest::gtest_
 set_target_properties(rowq_opentelemetry PROPERTIES
     UNITY_BUILD OFF RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 
+# Built only by `make test-clusters`.
+file(GLOB clusters CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/clusters/*.cpp)
+add_executable(rowq_clusters EXCLUDE_FROM_ALL ${clusters})
+rowq_target(rowq_clusters)
+rowq_unity(rowq_clusters 1)
+target_compile_options(rowq_clusters PRIVATE -O0)
+target_link_libraries(rowq_clusters PRIVATE rowq_test_support)
+set_target_properties(rowq_clusters PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+add_dependencies(rowq_clusters rowq_process_worker)
+
 # Benchmarks share the tests' fixtures. The target `benchmarks` builds them; the default does not.
 if(ROWQ_SANITIZE)   # timings under a sanitizer are meaningless
     return()

@@ -227,7 +227,13 @@ void serve(const Arguments& arguments) {
         subscription.sql({.renew = "UPDATE jobs SET locked_until = {expiry} WHERE id = {id}"});
     if (const int cap = arguments.number("max_attempts", 0); cap > 0)
         subscription.max_attempts(cap).dead_letter(arguments.text("dead_letter"));
-    broker.run();
+    try {
+        broker.run();
+    } catch (const Error& error) {
+        if (error.code() == ErrorCode::invalid_config)
+            history.line("refused", "-", 0, error.what());
+        throw;
+    }
 }
 
 }} // namespace rowq::test

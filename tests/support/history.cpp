@@ -8,6 +8,7 @@
 #include <ctime>
 #include <fstream>
 #include <iterator>
+#include <set>
 #include <sstream>
 #include <stdexcept>
 #include <tuple>
@@ -47,8 +48,9 @@ void HistoryWriter::line(
     if (write(file_, bytes.data(), bytes.size()) != static_cast<ssize_t>(bytes.size())) abort();
 }
 
-History History::read(const std::string& path) {
+History History::read(const std::string& path, std::uintmax_t offset) {
     std::ifstream file(path, std::ios::binary);
+    file.seekg(static_cast<std::streamoff>(offset));
     std::string text;
     for (std::string line; std::getline(file, line);) {
         if (line.ends_with(complete)) text.append(line, 0, line.size() - 1) += '\n';
@@ -72,6 +74,12 @@ History History::parse(const std::string& text) {
     return history;
 }
 
+void History::outage(std::int64_t from, std::int64_t until) {
+    std::set<int> pids;
+    for (const HistoryLine& line : lines_) pids.insert(line.pid);
+    for (const int pid : pids) stopped(pid, from, until);
+}
+
 std::vector<HistoryLine> History::all(std::string_view what) const {
     std::vector<HistoryLine> found;
     std::copy_if(
@@ -90,6 +98,12 @@ std::size_t History::running(int pid) const {
     std::size_t running = 0;
     for (const Run& run : runs(lines_)) running += run.pid == pid && !run.returned ? 1U : 0U;
     return running;
+}
+
+std::size_t History::unsettled_runs() const {
+    std::size_t unsettled = 0;
+    for (const Run& run : runs(lines_)) unsettled += run.outcome.empty() ? 1U : 0U;
+    return unsettled;
 }
 
 std::vector<Run> History::runs(const std::vector<HistoryLine>& lines) const {

@@ -42,8 +42,8 @@ struct HistoryLine {
 
 class History {
 public:
-    // Reads the file, skipping incomplete lines.
-    static History read(const std::string& path);
+    // Reads the file from a byte offset, skipping incomplete lines.
+    static History read(const std::string& path, std::uintmax_t offset = 0);
     static History parse(const std::string& text);
 
     // Records a process's death, which ends its runs. Take `at` just before sending the signal.
@@ -55,11 +55,16 @@ public:
         stops_.push_back({pid, from, until});
     }
 
+    // Like stopped() for every process: a failover may have taken their locks and leases.
+    void outage(std::int64_t from, std::int64_t until);
+
     [[nodiscard]] std::vector<HistoryLine> all(std::string_view what) const;
     [[nodiscard]] std::vector<HistoryLine> all(std::string_view what, std::string_view row) const;
     [[nodiscard]] std::size_t count(std::string_view what) const { return all(what).size(); }
     // Returns the number of jobs that the process is running.
     [[nodiscard]] std::size_t running(int pid) const;
+    // Returns the number of runs that have no confirmed outcome.
+    [[nodiscard]] std::size_t unsettled_runs() const;
 
     // Returns one line per violation. Each job in 1..rows must have run, have no overlapping runs,
     // be finished exactly once and never run afterwards. Only a dead process may leave a run

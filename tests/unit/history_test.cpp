@@ -129,6 +129,17 @@ TEST(HistoryOfRows, allows_a_crash_before_the_outcome_is_logged) {
     EXPECT_EQ(history.problems(1).find("row 1 "), std::string::npos);
 }
 
+TEST(HistoryOfRows, excuses_only_the_runs_that_an_outage_interrupted) {
+    const std::string overlap = "start 7 10 1 1\nend 7 50 1 1\n" + run(8, 30, 40, "1") + "ack\n";
+    auto interrupted = told(overlap);
+    interrupted.outage(20, 60);
+    EXPECT_EQ(interrupted.problems(1).find("row 1 "), std::string::npos);
+    EXPECT_EQ(interrupted.unsettled_runs(), 1U);
+    auto earlier = told(overlap);
+    earlier.outage(35, 60);
+    EXPECT_TRUE(says(earlier.problems(1), "started while"));
+}
+
 TEST(HistoryFile, skips_partial_lines) {
     const TemporaryFolder folder;
     const std::string path = folder / "history";

@@ -1,5 +1,7 @@
 // Refusals on foreign tables and clusters, at startup and after a reconnect. A relay makes MariaDB
 // describe itself as a Galera node or as TiDB; `make test-clusters` uses real clusters.
+#include "db/database.hpp"
+#include "db/pool.hpp"
 #include "support/matrix.hpp"
 #include "support/relay_to.hpp"
 
@@ -7,6 +9,7 @@
 #include <rowq/control.hpp>
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <optional>
 #include <string>
@@ -171,6 +174,26 @@ TEST_P(SeveralWriters, stop_the_unsafe_claims_of_a_worker_that_reconnects) {
     worker.stop();
     EXPECT_EQ(recorder->count(Event::Kind::started), 0U);
     EXPECT_EQ(count("attempt = 1"), 5);
+}
+
+// Galera may report success for a failed commit if another statement follows in the same message.
+TEST_P(SeveralWriters, get_one_statement_at_a_time_on_galera) {
+    RelayTo node(database());
+    pose_as_galera(node);
+    const auto driver = detail::db::open_database(node.url(), {});
+    const auto connection = driver->pool()->acquire();
+    const detail::db::Query write("INSERT INTO jobs(payload) VALUES ('x')");
+    const detail::db::Query fail("INSERT INTO missing VALUES (1)");
+    const detail::db::Call good{&write, {}};
+    const detail::db::Call bad{&fail, {}};
+
+    const int before = node.round_trips();
+    EXPECT_EQ(connection->run(std::array{good, good}, {}).size(), 2U);
+    EXPECT_GE(node.round_trips() - before, 4); // with START TRANSACTION and COMMIT
+
+    EXPECT_TRUE(connection->try_run({std::array{good, bad, good}, {}}).error);
+    EXPECT_EQ(connection->run(std::array{good}, {}).size(), 1U);
+    EXPECT_EQ(count(), 3);
 }
 
 TEST_P(SeveralWriters, tidb_is_refused) {

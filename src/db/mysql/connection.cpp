@@ -120,7 +120,7 @@ Results MysqlConnection::run_once(std::span<const Call> calls, Frame frame) {
         return with_timeout(
             frame.limits.response,
             [&] {
-                message_.clear();
+                start_message();
                 bool open = was_in_transaction;
                 Frame sent = frame;
                 if (late_commit) sent.commit = false;
@@ -158,7 +158,7 @@ std::pair<RunResult, RunResult> MysqlConnection::run_both(const Run& first, cons
         with_timeout(
             first.frame.limits.response,
             [&] {
-                message_.clear();
+                start_message();
                 bool open = is_open();
                 const RunLayout before = append_run(first, open);
                 const RunLayout after = append_run(second, open, true);
@@ -218,9 +218,15 @@ MysqlConnection::RunLayout MysqlConnection::append_run(
     return layout;
 }
 
+void MysqlConnection::start_message(std::string_view text) {
+    message_ = text;
+    unsent_.clear();
+}
+
 void MysqlConnection::add(std::string_view statement, const Parameters& parameters) {
-    if (!message_.empty()) message_ += ";\n";
-    append_statement(message_, statement, parameters);
+    std::string& text = one_at_a_time_ && !message_.empty() ? unsent_.emplace_back() : message_;
+    if (!text.empty()) text += ";\n";
+    append_statement(text, statement, parameters);
 }
 
 // Sends message_ and blocks until the first result arrives.
@@ -241,11 +247,16 @@ Results MysqlConnection::receive(const RunLayout& layout) {
         next_result(true);
         names_locked_ = false;
     }
-    busy_ = mysql_more_results(handle_.get()) != 0;
+    busy_ = mysql_more_results(handle_.get()) != 0 || !unsent_.empty();
     return std::exchange(completed_, {});
 }
 
 Result MysqlConnection::next_result(bool may_be_committed, bool with_names) {
+    if (!first_ && !unsent_.empty() && mysql_more_results(handle_.get()) == 0) {
+        message_ = std::move(unsent_.front());
+        unsent_.pop_front();
+        send();
+    }
     const bool first = std::exchange(first_, false);
     if (first ? first_failed_ : mysql_next_result(handle_.get()) != 0) fail(may_be_committed);
     auto result = read_result(handle_.get(), with_names);
@@ -265,7 +276,7 @@ Result MysqlConnection::call_result(const Call& call, bool may_be_committed) {
 
 // Sends the text unchanged. Returns its first result and discards the others.
 Result MysqlConnection::command(std::string_view text, bool may_commit, bool with_names) {
-    message_ = text;
+    start_message(text);
     writes_ = may_commit;
     send();
     auto result = next_result(may_commit, with_names);

@@ -14,6 +14,7 @@
 #include <rowq/error.hpp>
 
 #include <chrono>
+#include <list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -34,6 +35,10 @@ public:
     MysqlConnection(MysqlHandle handle, MysqlShared& shared) noexcept
         : shared_(shared), handle_(std::move(handle)) {}
     void set_up(const OnConnect& hook);
+
+    // Gives each statement a round trip of its own. Galera needs this: it may report success for a
+    // commit that it has rolled back, if another statement follows in the same message.
+    void send_one_at_a_time() noexcept { one_at_a_time_ = true; }
 
     Results run(std::span<const Call> calls, Frame frame) override;
     [[nodiscard]] std::pair<RunResult, RunResult> run_both(
@@ -85,6 +90,7 @@ private:
     [[nodiscard]] RunLayout append_run(const Run& run, bool& in_transaction, bool follows = false);
     [[nodiscard]] Results run_once(std::span<const Call> calls, Frame frame);
     [[nodiscard]] Results retry_while_locked(const Run& blocked, bool resumes, Error error);
+    void start_message(std::string_view text = {});
     void add(std::string_view statement, const Parameters& parameters = {});
     [[nodiscard]] bool is_open() const noexcept; // whether a transaction is open
     void send();
@@ -108,6 +114,8 @@ private:
     MysqlHandle handle_;
     CloseOnFork close_on_fork_{static_cast<int>(mysql_get_socket(handle_.get()))};
     std::string message_; // the outgoing message; the buffer is reused
+    bool one_at_a_time_ = false;
+    std::list<std::string> unsent_; // if one_at_a_time_: the statements after message_
     MysqlSessionState session_state_{*this};
     SessionSetup setup_{*this};
     std::optional<SocketWatchdog::Timeout> timeout_;

@@ -87,6 +87,7 @@ ConnectedSession MysqlServerDatabase::connect() {
     auto connection = std::make_unique<MysqlConnection>(std::move(handle), shared_);
     const auto found = detect_cluster(*connection, server.version, shared_.name);
     record_cluster(found);
+    if (found == ClusterKind::galera) connection->send_one_at_a_time();
     enable_causal_reads(*connection, found);
     if (hooks_.on_connect) connection->set_up(hooks_.on_connect);
     return {std::move(connection), std::move(server)};

@@ -105,6 +105,11 @@ bool is_aborted_commit(const MysqlFailure& failure) {
 // error number, so it is excluded by its name, which appears in the message in every language.
 bool is_read_only(const MysqlFailure& failure) {
     if (failure.number == ER_READ_ONLY_MODE || failure.state == "25006") return true;
+    // A MySQL primary refuses new transactions while it hands its role over. MariaDB has another
+    // error with this number.
+    constexpr unsigned primary_is_changing = 4094;
+    if (failure.number == primary_is_changing)
+        return failure.text.find("group_replication_set_as_primary") != std::string::npos;
     return failure.number == ER_OPTION_PREVENTS_STATEMENT &&
            failure.text.find("secure-file-priv") == std::string::npos;
 }

@@ -39,9 +39,11 @@ int Cluster::port(int node) const {
 }
 
 std::string Cluster::url(const std::vector<int>& ports, const std::string& database) const {
+    // Dozens of brokers reconnect at once, and their TLS handshakes would dominate the resume times.
     return fmt::format(
-        "{}@127.0.0.1:{}/{}", urls_[0].substr(0, urls_[0].find('@')),
-        fmt::join(ports, ",127.0.0.1:"), database);
+        "{}@127.0.0.1:{}/{}?{}", urls_[0].substr(0, urls_[0].find('@')),
+        fmt::join(ports, ",127.0.0.1:"), database,
+        server() == Server::postgres ? "sslmode=disable" : "ssl_mode=disabled");
 }
 
 std::unique_ptr<Session> Cluster::connect(int node, const std::string& database) const {

@@ -93,9 +93,9 @@ void Workload::create_database() {
 
 std::string Workload::url(int process) const {
     if (variant_.routing == Routing::single_writer)
-        return cluster_.url({router_port_}, name_) + "?single_writer=true";
+        return cluster_.url({router_port_}, name_) + "&single_writer=true";
     if (variant_.routing == Routing::misdeclared)
-        return cluster_.url({cluster_.port(process)}, name_) + "?single_writer=true";
+        return cluster_.url({cluster_.port(process)}, name_) + "&single_writer=true";
     std::vector<int> ports;
     for (int i = 0; i < 3; ++i) ports.push_back(cluster_.port((process - 1 + i) % 3 + 1));
     return cluster_.url(ports, name_);

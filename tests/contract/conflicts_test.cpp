@@ -114,6 +114,15 @@ TEST_P(CertificationFailures, are_retried_without_an_error) {
     EXPECT_GE(broker.conflicts(), 8U);
 }
 
+TEST_P(CertificationFailures, differ_from_the_refusal_during_a_change_of_primary) {
+    fail_with("insert", 4094, "blocked while group_replication_set_as_primary() is executing");
+    Broker broker = this->broker();
+    Publisher<std::string> publisher(broker, jobs(), "q");
+    const auto error = error_of([&] { publisher.push("a"); });
+    ASSERT_TRUE(error);
+    EXPECT_EQ(error->cause(), ErrorCause::read_only);
+}
+
 class ConflictsOfMany : public QueueTest {};
 
 ROWQ_EVERY_CASE(ConflictsOfMany);

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <set>
 #include <stdexcept>
 #include <system_error>
 
@@ -32,10 +33,15 @@ void ResourceTrends::add_process(const std::string& name, int pid) {
     add(name + ".kib", status_field(pid, "RssAnon"), 1'024);
     add(name + ".threads", status_field(pid, "Threads"), 2);
     long long descriptors = 0, sockets = 0;
+    std::set<std::string> lock_files;
     for (const auto& entry : std::filesystem::directory_iterator(fmt::format("/proc/{}/fd", pid))) {
         std::error_code closed;
+        const auto target = std::filesystem::read_symlink(entry, closed).string();
+        // SQLite has a fixed number of lock files, each of which stays open after its first use.
+        if (target.find("-rowq/") != std::string::npos && lock_files.insert(target).second)
+            continue;
         ++descriptors;
-        if (std::filesystem::read_symlink(entry, closed).string().starts_with("socket:")) ++sockets;
+        if (target.starts_with("socket:")) ++sockets;
     }
     add(name + ".descriptors", descriptors, 3);
     add(name + ".sockets", sockets, 3);

@@ -132,10 +132,12 @@ private:
 
     [[nodiscard]] std::string url_for(WorkerRole role) {
         if (sqlite()) return database().url();
-        if (role != plain) return relays_.back().url();
-        const auto& first = relays_.front();
-        return first.url_with(
-            first.host_and_port() + "," + std::next(relays_.begin())->host_and_port());
+        const auto two_hosts =
+            relays_.front().host_and_port() + "," + std::next(relays_.begin())->host_and_port();
+        const Relay& own = relays_.back();
+        // TLS would cost more CPU time than everything else.
+        return relays_.back().url_with(role == plain ? two_hosts : own.host_and_port()) +
+               (mysql() ? "?ssl_mode=disabled" : "");
     }
 
     void start_worker(WorkerRole role) {
@@ -152,7 +154,13 @@ private:
         if (variant == 1) arguments.emplace_back("ledger", "1");
         if (variant == 2) arguments.emplace_back("batch", "2");
         workers_[role] = start(arguments);
-        if (variant == 1) ledger_writers_.insert(workers_[role]->pid());
+        const int pid = workers_[role]->pid();
+        if (variant == 1) ledger_writers_.insert(pid);
+        // A fault may make startup fail, so wait for the first heartbeat, which follows it.
+        const auto heartbeats =
+            fmt::format("SELECT count(*) FROM rowq_workers WHERE name LIKE '%:{}'", pid);
+        EXPECT_TRUE(eventually(
+            soon, [&] { return session().number(heartbeats) > 0; }, 50ms));
     }
 
     // Injects one fault and ends it. Returns whether it may have ended sessions that held locks.

@@ -14,6 +14,8 @@ namespace {
 
 // How long a check may wait before other hosts are considered.
 constexpr std::chrono::milliseconds host_patience{1'500};
+// How long a check waits on an old connection, whose host may have restarted unnoticed.
+constexpr std::chrono::milliseconds old_connection_timeout{3'000};
 
 } // namespace
 
@@ -21,6 +23,7 @@ HostSelector::HostSelector(
     std::string name, std::size_t hosts, std::chrono::milliseconds connect_timeout,
     Callbacks callbacks)
     : name_(std::move(name)),
+      connect_timeout_(connect_timeout),
       callbacks_(std::move(callbacks)),
       choice_(hosts, std::min(host_patience, connect_timeout / 2)),
       failures_(hosts) {}
@@ -81,7 +84,8 @@ std::optional<Error> HostSelector::check(
         const bool reused = connection != nullptr;
         try {
             if (!reused) connection = callbacks_.connect({host, check_sockets_});
-            const auto obstacle = connection->obstacle();
+            const auto obstacle =
+                connection->obstacle(reused ? old_connection_timeout : connect_timeout_);
             if (obstacle.empty()) return std::nullopt;
             return Error(
                 ErrorCode::connect, obstacle, {.retryable = true, .cause = ErrorCause::read_only});

@@ -29,13 +29,10 @@ struct HostRoute {
 // A connection that only asks whether its host accepts writes.
 class HostCheck {
 public:
-    // After this long the connection is replaced, because its host may have restarted unnoticed.
-    static constexpr std::chrono::seconds response_timeout{3};
-
     virtual ~HostCheck() = default;
 
     // Returns why the host accepts no writes, or an empty string if it does. Throws Error.
-    [[nodiscard]] virtual std::string_view obstacle() = 0;
+    [[nodiscard]] virtual std::string_view obstacle(std::chrono::milliseconds timeout) = 0;
 };
 
 // Runs the checks that HostChoice asks for. Each host has a thread, so that a frozen one delays
@@ -71,6 +68,7 @@ private:
     [[nodiscard]] Error no_host_error(Time since) const;
 
     const std::string name_;
+    const std::chrono::milliseconds connect_timeout_;
     const Callbacks callbacks_;
     const std::shared_ptr<SocketGroup> check_sockets_ = std::make_shared<SocketGroup>();
 

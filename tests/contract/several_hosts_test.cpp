@@ -32,7 +32,7 @@ TEST_P(SeveralHosts, move_all_work_away_from_a_frozen_host) {
     RelayTo first(database()), second(database());
     Broker worker(
         first.url_with(first.host_and_port() + "," + second.host_and_port()),
-        options().statement_timeout(1h).lease(short_lease));
+        options().connect_timeout(soon).statement_timeout(1h).lease(short_lease));
     worker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(200ms);
     worker.start();
     ASSERT_TRUE(runs_a_job());
@@ -57,7 +57,7 @@ TEST_P(SeveralHostsWithListen, move_the_listener_away_from_a_frozen_host) {
     RelayTo first(database()), second(database());
     Broker worker(
         first.url_with(first.host_and_port() + "," + second.host_and_port()),
-        options().statement_timeout(1h));
+        options().connect_timeout(soon).statement_timeout(1h));
     worker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(1h);
     worker.start();
     first.hold_answers();

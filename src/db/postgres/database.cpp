@@ -18,10 +18,10 @@ class PostgresHostCheck final : public HostCheck {
 public:
     PostgresHostCheck(PgHandle handle, PgShared& shared) : connection_(std::move(handle), shared) {}
 
-    std::string_view obstacle() override {
+    std::string_view obstacle(std::chrono::milliseconds timeout) override {
         static const Query query("SHOW transaction_read_only");
-        const auto answer = connection_.run(
-            std::array{Call{&query, {}}}, {.limits = {.response = response_timeout}});
+        const auto answer =
+            connection_.run(std::array{Call{&query, {}}}, {.limits = {.response = timeout}});
         return as_text(answer.front().at(0, 0)) == "off" ? "" : "the server is read-only";
     }
 

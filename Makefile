@@ -5,7 +5,7 @@ MAKEFLAGS += --no-print-directory
 .PHONY: build setup demo test test-all test-rest test-slow torture soak fuzz matrix bench bench-long \
 	bench-counts bench-build check check-static check-files check-asan check-tsan \
 	check-asan-slow check-tsan-slow test-frameworks test-monitoring test-opentelemetry test-browser \
-	test-guides test-clusters demo-ui docs format clean help
+	test-guides test-clusters test-citus demo-ui docs format clean help
 
 # Runs the tier $(2) of the preset $(1) against private servers. ONLY=regex narrows it.
 export ONLY
@@ -56,6 +56,12 @@ test-frameworks:  ## share a table with Laravel, Symfony Messenger and Delayed J
 	@tools/setup frameworks
 	@tools/build dev rowq_cli
 	@tools/servers run -- tests/frameworks/run "$$ONLY"
+
+test-citus:  ## the tests for Citus, on the existing cluster that ROWQ_TEST_CITUS names
+	@test -n "$$ROWQ_TEST_CITUS" || { echo "set ROWQ_TEST_CITUS; see docs/citus.md" >&2; exit 2; }
+	@tools/setup test
+	@tools/build dev rowq_contract
+	@build/dev/tests/rowq_contract --gtest_filter='*/citus'
 
 test-monitoring:  ## check the metrics, alert rules and dashboard with a real Prometheus
 	@tools/setup monitoring

@@ -97,6 +97,7 @@ nav:
           - docs/control-tables.md
       - Databases:
           - docs/postgresql.md
+          - docs/citus.md
           - docs/mysql.md
           - docs/sqlite.md
           - docs/tested.md

@@ -217,7 +217,8 @@ void read_columns(detail::Description& table, Entry& entry) {
     for (const Role role :
          {Role::id, Role::queue, Role::priority, Role::retry_after, Role::attempt,
           Role::locked_until, Role::processed_at, Role::partition_key, Role::headers, Role::payload,
-          Role::locked_by, Role::failed_at, Role::last_error, Role::errors, Role::created_at}) {
+          Role::locked_by, Role::failed_at, Role::last_error, Role::errors, Role::created_at,
+          Role::bucket}) {
         const bool found = entry.column(to_string(role), [&](const auto& name, Entry& options) {
             read_role(table, role, name, options);
         });

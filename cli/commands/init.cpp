@@ -27,6 +27,7 @@ struct InitCommand {
     bool trigger = false;
     bool keep_done = false;
     bool partition_key = false;
+    bool distributed = false;
 };
 
 detail::sql::InitOptions init_options(const GlobalOptions& globals, const InitCommand& command) {
@@ -34,6 +35,9 @@ detail::sql::InitOptions init_options(const GlobalOptions& globals, const InitCo
     options.notify_trigger = command.trigger;
     options.keep_done = command.keep_done;
     options.partition_key = command.partition_key;
+    options.bucket = options.distributed = command.distributed;
+    if (command.distributed && options.strategy != detail::ClaimStrategy::lease)
+        throw UsageError("--distributed needs the lease strategy: leave --claim and --key out");
     return options;
 }
 
@@ -42,12 +46,13 @@ void check_created(detail::db::Database& database, const detail::sql::InitOption
     const detail::Table table(detail::sql::init_description(options));
     const auto catalog = detail::admin::read_columns(database, table);
     const auto has = [&](std::string_view name) { return catalog.find(name) != nullptr; };
-    const auto omitted = detail::sql::with_existing_columns(options, catalog).omitted_roles;
+    const auto existing = detail::sql::with_existing_columns(options, catalog);
     std::string difference;
     for (const auto& column : table.columns()) {
-        if (!has(column.name) && std::ranges::count(omitted, column.role) == 0)
+        if (!has(column.name) && std::ranges::count(existing.omitted_roles, column.role) == 0)
             difference = fmt::format("it has no column {}", column.name);
     }
+    if (options.bucket && !existing.bucket) difference = "it was created without --distributed";
     if (options.strategy != detail::ClaimStrategy::lease && has("locked_until"))
         difference = "it has a locked_until column, which selects the lease strategy";
     for (const auto& part : table.lock_key()) {
@@ -93,6 +98,9 @@ void run(const GlobalOptions& globals, const InitCommand& command) {
         throw UsageError(fmt::format(
             "--trigger: {} has nothing like PostgreSQL's NOTIFY; leave --trigger out, and workers find new jobs by polling",
             dialect.name()));
+    if (command.distributed && database->kind() != detail::db::Kind::postgres)
+        throw UsageError(fmt::format(
+            "--distributed needs PostgreSQL with Citus, not {}: leave it out", dialect.name()));
     if (command.ddl.print) {
         print_ddl(globals, detail::admin::init_sql(*database, options));
     } else {
@@ -125,6 +133,10 @@ void add_init(CLI::App& app, const GlobalOptions& globals) {
             "--partition-key", command->partition_key,
             "Add an indexed partition_key column, which names each job's tenant")
         ->excludes("--fifo", "--fifo-order");
+    init->add_flag(
+            "--distributed", command->distributed,
+            "Citus: spread each queue over the data nodes by a bucket column")
+        ->excludes("--fifo", "--fifo-order", "--trigger");
     command->ddl.add_to(*init);
     init->callback([&globals, command] { run(globals, *command); });
 }

@@ -392,6 +392,15 @@ public:
         return with(detail::Role::created_at, column, true);
     }
 
+    /// Sets the column by which Citus distributes a table from `rowq init --distributed`.
+    ///
+    /// Workers visit the buckets in turn, so the claim order applies only within a bucket.
+    /// Publishers put all jobs of a partition key into one bucket. Needs PostgreSQL and the lease
+    /// strategy; docs/citus.md lists the features that Broker::start() refuses with it.
+    [[nodiscard]] constexpr Table bucket(std::string_view column) const {
+        return with(detail::Role::bucket, column, true);
+    }
+
     /// Restricts rowq to the rows that meet an SQL condition, such as `kind = 'email'`. Other rows
     /// are not claimed, counted, listed, redriven or purged. Call at most once.
     /// @param condition At most 1,024 bytes, without parameters or table-qualified column names.

@@ -26,12 +26,24 @@ bool are_small_ranges(
 
 } // namespace
 
+std::vector<Value> read_scan_queues(
+    const JobTables& tables, const sql::JobView& view, const sql::JobScan& scan, const Value& after,
+    std::int64_t limit) {
+    auto queues = tables.read(sql::select_scan_queues(view.t, scan, after, limit)).values;
+    while (view.t.table.bucketed() && !queues.empty() && std::ssize(queues) < limit) {
+        auto next = tables.read(sql::select_scan_queues(view.t, scan, queues.back(), 1));
+        if (next.rows() == 0) break;
+        queues.push_back(std::move(next.at(0, 0)));
+    }
+    return queues;
+}
+
 ScanCoverage cover_scan(
     const JobTables& tables, const sql::JobView& view, const sql::JobScan& scan,
     const std::vector<std::string>& preferred) {
     using Test = sql::KeyRange::Test;
     const auto first_queues = [&](std::int64_t count) {
-        return tables.read(sql::select_scan_queues(view.t, scan, {}, count)).values;
+        return read_scan_queues(tables, view, scan, {}, count);
     };
     ScanCoverage coverage;
     std::vector<Value> queues;

@@ -23,4 +23,9 @@ struct ScanCoverage {
     const JobTables& tables, const sql::JobView& view, const sql::JobScan& scan,
     const std::vector<std::string>& preferred = {});
 
+// The names of up to `limit` queues of the scan in index order, after `after` unless that is NULL.
+[[nodiscard]] std::vector<Value> read_scan_queues(
+    const JobTables& tables, const sql::JobView& view, const sql::JobScan& scan, const Value& after,
+    std::int64_t limit);
+
 } // namespace rowq::detail::admin

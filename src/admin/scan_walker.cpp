@@ -2,6 +2,7 @@
 // three: a = .. AND b = .. AND c > .., then a = .. AND b > .., then a > ...
 #include "admin/scan_walker.hpp"
 
+#include "admin/scan_coverage.hpp"
 #include "base/value_conversions.hpp"
 #include "query/bind.hpp"
 #include "sql/job_queries.hpp"
@@ -119,8 +120,7 @@ void ScanWalker::name_queues() {
         if (range.test == KeyTest::null || range.test == KeyTest::among) return;
         ranges_.pop_front();
         const Value after = range.operands.empty() ? Value() : range.operands.front();
-        auto names =
-            tables_.read(sql::select_scan_queues(view_.t, scan_, after, queues_per_window)).values;
+        auto names = read_scan_queues(tables_, view_, scan_, after, queues_per_window);
         rows_read_ += std::ssize(names);
         if (std::ssize(names) == queues_per_window)
             ranges_.push_front({{}, KeyTest::above, {names.back()}});

@@ -80,7 +80,8 @@ void IdlePoller::poll_tables(bool database_changed) {
         bool due = false;
         std::vector<Request> requests;
     };
-    std::map<std::string_view, TablePoll> polls; // by the text of their statement
+    // By the text of their statement and, if that checks only one queue, by its name.
+    std::map<std::pair<std::string_view, std::string_view>, TablePoll> polls;
     const auto now = EventFd::Time::clock::now();
     for (const auto& consumer : consumers_) {
         const auto request = consumer->poll_request();
@@ -91,11 +92,13 @@ void IdlePoller::poll_tables(bool database_changed) {
         // `request->due` is up to a quarter of the poll interval before the deadline. If that
         // margin is shorter than a tick, poll one tick early so that the deadline is not missed.
         const bool can_wait = consumer->config().options->poll_interval >= 4 * tick;
-        auto& poll = polls[consumer->queue().plan.inspection.due_queues.query().text()];
+        const auto& queue = consumer->queue();
+        const auto name = queue.table.bucketed() ? std::string_view(queue.name) : "";
+        auto& poll = polls[{queue.plan.inspection.due_queues.text(), name}];
         poll.due |= database_changed || request->due <= (can_wait ? now : now + tick);
         poll.requests.push_back({consumer.get(), request->epoch});
     }
-    for (const auto& [text, poll] : polls) {
+    for (const auto& [key, poll] : polls) {
         if (poll.due) poll_table(poll.requests);
     }
 }

@@ -2,6 +2,7 @@
 #include "claim/claims.hpp"
 
 #include "claim/advisory/advisory_claims.hpp"
+#include "claim/buckets/bucket_claims.hpp"
 #include "claim/custom_claim.hpp"
 #include "claim/custom_statements.hpp"
 #include "claim/fair/fair_claims.hpp"
@@ -98,6 +99,7 @@ std::unique_ptr<Claims> make_claims(
     else
         claims = row_lock_claims(queue, std::get<sql::RowLockPlan>(plan), monitor, callbacks);
     if (queue.key_plans) claims = fair_claims(queue, std::move(claims));
+    if (queue.table.bucketed()) claims = bucket_claims(queue, std::move(claims));
     return std::make_unique<QueueClaims>(queue, std::move(claims), std::move(callbacks.error));
 }
 

@@ -108,6 +108,9 @@ struct Queue {
     std::shared_ptr<std::atomic<Timestamp>> oldest_lease =
         std::make_shared<std::atomic<Timestamp>>(Timestamp::max());
 
+    // The bucket that claims read; written by BucketClaims. Settlements name their job's bucket.
+    std::shared_ptr<std::atomic<Bucket>> current_bucket = std::make_shared<std::atomic<Bucket>>();
+
     // Set by a claim that found as many jobs as it asked for, and cleared by the IdlePoller.
     std::shared_ptr<std::atomic<bool>> has_backlog = std::make_shared<std::atomic<bool>>();
     std::shared_ptr<SchemaTracker> schema = {};   // set by open_queue()
@@ -151,6 +154,7 @@ struct Queue {
         inputs.now = clock.now();
         inputs.oldest_lease = *oldest_lease;
         inputs.destination = dead_letter;
+        inputs.bucket = *current_bucket;
         if (table.serializes_keys()) inputs.partition_keys = excluded_keys->list();
         if (table.has_custom_claim()) inputs.chosen_ids = chosen_ids->list();
         inputs.excluded = exclusions->get();

@@ -66,7 +66,10 @@ JobCanceller::Attempt JobCanceller::attempt(const Id& id, std::int64_t fingerpri
     };
     const auto changed =
         db::retry_on_conflict(database_, [&] { return database_.transact(change, limits_); });
-    if (job.result == expected && changed.back().affected == 0)
+    const bool unchanged = job.result == expected && changed.back().affected == 0;
+    if (unchanged && t_.table.bucketed())
+        job.result = CancelResult::requested;
+    else if (unchanged)
         throw Error(
             ErrorCode::database,
             "the database ignored the change to the job; check for a policy, trigger, rule or view")

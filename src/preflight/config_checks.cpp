@@ -1,6 +1,7 @@
 // Validates a subscription's options against its table description, server and catalog.
 #include "preflight/config_checks.hpp"
 
+#include "preflight/bucket_checks.hpp"
 #include "preflight/role_checks.hpp"
 
 #include <rowq/table.hpp>
@@ -62,7 +63,7 @@ void check_key_options(const Request& request, Findings& findings) {
 Findings check_options(const Request& request, db::Kind kind) {
     const auto& options = request.options;
     const auto& table = request.table;
-    Findings findings;
+    Findings findings = check_bucket_options(request, kind);
     const auto reject = [&](std::string_view message, std::string_view hint = {}) {
         findings.push_back({ErrorCode::invalid_config, std::string(message), std::string(hint)});
     };
@@ -200,7 +201,7 @@ Findings check_server(const Request& request, const db::Server& server) {
 
 Findings check_columns(
     const Request& request, const sql::Dialect& dialect, const sql::Catalog& catalog) {
-    Findings findings;
+    Findings findings = check_bucket_columns(request.table, catalog);
     const auto require = [&](std::string_view name, std::string_view purpose) {
         if (catalog.find(name) != nullptr) return;
         const auto message = fmt::format("the table has no column \"{}\" for {}", name, purpose);

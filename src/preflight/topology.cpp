@@ -15,6 +15,7 @@ Topology read_topology(
             topology.foreign_tables.push_back(as_text(name).value_or(""));
     }
     static_cast<void>(database.server()); // the first connection detects the cluster
+    topology.citus = read_citus_table(database, table);
     topology.cluster = database.cluster();
     return topology;
 }

@@ -2,8 +2,10 @@
 #pragma once
 
 #include "db/database.hpp"
+#include "preflight/citus_table.hpp"
 #include "table/description.hpp"
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,6 +16,7 @@ struct Topology {
     db::Cluster cluster = {};
     // Some of the foreign tables among the job table, its dead-letter table and their partitions.
     std::vector<std::string> foreign_tables = {};
+    std::optional<CitusTable> citus = {}; // set if Citus manages the job table
 };
 
 // `dead_letter_table` may be empty. Throws database errors.

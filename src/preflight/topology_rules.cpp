@@ -100,6 +100,7 @@ std::string_view cluster_name(db::ClusterKind kind) noexcept {
 
 Findings check_topology(const Topology& topology, const Features& features) {
     Findings findings = check_cluster_features(topology.cluster, features);
+    if (topology.citus) findings = check_citus_table(*topology.citus);
     if (!topology.foreign_tables.empty())
         findings.push_back(
             {ErrorCode::invalid_config,

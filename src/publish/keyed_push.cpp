@@ -59,6 +59,11 @@ private:
 };
 
 std::vector<PushResult> PublisherCore::KeyedPush::execute(const Destination& to) {
+    // Citus commits the key before the job, so another push could take the job for finished.
+    if (state_.table.bucketed())
+        state_.reject(
+            "unique keys are not supported on a table with buckets: keep unique jobs in a table "
+            "that is not distributed");
     if (request_.keys.empty()) return {};
     try {
         if (to.tx != nullptr)

@@ -267,6 +267,10 @@ PublisherCore::PublisherCore(
         state_->reject("the table has a queue column: specify the queue to publish to");
     if (!table.has(Role::queue) && !queue.empty())
         state_->reject("the table has no queue column: omit the queue name");
+    if (row_mode && table.bucketed() && table.keyed())
+        state_->reject(
+            "row mode cannot publish partition keys to a table with buckets: describe a payload "
+            "column, and set the key in the push options");
     if (!row_mode && !table.has(Role::payload))
         state_->reject("the table's description has no payload column to publish into");
     if (!row_mode && !table.find(Role::id)->generated && !table.id_format())

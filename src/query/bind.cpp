@@ -71,6 +71,7 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
     case sql::Parameter::cursor_order: return cursor(inputs).order;
     case sql::Parameter::cursor_id: return to_value(cursor(inputs).id);
     case sql::Parameter::key: return inputs.key;
+    case sql::Parameter::bucket: return std::int64_t{inputs.bucket};
     case sql::Parameter::partition_keys: return inputs.partition_keys;
     case sql::Parameter::excluded_ids: return inputs.excluded ? inputs.excluded->all : Value{};
     case sql::Parameter::skipped_ids: return inputs.excluded ? inputs.excluded->skipped : Value{};
@@ -139,6 +140,9 @@ void read_output(
     case sql::Output::key: row.key = as_text(value).value_or(""); break;
     case sql::Output::queue: row.content.queue = as_text(value).value_or(""); break;
     case sql::Output::partition_key: row.content.partition_key = as_text(value); break;
+    case sql::Output::bucket:
+        row.content.bucket = static_cast<Bucket>(as_integer(value).value_or(0));
+        break;
     case sql::Output::awaited: row.awaited = as_text(value).value_or(""); break;
     case sql::Output::seen: row.seen = as_integer(value).value_or(0); break;
     case sql::Output::priority: row.priority = std::move(value); break;

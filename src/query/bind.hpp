@@ -3,6 +3,7 @@
 
 #include "db/database.hpp"
 #include "sql/statement.hpp"
+#include "table/buckets.hpp"
 
 #include <rowq/detail/delivery_state.hpp>
 #include <rowq/value.hpp>
@@ -80,6 +81,7 @@ struct Inputs {
     const NewRow* row = nullptr;      // inserts only
     const Position* cursor = nullptr; // the cursor, for statements that resume after a row
     Value key = {};
+    Bucket bucket = 0;
 };
 
 // Fills the statement's parameters from `inputs`. `statement` must outlive the returned call.

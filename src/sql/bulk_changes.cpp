@@ -34,11 +34,14 @@ BulkStatements bulk_change(
     // The changes repeat the condition, because a row in another partition may have the same id.
     const Sql batch = where_in_bulk_batch(t, condition);
     const Sql check = "SELECT " + t.id + ", " + destination + " FROM " + t.name + batch;
+    // Citus cannot lock rows in several shards. Tables with buckets use leases, which `condition`
+    // tests, so the changes are safe without locks.
+    const auto locking = t.table.bucketed() ? "" : t.dialect.bulk_syntax().locking;
     BulkStatements statements{
         find(""),
         find(t.id + " > " + Parameter::cursor_id),
         t.statement(check),
-        t.statement(check + t.dialect.bulk_syntax().locking),
+        t.statement(check + locking),
         {}};
     for (const auto& change : changes) statements.change.push_back(t.statement(change + batch));
     return statements;

@@ -38,6 +38,13 @@ CancelStatements cancel_statements(const JobView& view, CancelEffect effect) {
          t.has(Role::payload) ? "SUBSTR(" + payload_as_string(t) + ", 1, 10000)" : "NULL"},
         ", ");
     const Sql find = "SELECT " + columns + " FROM " + t.name + row;
+    if (t.table.bucketed()) {
+        const Sql unchanged =
+            conjunction({unleased, effect == CancelEffect::remove ? Sql() : is_pending(t)});
+        return {
+            t.statement(find), t.statement(find),
+            t.statement(cancel_change(t, effect) + row + " AND (" + unchanged + ") IS TRUE")};
+    }
     return {
         t.statement(find), t.statement(find + t.dialect.bulk_syntax().locking),
         t.statement(cancel_change(t, effect) + row)};

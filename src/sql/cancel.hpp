@@ -22,6 +22,8 @@ struct CancelStatements {
     // beginning of its payload.
     Statement find;
     Statement lock; // like `find`, but locks the row, and skips it if it is locked elsewhere
+    // On a table with buckets, `lock` takes no lock. `change` then skips a job that has been claimed
+    // or finished meanwhile.
     Statement change;
 };
 [[nodiscard]] CancelStatements cancel_statements(const JobView& view, CancelEffect effect);

@@ -212,6 +212,7 @@ std::string type_problem(const CatalogColumn& column, Role role) {
     case Role::order_by:
     case Role::queue:
     case Role::partition_key:
+    case Role::bucket:
     case Role::header_column:
     case Role::data: return {};
     }

@@ -29,6 +29,8 @@ struct InitOptions {
     std::vector<Role> omitted_roles = {}; // see with_existing_columns()
     std::optional<FifoOrder> fifo_order = {};
     bool partition_key = false; // add that column, and the index for claims of one key
+    bool bucket = false;        // PostgreSQL: add that column
+    bool distributed = false;   // have Citus distribute the table by its bucket column
 };
 
 struct Version {

@@ -53,9 +53,10 @@ SettlementPlan::FailureLimits failure_limits(const TableSql& t) {
     return limits;
 }
 
+// Avoids "CASE value WHEN ..", which Citus corrupts when it evaluates an UPDATE's parameters.
 Sql postgres_appended_error(const std::string& column) {
-    return Sql("COALESCE(jsonb_path_query_array(CASE jsonb_typeof(") + column +
-           ") WHEN 'array' THEN " + column + " ELSE '[]' END || CAST(" + Parameter::error_entry +
+    return Sql("COALESCE(jsonb_path_query_array(CASE WHEN jsonb_typeof(") + column +
+           ") = 'array' THEN " + column + " ELSE '[]' END || CAST(" + Parameter::error_entry +
            " AS jsonb), '$[last - " + std::to_string(max_history_entries - 1) + " to last]'), " +
            column + ")";
 }

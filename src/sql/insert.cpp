@@ -1,5 +1,6 @@
 #include "sql/insert.hpp"
 
+#include "sql/buckets.hpp"
 #include "sql/table_sql.hpp"
 
 #include <rowq/error.hpp>
@@ -31,6 +32,7 @@ std::optional<Parameter> written(
     case Role::partition_key: return given(shape.partition_key, Parameter::partition_key);
     case Role::status: return Parameter::status;
     case Role::created_at: return given(false, Parameter::now);
+    case Role::bucket:
     case Role::locked_by:
     case Role::failed_at:
     case Role::last_error:
@@ -42,6 +44,16 @@ std::optional<Parameter> written(
     case Role::processed_at: return std::nullopt;
     }
     throw Error(ErrorCode::invalid_config, "internal error: unknown column role in an insert");
+}
+
+// Refers to the first row's partition key, which all rows of a push share.
+std::string inserted_bucket(
+    const Dialect& dialect, const Table& table, const std::vector<WrittenColumn>& values) {
+    for (std::size_t i = 0; i < values.size() && table.keyed(); ++i) {
+        if (values[i].name == table.column(Role::partition_key))
+            return bucket_of_new_job(dialect.placeholder(i + 1));
+    }
+    return bucket_of_new_job("");
 }
 
 } // namespace
@@ -62,6 +74,8 @@ Statement insert_jobs(
     const auto values = written_columns(table, shape);
     std::vector<std::string> columns;
     for (const auto& column : values) columns.push_back(dialect.quote(column.name));
+    const auto bucket = table.bucketed() ? inserted_bucket(dialect, table, values) : "";
+    if (!bucket.empty()) columns.push_back(dialect.quote(table.column(Role::bucket)));
     Sql text;
     text << "INSERT INTO " << dialect.quote_table(table.name());
     if (columns.empty())
@@ -74,6 +88,7 @@ Statement insert_jobs(
             if (i > 0) text << ", ";
             text << Sql(values[i].value, values[i].time, same_in_all_rows(values[i].value));
         }
+        if (!bucket.empty()) text << (values.empty() ? "" : ", ") << bucket;
         text << ")";
     }
     const TableSql t{dialect, table};

@@ -56,7 +56,7 @@ struct KeyRange {
 [[nodiscard]] Sql from_key_range(const TableSql& t, const JobScan& scan, const KeyRange& range);
 
 // Selects up to `limit` queues of a scan in order, with one index lookup each. Omits NULL. Starts
-// after the queue `after` unless that is NULL.
+// after the queue `after` unless that is NULL. Selects only the first on a table with buckets.
 [[nodiscard]] Statement select_scan_queues(
     const TableSql& t, const JobScan& scan, const Value& after, std::int64_t limit);
 

@@ -74,7 +74,7 @@ void replace_listed_texts(
 } // namespace
 
 std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
-    const auto& [claim, settlement, inspection, custom, due_ids] = plan;
+    const auto& [claim, settlement, inspection, custom, due_ids, due_buckets] = plan;
     StatementList list;
     list.add("claim", claim);
     list.add_all("ack", settlement.ack, settlement.batching);
@@ -88,6 +88,7 @@ std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
     list.add("finding unfinished jobs", inspection.unfinished);
     list.add("finding invalid ids", inspection.invalid_ids);
     list.add("finding blocked FIFO groups", inspection.dead_heads);
+    list.add("finding buckets with due jobs", due_buckets);
     if (const auto* keys = std::get_if<AdvisoryPlan>(&claim))
         list.add_all("unlock", keys->unlock, keys->unlock_all);
     list.add("renew", custom.renew);

@@ -172,6 +172,7 @@ struct InspectionPlan {
     Statement find_row; // selects a row by id, with its lease token if there is one
     // Given queue names in `ids`, selects the zero-based positions of those that have a due row.
     // Rows under a row or advisory lock count; rows with an active lease do not.
+    // On a table with buckets it checks only Parameter::queue, as position 0.
     Statement due_queues;
     Statement unfinished; // returns a row if the queue has an unfinished job, due or not
     // If the id column can hold undecodable values: selects the first few due rows that have one.
@@ -195,7 +196,8 @@ struct QueuePlan {
     SettlementPlan settlement;
     InspectionPlan inspection;
     CustomStatements custom = {};
-    std::optional<Statement> due_ids = {}; // set if batches wait to fill; see select_due_ids()
+    std::optional<Statement> due_ids = {};     // set if batches wait to fill; see select_due_ids()
+    std::optional<Statement> due_buckets = {}; // set if Table::bucketed(); see select_due_buckets()
 };
 
 // Finds the partition keys that have due jobs. The statements take no locks.

@@ -32,10 +32,10 @@ Sql in_key_scope(const TableSql& t) {
 }
 
 Sql queue_matches(const TableSql& t, const Sql& comparison) {
-    if (!t.has(Role::queue)) return in_key_scope(t);
+    if (!t.has(Role::queue)) return conjunction({t.in_bucket, in_key_scope(t)});
     return conjunction(
-        {in_subscription_queue(t), t.queue_name(t.table.column(Role::queue)) + comparison,
-         in_key_scope(t)});
+        {t.in_bucket, in_subscription_queue(t),
+         t.queue_name(t.table.column(Role::queue)) + comparison, in_key_scope(t)});
 }
 
 // Returns the role that an ordered scan must match as a range, if any; see OrderedScan. It is the

@@ -34,6 +34,7 @@ Sql where_claimed_row(const TableSql& t) {
         text << " AND " << t.column(Role::locked_until) << t.dialect.token_equals()
              << t.lease_time(Parameter::token);
     if (t.table.locks_separately()) text << t.dialect.locked_row_condition();
+    if (!t.in_bucket.empty()) text << " AND " << t.in_bucket;
     if (!t.unique_id.empty()) text << " AND " << t.unique_id;
     return text;
 }

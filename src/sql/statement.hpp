@@ -40,6 +40,7 @@ enum class Parameter : std::uint8_t {
     partition_key,      // a new job's partition key: text, integer or NULL
     key,                // the partition key that a statement reads, or after which it starts
     partition_keys,     // list of the partition keys that a claim must skip
+    bucket,             // integer: the bucket that a statement reads or changes
     excluded_ids,       // list of the jobs that a claim must not take; NULL: none
     skipped_ids,        // list of the jobs that count as absent from the queue; NULL: none
     // The three cursor_* values form a cursor: the sort key of the row after which a scan resumes.
@@ -75,6 +76,7 @@ enum class Output : std::uint8_t {
     seen, // integer: candidates examined by a claim that took none, or the result of a poll
     queue,
     partition_key, // text
+    bucket,
     // Comma-separated text: this subscription's advisory locks that other due jobs are waiting for.
     awaited,
     priority,        // with order and id, the cursor for a later claim

@@ -14,11 +14,11 @@ std::string_view to_string(ClaimStrategy strategy) noexcept {
 }
 
 std::string_view to_string(Role role) noexcept {
-    static constexpr std::array names{"id",        "queue",         "priority",     "retry_after",
-                                      "attempt",   "locked_until",  "processed_at", "partition_key",
-                                      "headers",   "payload",       "status",       "locked_by",
-                                      "failed_at", "last_error",    "errors",       "created_at",
-                                      "order_by",  "header_column", "data"};
+    static constexpr std::array names{"id",        "queue",        "priority",      "retry_after",
+                                      "attempt",   "locked_until", "processed_at",  "partition_key",
+                                      "headers",   "payload",      "status",        "locked_by",
+                                      "failed_at", "last_error",   "errors",        "created_at",
+                                      "bucket",    "order_by",     "header_column", "data"};
     return names.at(static_cast<std::size_t>(role));
 }
 

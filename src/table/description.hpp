@@ -155,6 +155,9 @@ public:
         return strategy() == ClaimStrategy::lease && has(Role::attempt) && !fifo();
     }
 
+    // True if the jobs are spread over buckets; see table/buckets.hpp.
+    [[nodiscard]] bool bucketed() const noexcept { return has(Role::bucket); }
+
     // True if the table has a partition key.
     [[nodiscard]] bool keyed() const noexcept { return has(Role::partition_key); }
     // Whether the subscription runs the jobs of a partition key one at a time.

@@ -100,6 +100,7 @@ TEST_P(BadInput, incompatible_tables) {
     refused("rowq work --exec true --table wrong", 1, "retry_after");
     refused("rowq init --table other", 1, "column");
     refused("rowq init --claim row-lock", 1, "lease strategy");
+    refused("rowq init --distributed --table new", GetParam() == Server::postgres ? 1 : 2, "Citus");
     refused("rowq work --exec true --key '{id}'", 2, "lease strategy");
 }
 
@@ -195,6 +196,7 @@ TEST_P(BadInput, options) {
     refused("rowq purge --older-than 1h", 2, "processed_at");
     refused("rowq init --claim best", 2, "--claim");
     refused("rowq init --key x", 2, "--key");
+    refused("rowq init --distributed --claim row-lock", 2, "lease strategy");
     refused("rowq init --claim advisory --fifo", 2, "--fifo");
     refused("rowq migrate --lock-timeout 0s", 2, "--lock-timeout");
     refused("rowq register --fifo", 2, "--claim");

@@ -6,6 +6,7 @@
 #include <rowq/outcome.hpp>
 #include <rowq/value.hpp>
 
+#include <cstdint>
 #include <exception>
 #include <functional>
 #include <memory>
@@ -23,6 +24,7 @@ struct Content {
     bool lease_expired = false;           // the claim took over an expired lease
     bool attempt_uncounted = false;       // the claim counted no attempt, so the job must not run
     bool not_fetched = false;             // the custom fetch query returned no row
+    std::uint8_t bucket = 0;              // the value of the bucket column, if there is one
     std::optional<Timestamp> due_at = {}; // retry_after, or else created_at
     std::string queue;
     std::optional<std::string> partition_key; // as text

@@ -34,6 +34,7 @@ enum class Role : std::uint8_t {
     last_error,
     errors,
     created_at,
+    bucket,
     order_by,      // may be a column that has another role too
     header_column, // likewise; any number of columns may have this role
     data,

@@ -161,6 +161,7 @@ void check_indexes(Examination& exam) {
 void check_claim_plan(Examination& exam) {
     const auto& subscription = exam.subscription();
     const auto t = subscription.table_sql();
+    if (t.table.bucketed()) throw std::runtime_error("the data nodes plan the claims");
     const auto plan =
         subscription.explain(sql::head_query(subscription.planned().plan), exam.largest_queue())
             .value();
@@ -183,6 +184,7 @@ void check_claim_plan(Examination& exam) {
 
 void check_locked_rows(Examination& exam) {
     const auto t = exam.subscription().table_sql();
+    if (t.table.bucketed()) throw std::runtime_error("the data nodes hold the row locks");
     for (const auto& queue : long_queues(exam.stats())) {
         const auto probe = exam.queries().locked_rows(
             t, queue, rows_locked_by_workers(exam, queue), exam.options());

@@ -103,6 +103,7 @@ void LockInspector::inspect_table(JobFacts& facts) {
 }
 
 void LockInspector::inspect_job(const Target& target, JobFacts& facts) {
+    if (target.table.bucketed()) return; // the data nodes hold the row locks
     const auto queries = sql::row_lock_queries(database_.kind(), target.table_sql());
     if (!queries) return notes_.attempt("check the file locks", [&] { inspect_file_locks(facts); });
     facts.key_lock = find_lock(queries->key_holders, facts.id);

@@ -360,7 +360,8 @@ ClaimResult LeaseClaims::to_jobs(std::vector<ClaimedRow> rows, bool full) {
         if (!queue_.name.empty()) row.content.queue = queue_.name;
         auto held = std::make_unique<LeaseClaim>(std::move(row.content), queue_, leases_);
         held->first_expiry = row.token.value();
-        held->number = leases_.add(held->content.id, held->first_expiry, held->signal);
+        held->number =
+            leases_.add(held->content.id, held->first_expiry, held->signal, held->content.bucket);
         claimed.rows.push_back(std::move(held));
     }
     return claimed;
@@ -419,9 +420,10 @@ void LeaseClaims::release(ClaimedJob& held, bool unstarted) {
 
 bool LeaseClaims::release(const Content& job, Timestamp token, bool unstarted) {
     const auto& retry = queue_.plan.settlement.retry.front(); // never the custom statement
-    const auto calls = unstarted
-                           ? release_calls(queue_, job, token)
-                           : SettlementCalls{query::bind(retry, {.id = job.id, .token = token})};
+    const auto calls =
+        unstarted ? release_calls(queue_, job, token)
+                  : SettlementCalls{
+                        query::bind(retry, {.id = job.id, .token = token, .bucket = job.bucket})};
     // After a lock timeout, the job is redelivered when its lease expires.
     const db::Limits limits{.lock = std::chrono::seconds(1)};
     return !changed_nothing(db::retry_on_conflict(

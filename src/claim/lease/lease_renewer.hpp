@@ -41,7 +41,8 @@ public:
         LeaseSet(const LeaseSet&) = delete;
         LeaseSet& operator=(const LeaseSet&) = delete;
 
-        LeaseTable::Number add(const Id& id, Timestamp token, std::shared_ptr<Cancellation> signal);
+        LeaseTable::Number add(
+            const Id& id, Timestamp token, std::shared_ptr<Cancellation> signal, Bucket bucket = 0);
         void remove(LeaseTable::Number number) noexcept;
         [[nodiscard]] bool ended(LeaseTable::Number number, Timestamp now);
 
@@ -68,6 +69,9 @@ public:
         void renew();
         [[nodiscard]] std::map<Id, Timestamp> send(
             const Round& round, Timestamp& expiry, std::chrono::milliseconds extra = {}) const;
+        [[nodiscard]] db::Results renew_returning(
+            const Round& round, db::Transaction& transaction, Timestamp expiry,
+            std::map<Id, Timestamp>& tokens) const;
         [[nodiscard]] db::Results lock_and_renew(
             const Round& round, db::Transaction& transaction, Inputs inputs,
             std::map<Id, Timestamp>& tokens) const;

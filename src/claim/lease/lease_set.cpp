@@ -46,10 +46,10 @@ void LeaseRenewer::LeaseSet::abandon() noexcept {
 }
 
 LeaseTable::Number LeaseRenewer::LeaseSet::add(
-    const Id& id, Timestamp token, std::shared_ptr<Cancellation> signal) {
+    const Id& id, Timestamp token, std::shared_ptr<Cancellation> signal, Bucket bucket) {
     Lock lock(mutex_);
     const auto older = lease_table_.supersede(id);
-    const auto number = lease_table_.add(id, token, std::move(signal));
+    const auto number = lease_table_.add(id, token, std::move(signal), bucket);
     *queue_.oldest_lease = lease_table_.oldest_expiry();
     schedule_tasks();
     lock.unlock();
@@ -185,15 +185,14 @@ std::map<Id, Timestamp> LeaseRenewer::LeaseSet::send(
         expiry = queue_.lease_expiry(queue_.clock.now() + extra);
         return send_custom(round, expiry);
     }
-    auto inputs = inputs_of(round);
-    const auto* returning = std::get_if<sql::LeasePlan::RenewReturning>(&renewal_plan(queue_));
     std::map<Id, Timestamp> tokens;
     const auto work = [&](db::Transaction& transaction) {
-        inputs.expiry = expiry = queue_.lease_expiry(queue_.clock.now() + extra);
-        if (returning == nullptr) return lock_and_renew(round, transaction, inputs, tokens);
-        auto results = transaction.finish(std::array{query::bind(returning->update, inputs)});
-        tokens = read_tokens(returning->update, results.back());
-        return results;
+        expiry = queue_.lease_expiry(queue_.clock.now() + extra);
+        if (!std::holds_alternative<LockThenRenew>(renewal_plan(queue_)))
+            return renew_returning(round, transaction, expiry, tokens);
+        auto inputs = inputs_of(round);
+        inputs.expiry = expiry;
+        return lock_and_renew(round, transaction, std::move(inputs), tokens);
     };
     // extend() runs during a settlement, so the short renewal response timeout does not apply.
     const auto timeouts = extra.count() > 0 ? db::Limits{.lock = renewal_lock_timeout} : limits();
@@ -206,6 +205,26 @@ db::Limits LeaseRenewer::LeaseSet::limits() const {
     return {
         .response = std::max<std::chrono::milliseconds>(1s, queue_.lease / 4),
         .lock = renewal_lock_timeout};
+}
+
+// Sends one statement per bucket. A table without buckets has only bucket 0.
+db::Results LeaseRenewer::LeaseSet::renew_returning(
+    const Round& round, db::Transaction& transaction, Timestamp expiry,
+    std::map<Id, Timestamp>& tokens) const {
+    const auto& update = std::get<sql::LeasePlan::RenewReturning>(renewal_plan(queue_)).update;
+    std::map<Bucket, Round> by_bucket;
+    for (const auto& renewal : round) by_bucket[renewal.bucket].push_back(renewal);
+    std::vector<db::Call> calls;
+    for (const auto& [bucket, renewals] : by_bucket) {
+        auto inputs = inputs_of(renewals);
+        inputs.expiry = expiry;
+        inputs.bucket = bucket;
+        calls.push_back(query::bind(update, inputs));
+    }
+    auto results = transaction.finish(calls);
+    tokens.clear(); // discard the results of a rolled-back try
+    for (auto& result : results) tokens.merge(read_tokens(update, result));
+    return results;
 }
 
 // Renewal for databases whose UPDATE cannot return rows: locks the available rows, then updates
@@ -331,7 +350,7 @@ void LeaseRenewer::LeaseSet::apply_results(
     Lock& lock, const Round& round, const std::map<Id, Timestamp>& tokens) {
     std::vector<LeaseTable::Holder> lost;
     std::size_t renewed = 0;
-    for (const auto& [number, id, token] : round) {
+    for (const auto& [number, id, token, bucket] : round) {
         const auto found = tokens.find(id);
         if (found == tokens.end()) {
             if (auto holder = lease_table_.lost(number)) lost.push_back(std::move(*holder));

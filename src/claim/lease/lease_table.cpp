@@ -5,27 +5,28 @@
 
 namespace rowq::detail::claim {
 
-LeaseTable::Number LeaseTable::add(Id id, Timestamp token, std::shared_ptr<Cancellation> signal) {
+LeaseTable::Number LeaseTable::add(
+    Id id, Timestamp token, std::shared_ptr<Cancellation> signal, Bucket bucket) {
     newest_[id] = ++last_;
-    auto& lease =
-        leases_.emplace(last_, Lease{std::move(id), token, {}, std::move(signal)}).first->second;
+    auto& lease = leases_.emplace(last_, Lease{std::move(id), token, {}, std::move(signal), bucket})
+                      .first->second;
     index_by_expiry(last_, lease);
     return last_;
 }
 
 void LeaseTable::index_by_expiry(Number number, Lease& lease) {
-    auto& bucket = by_expiry_[lease.token];
-    lease.bucket_index = bucket.size();
-    bucket.push_back(number);
+    auto& peers = by_expiry_[lease.token];
+    lease.expiry_index = peers.size();
+    peers.push_back(number);
 }
 
 void LeaseTable::unindex(const Lease& lease) {
     const auto found = by_expiry_.find(lease.token);
-    auto& bucket = found->second;
-    leases_.at(bucket.back()).bucket_index = lease.bucket_index;
-    bucket[lease.bucket_index] = bucket.back();
-    bucket.pop_back();
-    if (bucket.empty()) by_expiry_.erase(found);
+    auto& peers = found->second;
+    leases_.at(peers.back()).expiry_index = lease.expiry_index;
+    peers[lease.expiry_index] = peers.back();
+    peers.pop_back();
+    if (peers.empty()) by_expiry_.erase(found);
 }
 
 void LeaseTable::unindex_settling(const Lease& lease) {
@@ -62,8 +63,8 @@ std::vector<LeaseTable::Renewal> LeaseTable::begin_round(Timestamp now) {
     round_under_way_ = true;
     std::vector<Renewal> round;
     const auto fresh = by_expiry_.upper_bound(now + timing_.batch_margin());
-    for (auto bucket = by_expiry_.begin(); bucket != fresh; ++bucket) {
-        for (const Number number : bucket->second) {
+    for (auto peers = by_expiry_.begin(); peers != fresh; ++peers) {
+        for (const Number number : peers->second) {
             leases_.at(number).state = State::renewing;
             add_renewals(number, round);
         }
@@ -116,8 +117,8 @@ std::vector<LeaseTable::Holder> LeaseTable::ended(Timestamp now) {
     std::vector<Holder> holder;
     reported_until_ = std::min(reported_until_, now); // the wall clock may have stepped back
     const auto rest = by_expiry_.upper_bound(now);
-    for (auto bucket = by_expiry_.upper_bound(reported_until_); bucket != rest; ++bucket) {
-        for (const Number number : bucket->second) {
+    for (auto peers = by_expiry_.upper_bound(reported_until_); peers != rest; ++peers) {
+        for (const Number number : peers->second) {
             const auto& lease = leases_.at(number);
             holder.push_back({lease.id, lease.signal});
         }
@@ -175,9 +176,9 @@ void LeaseTable::add_renewals(Number number, std::vector<Renewal>& round) const 
     const auto newest = newest_.find(lease.id);
     if (lease.state != State::renewing && (newest == newest_.end() || newest->second != number))
         return;
-    round.push_back({number, lease.id, lease.token});
+    round.push_back({number, lease.id, lease.token, lease.bucket});
     for (const Timestamp unconfirmed : lease.unconfirmed)
-        round.push_back({number, lease.id, unconfirmed});
+        round.push_back({number, lease.id, unconfirmed, lease.bucket});
 }
 
 LeaseTable::Tokens LeaseTable::tokens(Number number) const {

@@ -4,6 +4,7 @@
 #include "base/small_vector.hpp"
 #include "claim/cancellation.hpp"
 #include "claim/lease/renewal_timing.hpp"
+#include "table/buckets.hpp"
 
 #include <rowq/value.hpp>
 
@@ -34,6 +35,7 @@ public:
         Number number = 0;
         Id id;
         Timestamp token;
+        Bucket bucket = 0;
     };
 
     // A job that must be notified that its lease has expired or is lost.
@@ -50,7 +52,7 @@ public:
         std::pmr::memory_resource* entries = std::pmr::get_default_resource())
         : timing_{length}, leases_(entries), newest_(entries), settling_expiries_(entries) {}
 
-    Number add(Id id, Timestamp token, std::shared_ptr<Cancellation> signal);
+    Number add(Id id, Timestamp token, std::shared_ptr<Cancellation> signal, Bucket bucket = 0);
 
     // Call when a row is claimed again. Marks its previous lease as lost and returns the job to
     // notify. Empty if there is no such lease, or if its running settlement will detect the loss.
@@ -110,7 +112,8 @@ private:
         Timestamp token;
         std::vector<Timestamp> unconfirmed; // tokens of later renewals with an unknown outcome
         std::shared_ptr<Cancellation> signal;
-        std::size_t bucket_index = 0; // index in by_expiry_[token]
+        Bucket bucket = 0;
+        std::size_t expiry_index = 0; // index in by_expiry_[token]
         State state = State::held;
     };
 

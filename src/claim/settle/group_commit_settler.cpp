@@ -449,16 +449,22 @@ std::vector<bool> Settler::are_locked(std::span<const Item> items) const {
     const auto& lock_rows =
         std::get<sql::SettlementPlan::ByList>(queue.plan.settlement.batching).lock_rows;
     std::vector<Id> ids;
-    for (const auto& item : items) ids.push_back(item.held->content.id);
-    auto inputs = queue.inputs();
-    inputs.ids = queue.dialect.list_of(ids);
+    std::map<Bucket, std::vector<Id>> by_bucket;
+    for (const auto& item : items) {
+        ids.push_back(item.held->content.id);
+        by_bucket[item.held->content.bucket].push_back(ids.back());
+    }
+    std::vector<db::Call> calls;
+    for (const auto& [bucket, listed] : by_bucket)
+        calls.push_back(
+            query::bind(lock_rows, {.ids = queue.dialect.list_of(listed), .bucket = bucket}));
     auto limits = queue.limits();
     limits.lock = settlement_lock_timeout;
-    auto found =
-        std::move(database_.write(std::array{query::bind(lock_rows, inputs)}, limits).back());
     std::set<Id> free;
-    for (std::size_t i = 0; i < found.rows(); ++i)
-        free.insert(read_claimed(lock_rows, found, i).content.id);
+    for (auto& found : database_.write(calls, limits)) {
+        for (std::size_t i = 0; i < found.rows(); ++i)
+            free.insert(read_claimed(lock_rows, found, i).content.id);
+    }
     std::vector<bool> locked;
     std::vector<db::Call> lookups;
     for (const auto& id : ids) {

@@ -70,6 +70,7 @@ SettlementCalls settlement_calls(
     Inputs inputs = queue.inputs();
     if (queue.name.empty()) inputs.queue = content.queue;
     inputs.id = content.id;
+    inputs.bucket = content.bucket;
     inputs.due_at = settlement.due_at;
     inputs.failure = settlement.failure.get();
     // If the claim took over an expired lease, a release restores one, as evidence of the crash.

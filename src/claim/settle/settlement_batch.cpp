@@ -31,11 +31,13 @@ void SettlementBatch::add(
         return;
     }
     auto found = std::find_if(acks_.begin(), acks_.end(), [&](const Acks& acks) {
+        if (acks.bucket != content.bucket) return false;
         return acks.queue == &queue ||
                std::ranges::equal(
                    acks.steps, by_list->ack, {}, &sql::Statement::query, &sql::Statement::query);
     });
-    if (found == acks_.end()) found = acks_.insert(acks_.end(), {&queue, by_list->ack, {}, {}, {}});
+    if (found == acks_.end())
+        found = acks_.insert(acks_.end(), {&queue, by_list->ack, content.bucket, {}, {}, {}});
     found->numbers.push_back(number);
     found->ids.push_back(content.id);
     found->tokens.push_back(token);
@@ -44,6 +46,7 @@ void SettlementBatch::add(
 std::span<const db::Call> SettlementBatch::calls() {
     for (const auto& acks : acks_) {
         auto inputs = acks.queue->inputs();
+        inputs.bucket = acks.bucket;
         inputs.ids = acks.queue->dialect.list_of(acks.ids);
         inputs.tokens = acks.queue->dialect.list_of(
             acks.ids, acks.tokens, acks.queue->table.time(Role::locked_until));

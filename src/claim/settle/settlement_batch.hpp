@@ -9,7 +9,7 @@
 
 namespace rowq::detail::claim {
 
-// Built-in acks and drops on one table share a statement if the dialect allows; other settlements
+// Built-in acks and drops on one table and bucket share a statement if the dialect allows; other settlements
 // have their own. Call add() for each job, execute calls(), and pass the results to changed().
 //
 // Reuse the object across transactions. A thousand settlements need about 500 kB, and allocating
@@ -33,6 +33,7 @@ private:
     struct Acks {
         const Queue* queue; // the first of the queues that share this ack statement
         std::span<const sql::Statement> steps;
+        Bucket bucket;
         std::vector<std::size_t> numbers;
         std::vector<Id> ids;
         std::vector<Timestamp> tokens;

@@ -32,6 +32,15 @@ constexpr std::array per_transaction{
     Setting{"enable_mergejoin", "off"},
     Setting{"plan_cache_mode", "force_generic_plan"}};
 
+// Citus must see the parameters to choose a shard, and fails if generic plans are forced. This
+// follows the settings above.
+std::string citus_plan_mode(bool local) {
+    return fmt::format(
+        "CASE WHEN to_regclass('pg_catalog.pg_dist_partition') IS NOT NULL"
+        " THEN set_config('plan_cache_mode', 'auto', {}) END",
+        local);
+}
+
 // PostgreSQL's planner defaults, restored for a handler's statements.
 constexpr std::array planner_defaults{
     Setting{"enable_seqscan", "on"}, Setting{"enable_sort", "on"}, Setting{"enable_hashjoin", "on"},
@@ -55,6 +64,7 @@ std::string set_statements(std::span<const Setting> settings) {
 std::string session_settings(bool checked) {
     std::string text =
         pooler_tracked_settings() + set_statements(per_transaction) + set_statements(per_session);
+    text += "VALUES (" + citus_plan_mode(false) + "); ";
     if (checked) text += "SET client_connection_check_interval = '5s'";
     return text;
 }
@@ -68,7 +78,7 @@ const std::string& transaction_settings() {
             if (all.back() != '(') all += ", ";
             all += fmt::format("set_config('{}', '{}', true)", name, value);
         }
-        return all + ")";
+        return all + ", " + citus_plan_mode(true) + ")";
     }();
     return text;
 }

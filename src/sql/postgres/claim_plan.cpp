@@ -2,6 +2,7 @@
 // user's table and column names.
 #include "sql/postgres/claim_plan.hpp"
 
+#include "sql/buckets.hpp"
 #include "sql/custom_sql.hpp"
 #include "sql/poll_queries.hpp"
 #include "sql/postgres/due_rows.hpp"
@@ -45,7 +46,7 @@ using SelectDue = Sql (*)(const TableSql&, const Sql& columns, const Sql& lockin
 ClaimQuery claim_query(const TableSql& t, const std::function<Statement(SelectDue)>& claim) {
     if (t.table.fifo()) return {postgres_fifo_setup(t), claim(postgres_due_heads)};
     if (t.nullable(Role::priority) || t.nullable(Role::order_by) || t.table.serializes_keys() ||
-        t.table.reads_by_key() || t.table.has_custom_claim())
+        t.table.reads_by_key() || t.table.has_custom_claim() || t.table.bucketed())
         return {{}, claim(postgres_due_rows)};
     return {{}, claim(postgres_due_rows), claim(postgres_due_rows_after)};
 }
@@ -88,7 +89,9 @@ Statement claim_leases(const TableSql& t, SelectDue select) {
         "WITH rowq_due AS MATERIALIZED (" + select(t, selected, skip_locked) +
             "), rowq_taken AS (UPDATE " + t.name + " SET " + t.set_lease() + " FROM " +
             postgres_lookup_list("rowq_due") +
-            where({t.id + postgres_is_listed, postgres_require_unique_id(t, "rowq_id")}) +
+            where(
+                {t.in_bucket, t.id + postgres_is_listed,
+                 postgres_require_unique_id(t, "rowq_id")}) +
             " RETURNING " + job.definitions + ", " + order.definitions + ") SELECT " + job.names +
             " FROM rowq_taken ORDER BY " + order.names,
         outputs(columns));
@@ -189,6 +192,16 @@ ClaimPlan claim_plan(const TableSql& t) {
     return row_lock_plan(t);
 }
 
+// The id alone identifies a job, so rare lookups can do without its bucket.
+QueuePlan plan_with_buckets(const TableSql& t) {
+    const TableSql one = for_one_bucket(t);
+    return {
+        .claim = claim_plan(one),
+        .settlement = postgres_settlement_plan(one),
+        .inspection = inspection_plan(t, select_due_in_any_bucket(t), {}),
+        .due_buckets = select_due_buckets(t)};
+}
+
 }} // namespace ::postgres
 
 std::string postgres_key_hash(const TableSql& t) {
@@ -196,6 +209,7 @@ std::string postgres_key_hash(const TableSql& t) {
 }
 
 QueuePlan postgres_plan(TableSql t) {
+    if (t.table.bucketed()) return postgres::plan_with_buckets(t);
     // A lease token identifies the row. A ctid does not, because it is unique only in its partition.
     if (!t.uses(ClaimStrategy::lease))
         t.unique_id = postgres_require_unique_id(

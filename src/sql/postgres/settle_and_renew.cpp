@@ -22,8 +22,12 @@ Sql listed_leases(const TableSql& t) {
         ") AS rowq_asked(rowq_id, rowq_token)");
 }
 
+Sql has_listed_id(const TableSql& t) {
+    return conjunction({t.in_bucket, t.id + postgres_is_listed});
+}
+
 Sql has_listed_lease(const TableSql& t) {
-    return t.id + postgres_is_listed + " AND " + t.column(Role::locked_until) +
+    return has_listed_id(t) + " AND " + t.column(Role::locked_until) +
            Sql(t.dialect.token_equals()) + "rowq_token";
 }
 
@@ -38,7 +42,7 @@ SettlementPlan::ByList settle_by_list(const TableSql& t) {
         postgres_id_list(t) +
         ") AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM rowq_done WHERE NOT (SELECT "
         "rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is";
-    const Sql listed = t.name + " WHERE " + t.id + " = ANY(" + postgres_id_list(t) + ")";
+    const Sql listed = t.name + where({t.in_bucket, t.id + " = ANY(" + postgres_id_list(t) + ")"});
     return {{t.statement(ack, outputs(lease))}, t.select(lease, listed + skip_locked)};
 }
 
@@ -78,8 +82,7 @@ Statement postgres_renew(const TableSql& t) {
     const std::string lease = t.column(Role::locked_until);
     const Sql held = "SELECT rowq_id, rowq_token FROM " + t.name + " AS rowq_row JOIN " +
                      listed_leases(t) + " ON " + has_listed_lease(t);
-    const Sql is_free =
-        t.catalog.ids_may_repeat ? has_listed_lease(t) : Sql(t.id + postgres_is_listed);
+    const Sql is_free = t.catalog.ids_may_repeat ? has_listed_lease(t) : has_listed_id(t);
     return t.statement(
         "WITH rowq_free AS MATERIALIZED (" + held +
             " FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE " + t.name + " SET " +

@@ -1,0 +1,72 @@
+#include "sql/buckets.hpp"
+
+#include "sql/predicates.hpp"
+#include "table/buckets.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace rowq::detail::sql {
+
+namespace {
+
+// Citus can evaluate a function call to find the shard of a new row, so this avoids an array.
+std::string nth_bucket(std::string_view position) {
+    return fmt::format(
+        "get_byte(decode('{:02x}', 'hex'), {})", fmt::join(all_buckets, ""), position);
+}
+
+std::string bucket_of_text(std::string_view text) {
+    return nth_bucket(fmt::format("hashtext({}) & {}", text, all_buckets.size() - 1));
+}
+
+} // namespace
+
+TableSql for_one_bucket(TableSql t) {
+    t.in_bucket = t.equals(Role::bucket, Parameter::bucket);
+    return t;
+}
+
+// An insert into one shard needs no two-phase commit, and returns its ids in the order of its rows.
+std::string bucket_of_new_job(std::string_view key) {
+    const std::string_view time = "CAST(statement_timestamp() AS text)";
+    if (key.empty()) return bucket_of_text(time);
+    return bucket_of_text(fmt::format("COALESCE(CAST({} AS text), {})", key, time));
+}
+
+std::string bucket_column_ddl(bool keyed) {
+    std::string text = fmt::format(
+        "bucket integer NOT NULL\n        DEFAULT {}\n        CHECK (bucket = ANY('{{{}}}'))",
+        nth_bucket(fmt::format("CAST(floor(random() * {}) AS integer)", all_buckets.size())),
+        fmt::join(all_buckets, ","));
+    if (keyed)
+        text += "\n        CONSTRAINT bucket_of_partition_key CHECK (bucket = " +
+                bucket_of_text("partition_key") + ")";
+    return text;
+}
+
+bool is_bucket_column(const CatalogColumn* column) {
+    return column != nullptr && !column->nullable &&
+           column->default_value.value_or("").find(
+               fmt::format("'{:02x}'", fmt::join(all_buckets, ""))) != std::string::npos;
+}
+
+// Citus skips the shards of other buckets, and applies the limit on each remaining shard.
+Statement select_due_buckets(const TableSql& t) {
+    const auto scan = ordered_scan(t);
+    const std::string bucket = t.column(Role::bucket);
+    const Sql listed = bucket + " = ANY(CAST(" + Parameter::ids + " AS integer[]))";
+    return t.statement(
+        "SELECT " + bucket + " FROM " + t.name + where({listed, scan.filter, is_claimable(t)}) +
+            scan.order_by + " LIMIT " + Parameter::limit,
+        {Output::bucket});
+}
+
+// The order only leads the planner to the claim index.
+Sql select_due_in_any_bucket(const TableSql& t) {
+    const auto scan = ordered_scan(t);
+    return "SELECT 0 FROM " + t.name + where({scan.filter, is_due(t, DueTime::past_or_null, {})}) +
+           scan.order_by + " LIMIT 1";
+}
+
+} // namespace rowq::detail::sql

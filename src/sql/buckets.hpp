@@ -1,0 +1,27 @@
+// SQL for tables with a bucket column, which exist on PostgreSQL only. Citus runs a statement on one
+// shard if every mention of the table names the same bucket. It runs other statements on all shards,
+// and then allows neither FOR UPDATE nor recursive or correlated queries.
+#pragma once
+
+#include "sql/table_sql.hpp"
+
+namespace rowq::detail::sql {
+
+// Makes the statements that are built from `t` apply to Parameter::bucket, if the table has buckets.
+[[nodiscard]] TableSql for_one_bucket(TableSql t);
+
+// An expression for the bucket of a new job, given the SQL of its partition key, which may be empty
+// or NULL. All jobs of one statement that have no key get the same bucket.
+[[nodiscard]] std::string bucket_of_new_job(std::string_view key);
+
+// The definition of the recommended table's bucket column, whose constraint rejects the values that
+// no worker would visit and the jobs of a partition key that are outside its bucket.
+[[nodiscard]] std::string bucket_column_ddl(bool keyed);
+[[nodiscard]] bool is_bucket_column(const CatalogColumn* column); // judging by its default
+
+// Selects the buckets of the first `limit` claimable jobs in the buckets that `ids` lists.
+[[nodiscard]] Statement select_due_buckets(const TableSql& t);
+// Selects 0 if Parameter::queue has a due job in any bucket.
+[[nodiscard]] Sql select_due_in_any_bucket(const TableSql& t);
+
+} // namespace rowq::detail::sql

@@ -1,0 +1,515 @@
+// Tables with buckets, on plain PostgreSQL and on the Citus cluster that ROWQ_TEST_CITUS names.
+#include "admin/init.hpp"
+#include "sql/plan.hpp"
+#include "support/claiming.hpp"
+#include "support/matrix.hpp"
+#include "support/postgres_database.hpp"
+#include "support/required.hpp"
+
+#include <rowq/admin.hpp>
+#include <rowq/control.hpp>
+#include <rowq/schedule.hpp>
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <cstdlib>
+#include <map>
+#include <mutex>
+#include <set>
+#include <span>
+#include <string>
+#include <thread>
+#include <vector>
+
+#if ROWQ_WITH_POSTGRES
+
+namespace rowq::test { namespace {
+
+using namespace std::chrono_literals;
+
+// Citus does not distribute CREATE DATABASE by default, so each test gets a schema instead.
+class CitusSchema final : public TestDatabase {
+public:
+    explicit CitusSchema(std::string cluster) : cluster_(std::move(cluster)) {
+        url_ = cluster_ + (cluster_.find('?') == std::string::npos ? "?" : "&") +
+               "options=-csearch_path%3D" + name_;
+        connect_to_postgres(cluster_)->run("CREATE SCHEMA " + name_);
+    }
+    ~CitusSchema() override {
+        try {
+            connect_to_postgres(cluster_)->run("DROP SCHEMA " + name_ + " CASCADE");
+        } catch (const std::exception& error) {
+            ADD_FAILURE() << error.what();
+        }
+    }
+    [[nodiscard]] Server server() const noexcept override { return Server::postgres; }
+    [[nodiscard]] const std::string& url() const noexcept override { return url_; }
+    [[nodiscard]] std::unique_ptr<Session> connect() const override {
+        return connect_to_postgres(url_);
+    }
+
+private:
+    std::string name_ = "rowq_test_" + std::to_string(getpid());
+    std::string cluster_;
+    std::string url_;
+};
+
+std::vector<std::string> bucket_servers(bool with_plain) {
+    std::vector<std::string> servers;
+    if (with_plain) servers.emplace_back("postgres");
+    if (std::getenv("ROWQ_TEST_CITUS") != nullptr) servers.emplace_back("citus");
+    return servers;
+}
+
+class Buckets : public testing::TestWithParam<std::string> {
+protected:
+    void SetUp() override {
+        init_.bucket = init_.partition_key = true;
+        init_.distributed = GetParam() == "citus";
+        if (init_.distributed) {
+            database_ = std::make_unique<CitusSchema>(std::getenv("ROWQ_TEST_CITUS"));
+        } else {
+            ROWQ_SKIP_IF(missing(Server::postgres));
+            database_ = make_database(Server::postgres);
+        }
+        detail::admin::init(*detail::db::open_database(database_->url(), {}), init_);
+    }
+
+    [[nodiscard]] rowq::Table<void> jobs() const {
+        return detail::Access::make<rowq::Table<void>>(detail::sql::init_description(init_));
+    }
+    [[nodiscard]] Broker broker() const {
+        return Broker(database_->url(), BrokerOptions().observer(recorder).grace(5s));
+    }
+    [[nodiscard]] TestDatabase& database() { return *database_; }
+    [[nodiscard]] Session& session() { return database_->session(); }
+    [[nodiscard]] long long count(const std::string& condition = "true") {
+        return session().number("SELECT count(*) FROM jobs WHERE " + condition);
+    }
+    // Adds jobs as plain SQL does, each in a random bucket unless one is given.
+    void add(int jobs, const std::string& bucket = "", const std::string& queue = "q") {
+        session().run(
+            "INSERT INTO jobs (queue, payload" + std::string(bucket.empty() ? "" : ", bucket") +
+            ") SELECT '" + queue + "', CAST(n AS text)" + (bucket.empty() ? "" : ", " + bucket) +
+            " FROM generate_series(1, " + std::to_string(jobs) + ") AS n");
+    }
+    [[nodiscard]] std::string start_refusal(
+        const rowq::Table<void>& table, const std::string& url) {
+        Broker refused(url, BrokerOptions().observer(recorder));
+        refused.subscribe(table, "q", [](const std::string&) {});
+        const auto error = error_of([&] { refused.start(); });
+        return error ? error->what() : "started";
+    }
+
+    std::shared_ptr<Recorder> recorder = std::make_shared<Recorder>();
+
+private:
+    detail::sql::InitOptions init_{.table = "jobs"};
+    std::unique_ptr<TestDatabase> database_;
+};
+INSTANTIATE_TEST_SUITE_P(
+    Matrix, Buckets, testing::ValuesIn(bucket_servers(true)),
+    [](const auto& server) { return server.param; });
+
+class BucketsOnCitus : public Buckets {
+protected:
+    // The host and port of each node that stores shards.
+    [[nodiscard]] Rows data_nodes() {
+        return session().rows(
+            "SELECT DISTINCT nodename, nodeport FROM pg_dist_shard_placement JOIN pg_dist_shard"
+            " USING (shardid) WHERE logicalrelid = CAST('jobs' AS regclass) ORDER BY 1, 2");
+    }
+    void move_shard(int bucket, const std::string& mode) {
+        session().run(
+            "SELECT citus_move_shard_placement(shardid, p.nodename, p.nodeport, n.nodename,"
+            " n.nodeport, '" +
+            mode +
+            "') FROM (SELECT * FROM pg_dist_shard_placement WHERE shardid ="
+            " get_shard_id_for_distribution_column('jobs', " +
+            std::to_string(bucket) +
+            ")) p, LATERAL (SELECT * FROM pg_dist_node WHERE shouldhaveshards AND noderole ="
+            " 'primary' AND (nodename, nodeport) <> (p.nodename, p.nodeport) LIMIT 1) n");
+    }
+};
+GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(BucketsOnCitus);
+INSTANTIATE_TEST_SUITE_P(
+    Matrix, BucketsOnCitus, testing::ValuesIn(bucket_servers(false)),
+    [](const auto& server) { return server.param; });
+
+TEST_P(Buckets, each_hashes_to_its_own_shard) {
+    for (std::size_t i = 0; i < detail::all_buckets.size(); ++i)
+        EXPECT_EQ(
+            session().one(
+                "SELECT (hashint4(" + std::to_string(detail::all_buckets.at(i)) +
+                ") + 2147483648) >> 27"),
+            std::to_string(i));
+    EXPECT_THROW(add(1, "7"), std::runtime_error) << "no worker would visit it";
+    EXPECT_NE(
+        start_refusal(
+            rowq::table("jobs")
+                .id("id")
+                .queue("queue")
+                .payload("payload")
+                .locked_until("locked_until")
+                .bucket("priority"),
+            database().url()),
+        "started");
+}
+
+TEST_P(Buckets, pushes_spread_except_for_the_jobs_of_one_key) {
+    Broker broker = this->broker();
+    Publisher<std::string> publisher(broker, jobs(), "q");
+    for (int i = 0; i < 20; ++i) {
+        publisher.push("single");
+        publisher.push("keyed", {.partition_key = "key " + std::to_string(i)});
+    }
+    publisher.push("same", {.partition_key = "a"});
+    publisher.push_many(std::vector<std::string>(12, "same"), {.partition_key = "a"});
+    publisher.push("same", {.columns = {{"partition_key", "a"}}});
+    const auto buckets = [&](const std::string& payload) {
+        return session().number(
+            "SELECT count(DISTINCT bucket) FROM jobs WHERE payload = " + literal(payload));
+    };
+    EXPECT_GT(buckets("single"), 3);
+    EXPECT_GT(buckets("keyed"), 3);
+    EXPECT_EQ(buckets("same"), 1);
+    EXPECT_THROW(
+        session().run("UPDATE jobs SET partition_key = 'a' WHERE payload = 'keyed'"),
+        std::runtime_error);
+
+    std::vector<std::string> payloads;
+    for (int i = 0; i < 25; ++i) payloads.push_back(std::to_string(i));
+    std::vector<std::string> ids;
+    for (const auto& id : publisher.push_many(payloads)) ids.push_back(rowq::to_string(id));
+    EXPECT_EQ(
+        ids,
+        session().column(
+            "SELECT id FROM jobs WHERE length(payload) < 3 ORDER BY CAST(payload AS integer)"));
+    const auto unique = error_of([&] { publisher.push_unique("key", "job"); });
+    ASSERT_TRUE(unique);
+    EXPECT_EQ(unique->code(), ErrorCode::invalid_config);
+}
+
+TEST_P(Buckets, claims_visit_them_in_turn) {
+    add(150, "8"); // more than one search returns
+    add(2, "1");
+    add(1, "136");
+    add(1, "31", "other");
+    Claiming claiming(database(), jobs());
+    std::vector<Claiming::HeldPtr> held;
+    std::map<int, int> taken;
+    while (held.size() < 8) {
+        held.push_back(claiming.next());
+        ASSERT_TRUE(held.back());
+        ++taken[held.back()->content.bucket];
+    }
+    EXPECT_EQ(taken, (std::map<int, int>{{1, 2}, {8, 5}, {136, 1}}));
+
+    add(1, "50");
+    auto rest = claiming.send({1'000});
+    for (auto& job : claiming.send({1'000}).rows) rest.rows.push_back(std::move(job));
+    EXPECT_EQ(rest.rows.size(), 146U);
+    const auto none = claiming.send({1});
+    EXPECT_TRUE(none.rows.empty());
+    EXPECT_FALSE(none.full);
+}
+
+TEST_P(Buckets, every_outcome_finds_its_row) {
+    add(60);
+    Broker broker = this->broker();
+    std::atomic<bool> snoozed = false;
+    const auto handle = [&](const std::string& payload, const Delivery& delivery) {
+        const int number = std::stoi(payload);
+        if (number == 1 && !snoozed.exchange(true)) return snooze(1ms);
+        if (number % 10 == 2) return dead_letter();
+        if (number % 10 == 3 && delivery.attempt() == 1) return retry();
+        if (number % 10 == 4 && delivery.attempt() == 1) throw std::runtime_error("failed");
+        return ack();
+    };
+    broker.subscribe(jobs(), "q", handle)
+        .workers(4)
+        .max_attempts(3)
+        .backoff(1ms, 1ms)
+        .poll_interval(often)
+        .drain();
+    broker.run();
+    EXPECT_EQ(recorder->count(Event::Kind::error), 0U) << recorder->troubles();
+    EXPECT_EQ(recorder->settled(Outcome::Kind::ack), 54U);
+    EXPECT_EQ(count(), 6);
+    EXPECT_EQ(count("failed_at IS NOT NULL AND locked_until IS NULL"), 6);
+}
+
+TEST_P(Buckets, leases_in_several_are_renewed) {
+    for (const char* bucket : {"8", "1", "136"}) add(1, bucket);
+    Broker broker = this->broker();
+    std::mutex mutex;
+    std::vector<Delivery> held;
+    const auto keep = [&](const std::string&, Delivery delivery) {
+        const std::lock_guard lock(mutex);
+        held.push_back(std::move(delivery));
+    };
+    broker.subscribe(jobs(), "q", keep).max_in_flight(3).lease(2s);
+    broker.start();
+    const auto renewed_all = [](const RecordedEvent& event) { return event.count == 3; };
+    EXPECT_TRUE(eventually([&] {
+        return std::ranges::any_of(recorder->all(Event::Kind::renewed), renewed_all);
+    })) << recorder->troubles();
+    std::unique_lock lock(mutex);
+    auto deliveries = std::move(held);
+    lock.unlock();
+    for (auto& delivery : deliveries) static_cast<void>(error_of([&] { delivery.settle(ack()); }));
+}
+
+TEST_P(Buckets, transactions_dead_letters_and_batches_work) {
+    add(20);
+    session().run("CREATE TABLE ledger (entry text PRIMARY KEY)");
+    Broker broker = this->broker();
+    Publisher<std::string> next(broker, jobs(), "next");
+    const auto handle = [&](const std::string& payload, Tx& tx) {
+        tx.run("INSERT INTO ledger VALUES ($1)", payload);
+        next.push(tx, payload);
+        if (payload.size() == 1) throw std::runtime_error("failed");
+    };
+    broker.subscribe(jobs(), "q", handle).workers(2).max_attempts(1).dead_letter("dead");
+    std::atomic<std::size_t> followed = 0;
+    broker
+        .subscribe(
+            jobs(), "next", [&](std::span<const std::string> batch) { followed += batch.size(); })
+        .batch(5)
+        .batch_wait(20ms);
+    broker.start();
+    EXPECT_TRUE(eventually([&] { return count("queue <> 'dead'") == 0 && followed >= 11; }))
+        << recorder->troubles();
+    EXPECT_EQ(count("queue = 'dead'"), 9);
+    EXPECT_EQ(followed, 11U);
+    EXPECT_EQ(session().number("SELECT count(*) FROM ledger"), 11);
+    EXPECT_EQ(Admin(broker, jobs(), {.dead_letter = "dead"}).redrive({}, {}, "later"), 9);
+}
+
+TEST_P(Buckets, keys_run_in_order_and_within_their_limit) {
+    Broker broker = this->broker();
+    migrate(broker, {.table = "jobs"});
+    Admin(broker, jobs()).set_limit({.queue = "limited", .per_key = true, .concurrency = 1});
+    std::mutex mutex;
+    std::map<std::string, std::string> seen;
+    std::set<std::string> running;
+    const auto handle = [&](const std::string& payload, const Delivery& delivery) {
+        const auto key =
+            std::string(delivery.queue()) + std::string(delivery.partition_key().value());
+        std::unique_lock lock(mutex);
+        seen[key] += running.insert(key).second ? payload : "overlap";
+        lock.unlock();
+        std::this_thread::sleep_for(2ms);
+        lock.lock();
+        running.erase(key);
+    };
+    for (const std::string queue : {"ordered", "limited"}) {
+        for (const char* key : {"a", "b", "c"})
+            Publisher<std::string>(broker, jobs(), queue)
+                .push_many({"1", "2", "3"}, {.partition_key = key});
+        broker.subscribe(jobs(), queue, handle)
+            .workers(4)
+            .unordered_keys(queue == "limited")
+            .poll_interval(often)
+            .drain();
+    }
+    broker.run();
+    EXPECT_EQ(recorder->troubles(), "");
+    EXPECT_EQ(seen.size(), 6U);
+    for (const auto& [key, payloads] : seen) EXPECT_EQ(payloads, "123") << key;
+}
+
+TEST_P(Buckets, idle_subscriptions_poll_their_own_queues) {
+    Broker broker = this->broker();
+    for (const char* queue : {"first", "second"})
+        broker.subscribe(jobs(), queue, [](const std::string&) {}).poll_interval(often);
+    broker.start();
+    for (const char* queue : {"second", "first", "second"}) {
+        add(1, "", queue);
+        EXPECT_TRUE(eventually([&] { return count() == 0; })) << queue;
+    }
+    EXPECT_EQ(recorder->troubles(), "");
+}
+
+TEST_P(Buckets, admin_sees_and_changes_all) {
+    add(40);
+    add(5, "", "other");
+    session().run("UPDATE jobs SET retry_after = '2999-01-01' WHERE queue = 'other'");
+    Broker broker = this->broker();
+    migrate(broker, {.table = "jobs"});
+    const Admin admin(broker, jobs());
+    const auto stats = admin.stats();
+    ASSERT_EQ(stats.queues.size(), 2U);
+    EXPECT_EQ(stats.queues[0].delayed.value, 5);
+    EXPECT_EQ(stats.queues[1].due.value, 40);
+
+    const auto first = admin.list({.limit = 30, .payload_bytes = 10});
+    EXPECT_EQ(first.jobs.size(), 30U);
+    EXPECT_EQ(admin.list({.limit = 30, .cursor = first.next_cursor}).jobs.size(), 15U);
+    const Id id = first.jobs.back().id.value();
+    EXPECT_TRUE(admin.find(id));
+    EXPECT_EQ(admin.explain(id).notes, std::vector<std::string>());
+    EXPECT_EQ(admin.cancel(id), CancelResult::cancelled);
+    EXPECT_EQ(admin.dead_by_error().at(0).count.value, 1);
+    EXPECT_EQ(admin.redrive({.ids = {id}}), 1);
+    EXPECT_EQ(admin.remove(id), CancelResult::deleted);
+    EXPECT_EQ(admin.retry_now({.queue = "other"}), 5);
+
+    Claiming claiming(database(), jobs());
+    const auto held = claiming.next();
+    EXPECT_EQ(admin.cancel(held->content.id, 0ms), CancelResult::requested);
+    EXPECT_EQ(admin.cancel_all({.queue = "q"}), 38);
+    EXPECT_EQ(admin.purge(0ms, {.state = JobState::dead}), 38);
+    EXPECT_EQ(admin.remove_all({.queue = "other", .search = "5"}), 1);
+    for (const auto& finding : admin.doctor().findings)
+        EXPECT_NE(finding.severity, Severity::error) << finding.message;
+}
+
+TEST_P(Buckets, schedules_enqueue_into_the_bucket_of_their_key) {
+    Broker broker = this->broker();
+    migrate(broker, {.table = "jobs"});
+    Admin(broker, jobs())
+        .add_schedule(
+            {.name = "tick",
+             .every = 1s,
+             .queue = "q",
+             .partition_key = "a",
+             .overlap = Overlap::skip});
+    broker.subscribe(jobs(), "q", [](const std::string&) {}).poll_interval(often);
+    broker.start();
+    EXPECT_TRUE(eventually([&] { return recorder->settled(Outcome::Kind::ack) >= 2; }));
+    EXPECT_EQ(recorder->troubles(), "");
+}
+
+TEST_P(BucketsOnCitus, one_queue_spreads_evenly_and_is_counted) {
+    constexpr int total = 40'000;
+    Broker broker = this->broker();
+    Publisher<std::string> publisher(broker, jobs(), "q");
+    for (int i = 0; i < total / 50; ++i) publisher.push_many(std::vector<std::string>(50, "job"));
+    add(1, "", "other");
+    const auto counts = session().column(
+        "SELECT sum(CAST(result AS integer)) FROM run_command_on_placements('jobs',"
+        " 'SELECT count(*) FROM %s') GROUP BY nodename, nodeport");
+    ASSERT_GT(counts.size(), 1U);
+    const double even = total / static_cast<double>(counts.size());
+    for (const auto& jobs_on_node : counts) EXPECT_NEAR(std::stod(jobs_on_node), even, even / 5);
+    RecordProperty("jobs_per_node", testing::PrintToString(counts));
+
+    const Admin admin(broker, jobs());
+    EXPECT_EQ(admin.stats().queues.size(), 2U);
+    EXPECT_EQ(admin.stats({.exact = true}).queues.at(1).due.value, total);
+}
+
+TEST_P(BucketsOnCitus, claims_and_settlements_are_one_task) {
+    const Claiming claiming(database(), jobs());
+    const auto& queue = claiming.queue();
+    auto inputs = queue.inputs();
+    inputs.bucket = 8;
+    inputs.ids = inputs.tokens = "{}";
+    const std::set<std::string_view> on_all_shards{
+        "inspecting a row", "polling for due jobs", "finding unfinished jobs",
+        "finding buckets with due jobs"};
+    for (const auto& [name, statement] : detail::sql::list_statements(queue.plan)) {
+        if (on_all_shards.contains(name)) continue;
+        const detail::db::Query explain("EXPLAIN " + statement->text());
+        auto call = detail::query::bind(*statement, inputs);
+        call.query = &explain;
+        const auto results = queue.database.read(std::array{call});
+        std::string plan;
+        for (const auto& line : results.front().values) plan += std::get<std::string>(line) + "\n";
+        EXPECT_NE(plan.find("Task Count: 1\n"), std::string::npos) << name << "\n" << plan;
+        EXPECT_EQ(plan.find("Distributed Subplan"), std::string::npos) << name << "\n" << plan;
+    }
+}
+
+// Every job runs exactly once, so none is lost or claimed twice.
+TEST_P(BucketsOnCitus, shards_move_under_load) {
+    std::mutex mutex;
+    std::map<std::string, int> runs;
+    session().run("CREATE TABLE ledger (entry text)");
+    const auto handle = [&](const std::string& payload, Tx& tx) {
+        if (payload.ends_with('0')) tx.run("INSERT INTO ledger VALUES ($1)", payload);
+        const std::lock_guard lock(mutex);
+        ++runs[payload];
+    };
+    std::array brokers{broker(), broker()};
+    for (auto& each : brokers) {
+        each.subscribe(jobs(), "q", handle).workers(3).poll_interval(often);
+        each.start();
+    }
+    std::size_t pushed = 0;
+    std::jthread producer([&](const std::stop_token& stop) {
+        Publisher<std::string> publisher(brokers[0], jobs(), "q");
+        while (!stop.stop_requested()) {
+            std::vector<std::string> payloads;
+            while (payloads.size() < 10) payloads.push_back(std::to_string(pushed++));
+            PushOptions options;
+            if (pushed % 20 == 0) options.partition_key = "hot";
+            EXPECT_NO_THROW(publisher.push_many(payloads, options));
+            std::this_thread::sleep_for(50ms);
+        }
+    });
+    const int hot = detail::all_buckets.at(
+        static_cast<std::size_t>(session().number("SELECT hashtext('hot') & 31")));
+    for (const char* mode : {"force_logical", "block_writes", "force_logical", "block_writes"}) {
+        const auto before = recorder->settled(Outcome::Kind::ack);
+        EXPECT_TRUE(
+            eventually([&] { return recorder->settled(Outcome::Kind::ack) > before + 100; }));
+        move_shard(hot, mode);
+    }
+    producer = {};
+    EXPECT_TRUE(eventually(
+        120s, [&] { return count() == 0; }, 200ms));
+    const std::lock_guard lock(mutex);
+    EXPECT_EQ(runs.size(), pushed);
+    for (const auto& [payload, times] : runs) EXPECT_EQ(times, 1) << payload;
+    const auto entries = std::to_string(pushed / 10);
+    EXPECT_EQ(
+        session().rows("SELECT count(*), count(DISTINCT entry) FROM ledger"),
+        (Rows{{entries, entries}}));
+    RecordProperty("jobs", std::to_string(pushed));
+    RecordProperty("errors", recorder->troubles());
+}
+
+// The reason why the row-lock strategy is refused.
+TEST_P(BucketsOnCitus, a_shard_move_loses_row_locks) {
+    add(1, "8");
+    const std::string lock = "SELECT id FROM jobs WHERE bucket = 8 FOR UPDATE SKIP LOCKED";
+    const auto holder = database().connect();
+    ASSERT_EQ(holder->rows("BEGIN; " + lock).size(), 1U);
+    EXPECT_EQ(session().rows(lock).size(), 0U);
+    move_shard(8, "block_writes");
+    EXPECT_EQ(session().rows(lock).size(), 1U);
+}
+
+TEST_P(BucketsOnCitus, other_layouts_are_refused) {
+    const auto refused = [&](const std::string& name, const std::string& distribute) {
+        session().run(
+            "CREATE TABLE " + name +
+            " (id bigint NOT NULL, queue text, payload text, locked_until timestamptz); " +
+            distribute);
+        return start_refusal(
+            rowq::table(name).id("id").queue("queue").payload("payload").locked_until(
+                "locked_until"),
+            database().url());
+    };
+    const auto expect = [](const std::string& refusal, std::string_view words) {
+        EXPECT_NE(refusal.find(words), std::string::npos) << refusal;
+    };
+    expect(refused("plain", ""), "started");
+    expect(
+        refused("a", "SELECT create_distributed_table('a', 'id', shard_count => 2)"), "by \"id\"");
+    expect(refused("b", "SELECT create_distributed_table('b', NULL)"), "single-shard");
+    expect(refused("c", "SELECT create_reference_table('c')"), "reference");
+    const auto node = data_nodes().front();
+    expect(
+        start_refusal(jobs(), database().url() + "&host=" + node[0] + "&port=" + node[1]),
+        "data node");
+}
+
+}} // namespace rowq::test
+
+#endif

@@ -1,0 +1,102 @@
+// The order in which buckets are visited, and what is refused on Citus.
+#include "claim/buckets/bucket_rotation.hpp"
+#include "preflight/citus_table.hpp"
+#include "preflight/config_checks.hpp"
+
+#include <rowq/table.hpp>
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+namespace rowq::test { namespace {
+
+using detail::claim::BucketRotation;
+using BucketList = std::vector<detail::Bucket>;
+
+TEST(BucketRotation, buckets_take_turns_until_they_run_out) {
+    BucketRotation rotation;
+    rotation.add(BucketList{8, 1, 8, 31}, true, {});
+    BucketList visited;
+    for (const bool has_more : {true, false, true, false, false}) {
+        visited.push_back(rotation.next());
+        rotation.finish_turn(has_more);
+    }
+    EXPECT_EQ(visited, (BucketList{8, 1, 31, 8, 31}));
+    EXPECT_TRUE(rotation.empty());
+}
+
+TEST(BucketRotation, other_buckets_are_searched_regularly) {
+    BucketRotation rotation;
+    const BucketRotation::Time start{};
+    rotation.add(BucketList{8}, false, start);
+    EXPECT_TRUE(rotation.wants_search(start));
+    rotation.add({}, true, start);
+    EXPECT_FALSE(rotation.wants_search(start));
+    EXPECT_TRUE(rotation.wants_search(start + BucketRotation::search_interval));
+
+    const auto others = rotation.others({1});
+    EXPECT_EQ(others.size(), detail::all_buckets.size() - 2);
+    EXPECT_EQ(std::ranges::count(others, 8) + std::ranges::count(others, 1), 0);
+    rotation.finish_turn(false);
+    EXPECT_TRUE(rotation.wants_search(start));
+}
+
+std::string bucket_refusals(
+    const rowq::Table<void>& table, const detail::SubscriptionOptions& options = {},
+    detail::db::Kind kind = detail::db::Kind::postgres) {
+    const std::string queue = "q";
+    const detail::preflight::Request request{
+        .table = detail::Table(detail::Access::description(table)),
+        .queue = queue,
+        .options = options,
+        .lease = std::chrono::seconds(30)};
+    std::string text;
+    for (const auto& finding : check_options(request, kind))
+        text += finding.message.substr(0, finding.message.find(" cannot be used"));
+    return text;
+}
+
+TEST(BucketChecks, only_unordered_leases_on_postgres_pass) {
+    const auto base = rowq::table("jobs").id("id").payload("payload").bucket("bucket");
+    const auto leased = base.locked_until("locked_until");
+    EXPECT_EQ(bucket_refusals(leased), "");
+    EXPECT_EQ(
+        bucket_refusals(leased, {}, detail::db::Kind::mysql), "a bucket column needs PostgreSQL");
+    EXPECT_EQ(bucket_refusals(base), "the row-lock strategy");
+    EXPECT_EQ(bucket_refusals(base.lock_key("{id}")), "the advisory strategy");
+    const std::string ordered = "ordered delivery (fifo or ordered_by_key)";
+    EXPECT_EQ(bucket_refusals(leased.queue("queue").fifo()), ordered);
+
+    const auto with = [&](auto change) {
+        detail::SubscriptionOptions options;
+        change(options);
+        return bucket_refusals(leased.partition_key("key"), options);
+    };
+    EXPECT_EQ(with([](auto& o) { o.custom.where = "true"; }), "");
+    EXPECT_EQ(with([](auto& o) { o.ordered_by_key = true; }), ordered);
+    EXPECT_EQ(with([](auto& o) { o.fair = true; }), "fair");
+    EXPECT_EQ(with([](auto& o) { o.custom.drop = "SELECT 1"; }), "custom SQL other than where");
+    EXPECT_EQ(
+        with([](auto& o) {
+            o.max_attempts = 1;
+            o.dead_letter = "failed";
+        }),
+        "a dead-letter table");
+}
+
+TEST(BucketChecks, citus_must_distribute_by_the_bucket) {
+    const auto says = [](const detail::preflight::CitusTable& table, std::string_view words) {
+        const auto findings = check_citus_table(table);
+        return findings.size() == 1 && findings[0].message.find(words) != std::string::npos;
+    };
+    EXPECT_TRUE(detail::preflight::check_citus_table({"bucket", true, true, true}).empty());
+    EXPECT_TRUE(says({"", false, false, true}, "single-shard"));
+    EXPECT_TRUE(says({"id", false, true, true}, "by \"id\""));
+    EXPECT_TRUE(says({"bucket", true, false, true}, "replicates"));
+    EXPECT_TRUE(says({"bucket", true, true, false}, "data node"));
+}
+
+}} // namespace rowq::test

@@ -210,6 +210,7 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
         "partition key",
         "key",
         "partition keys",
+        "bucket",
         "excluded ids",
         "skipped ids",
         "cursor priority",
@@ -230,10 +231,10 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
 }
 
 std::string_view to_string(detail::sql::Output output) noexcept {
-    static constexpr std::array<std::string_view, 17> names{
-        "id",       "attempt",     "token",   "headers",         "payload",       "data",
-        "lock",     "key",         "seen",    "queue",           "partition key", "awaited",
-        "priority", "retry_after", "version", "crashed attempt", "json column"};
+    static constexpr std::array<std::string_view, 18> names{
+        "id",      "attempt",  "token",       "headers", "payload",         "data",
+        "lock",    "key",      "seen",        "queue",   "partition key",   "bucket",
+        "awaited", "priority", "retry_after", "version", "crashed attempt", "json column"};
     return names.at(static_cast<std::size_t>(output));
 }
 

@@ -79,6 +79,9 @@ nav:
           - docs/skip-locked.md
           - docs/leases.md
           - docs/keys.md
+      - Several servers:
+          - docs/failover.md
+          - docs/clusters.md
       - Design:
           - docs/performance.md
           - docs/architecture.md

@@ -32,8 +32,8 @@ struct AdminOptions {
 
 /// Selects jobs. A job must meet every condition that is set, and the table's `where`.
 struct JobFilter {
-    std::optional<JobState> state = {};
-    std::optional<std::string> queue = {};
+    std::optional<JobState> state = {};     ///< default: any state
+    std::optional<std::string> queue = {};  ///< default: any queue
     std::vector<Id> ids = {};               ///< an integer id may be given as text
     std::optional<std::string> error = {};  ///< the exact last error, as in ErrorGroup::error
     std::optional<std::string> search = {}; ///< occurs in the payload or the last error
@@ -41,7 +41,7 @@ struct JobFilter {
 
 /// Asks for one page of jobs.
 struct JobQuery {
-    JobFilter filter = {};
+    JobFilter filter = {};         ///< default: all jobs
     std::size_t limit = 20;        ///< jobs per page: 1 to 10,000
     std::string cursor = {};       ///< JobPage::next_cursor of the previous page; empty: the start
     std::size_t payload_bytes = 0; ///< how much of each payload to read; 0: none
@@ -86,17 +86,17 @@ enum class CancelResult : std::uint8_t {
 
 /// What a table's columns allow, and where it is.
 struct TableInfo {
-    std::string table = {};
-    std::string database = {}; ///< the connection URL without its password
-    std::string server = {};   ///< such as "PostgreSQL 15.13"
-    std::string claim = {};    ///< "lease", "row-lock" or "advisory"
-    std::string dead_letter = {};
-    Timestamp now = {}; ///< the database's time
-    bool has_queues = false;
-    bool has_due_times = false;
-    bool has_dead_state = false;
-    bool keeps_done_jobs = false;
-    bool records_errors = false;
+    std::string table = {};          ///< as written in the table description
+    std::string database = {};       ///< the connection URL without its password
+    std::string server = {};         ///< such as "PostgreSQL 15.13"
+    std::string claim = {};          ///< "lease", "row-lock" or "advisory"
+    std::string dead_letter = {};    ///< see AdminOptions::dead_letter
+    Timestamp now = {};              ///< the database's time
+    bool has_queues = false;         ///< the table has a queue column
+    bool has_due_times = false;      ///< the table has a `retry_after` column
+    bool has_dead_state = false;     ///< the table has `failed_at` or a dead status
+    bool keeps_done_jobs = false;    ///< an ack marks the row instead of deleting it
+    bool records_errors = false;     ///< the table has `errors` or `last_error`
     bool has_control_tables = false; ///< pause(), workers() and activity() are available
 };
 

@@ -45,40 +45,50 @@ struct DefaultCodec : detail::MissingCodec {
             "no codec for this type: include <rowq/json.hpp>, specialise rowq::DefaultCodec, or pass a codec");
     }
     // Declared only to prevent follow-up compiler errors after the static_assert.
+    /// Converts a payload to T. Only specialisations define it.
     [[nodiscard]] T decode(std::string_view bytes) const;
+    /// Converts T to a payload. Only specialisations define it.
     [[nodiscard]] std::string encode(const T& value) const;
 };
 
 /// Stores text unchanged.
 template <>
 struct DefaultCodec<std::string> {
+    /// Returns a copy of the payload.
     [[nodiscard]] std::string decode(std::string_view bytes) const { return std::string(bytes); }
+    /// Returns a copy of the text.
     [[nodiscard]] std::string encode(const std::string& text) const { return text; }
 };
 
 /// Stores bytes unchanged.
 template <>
 struct DefaultCodec<Bytes> {
+    /// Returns a copy of the payload.
     [[nodiscard]] Bytes decode(std::string_view bytes) const {
         const auto* first = reinterpret_cast<const std::byte*>(bytes.data());
         return {first, first + bytes.size()};
     }
+    /// Returns a copy of the bytes.
     [[nodiscard]] Bytes encode(const Bytes& bytes) const { return bytes; }
 };
 
 /// Stores text unchanged, and decodes without copying.
 template <>
 struct DefaultCodec<std::string_view> {
+    /// Returns a view of the payload.
     [[nodiscard]] std::string_view decode(std::string_view bytes) const { return bytes; }
+    /// Returns a copy of the text.
     [[nodiscard]] std::string encode(std::string_view text) const { return std::string(text); }
 };
 
 /// Stores bytes unchanged, and decodes without copying.
 template <>
 struct DefaultCodec<std::span<const std::byte>> {
+    /// Returns a view of the payload.
     [[nodiscard]] std::span<const std::byte> decode(std::string_view bytes) const {
         return std::as_bytes(std::span(bytes));
     }
+    /// Returns a copy of the bytes.
     [[nodiscard]] Bytes encode(std::span<const std::byte> bytes) const {
         return {bytes.begin(), bytes.end()};
     }

@@ -23,8 +23,10 @@ struct ColumnCodec;
 template <class T>
 requires std::is_enum_v<T>
 struct ColumnCodec<T> {
-    using Number = std::underlying_type_t<T>;
+    using Number = std::underlying_type_t<T>; ///< the stored type
+    /// Returns the enumerator's number.
     [[nodiscard]] static Number encode(T value) noexcept { return static_cast<Number>(value); }
+    /// Returns the enum with this number, without checking that an enumerator has it.
     [[nodiscard]] static T decode(Number number) noexcept { return static_cast<T>(number); }
 };
 
@@ -33,8 +35,10 @@ struct ColumnCodec<T> {
 /// exactly.
 template <class Unit>
 struct ColumnCodec<std::chrono::sys_time<Unit>> {
-    using Instant = std::chrono::sys_time<Unit>;
+    using Instant = std::chrono::sys_time<Unit>; ///< the member's type
 
+    /// Rounds down to microseconds.
+    /// @throws std::out_of_range if a Timestamp cannot hold the time.
     [[nodiscard]] static Timestamp encode(Instant instant) {
         if constexpr (!finer) {
             if (instant > std::chrono::floor<Unit>(Timestamp::max()) ||
@@ -43,6 +47,8 @@ struct ColumnCodec<std::chrono::sys_time<Unit>> {
         }
         return std::chrono::floor<Timestamp::duration>(instant);
     }
+    /// Converts a stored time to `Unit`.
+    /// @throws std::out_of_range if `Unit` cannot represent it exactly.
     [[nodiscard]] static Instant decode(Timestamp stored) {
         if constexpr (finer) {
             if (stored > std::chrono::floor<Timestamp::duration>(Instant::max()) ||

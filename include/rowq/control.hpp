@@ -56,6 +56,7 @@ struct Registration {
     std::string lock_key = {};                ///< the template; empty unless `claim` is "advisory"
     std::optional<FifoOrder> fifo_order = {}; ///< empty if FIFO is not required
 
+    /// Compares all members.
     bool operator==(const Registration&) const = default;
 };
 

@@ -20,7 +20,7 @@ struct CustomSql {
     /// `status = 'new'`. Takes no parameters. Do not qualify columns with the table name.
     StringField where = {};
 
-    /// A query that chooses which jobs to claim, and in what order:
+    /// A query that chooses which jobs to claim, and in what order. For example:
     /// `SELECT j.id FROM {due_jobs} j JOIN customers c .. ORDER BY c.tier, j.id LIMIT {limit}`.
     ///
     /// Must return the id column under its name and use `{limit}`. `{due_jobs}` is a subquery for
@@ -28,8 +28,8 @@ struct CustomSql {
     /// ignores ids that it may not claim. Not for FIFO groups or ordered_by_key().
     StringField claim = {};
 
-    /// Loads the handler's data for the claimed `{ids}`, in a separate query after the claim:
-    /// `SELECT o.id, c.name, .. FROM orders o JOIN customers c .. WHERE o.id IN ({ids})`.
+    /// Loads the handler's data for the claimed `{ids}`, in a separate query after the claim.
+    /// Example: `SELECT o.id, c.name, .. FROM orders o JOIN customers c .. WHERE o.id IN ({ids})`.
     ///
     /// Must return the id and the payload or bound columns, named as in the table description. The
     /// data columns then need not exist in the table. Rows may come in any order. A claimed job

@@ -20,9 +20,9 @@ using Evidence = std::vector<std::pair<std::string, std::string>>;
 struct Reason {
     /// A stable name for scripts, such as "backing_off". docs/explain.md lists them.
     std::string code = {};
-    std::string message = {}; ///< one sentence
-    std::string remedy = {};  ///< what to do; empty if nothing is needed
-    Evidence evidence = {};
+    std::string message = {};            ///< one sentence
+    std::string remedy = {};             ///< what to do; empty if nothing is needed
+    Evidence evidence = {};              ///< the facts behind the reason; may be empty
     std::optional<Id> blocking_job = {}; ///< the job that this one waits for
 };
 
@@ -57,24 +57,24 @@ struct DoctorOptions {
 struct Finding {
     /// A stable name for scripts, such as "missing_claim_index". docs/doctor.md lists them.
     std::string code = {};
-    Severity severity = Severity::warning;
-    std::string message = {}; ///< one sentence: what is wrong and what it causes
-    Evidence evidence = {};
-    std::string fix = {}; ///< the SQL, setting or command that fixes it
+    Severity severity = Severity::warning; ///< how urgent it is
+    std::string message = {};              ///< one sentence: what is wrong and what it causes
+    Evidence evidence = {};                ///< the facts behind the finding; may be empty
+    std::string fix = {};                  ///< the SQL, setting or command that fixes it
 };
 
 /// A check that Admin::doctor() could not run, or not completely.
 struct SkippedCheck {
-    std::string check = {};
+    std::string check = {};  ///< the check's name
     std::string reason = {}; ///< usually a missing privilege
     std::string fix = {};    ///< such as a GRANT; may be empty
 };
 
 /// The result of Admin::doctor().
 struct DoctorReport {
-    std::vector<Finding> findings = {};   ///< the most severe first
-    std::vector<std::string> checks = {}; ///< the names of the checks that ran
-    std::vector<SkippedCheck> skipped = {};
+    std::vector<Finding> findings = {};     ///< the most severe first
+    std::vector<std::string> checks = {};   ///< the names of the checks that ran
+    std::vector<SkippedCheck> skipped = {}; ///< the checks that could not run completely
 
     /// True if no finding is a warning or an error.
     [[nodiscard]] bool healthy() const noexcept {
@@ -88,7 +88,7 @@ struct DoctorReport {
 /// A statement that rowq's workers run.
 struct StatementPlan {
     std::string name = {}; ///< its purpose, such as "claim"
-    std::string sql = {};
+    std::string sql = {};  ///< the text, with placeholders
     std::string plan = {}; ///< the database's EXPLAIN output, or why there is none
 };
 

@@ -11,14 +11,14 @@ namespace rowq {
 
 /// The state of one subscription.
 struct SubscriptionHealth {
-    std::string table = {};
+    std::string table = {};        ///< as written in the table description
     std::string subscription = {}; ///< the queue name, or the table name if there is none
     std::size_t workers = 0;       ///< how many handlers may run at once
     std::size_t busy = 0;          ///< how many of them cannot take a job now
     std::size_t in_flight = 0;     ///< jobs that are claimed and not yet settled or released
     std::size_t stuck = 0;         ///< jobs that ignore their stop token after a timeout
-    bool paused = false;
-    std::string error = {}; ///< why the last claim or poll failed; empty if it succeeded
+    bool paused = false;           ///< an operator has paused its queue or table
+    std::string error = {};        ///< why the last claim or poll failed; empty if it succeeded
     /// The name of the pool whose workers it shares, if any. `busy` then includes the workers that
     /// run other subscriptions' jobs, so do not add it up over the pool's subscriptions.
     std::string worker_pool = {};
@@ -34,9 +34,14 @@ struct PoolHealth {
 /// The result of Broker::health().
 struct Health {
     /// The broker's lifecycle.
-    enum class State : std::uint8_t { starting, running, stopping, stopped };
+    enum class State : std::uint8_t {
+        starting, ///< start() has not succeeded yet
+        running,  ///< the subscriptions are running
+        stopping, ///< shutdown has begun
+        stopped,  ///< shutdown has finished
+    };
 
-    State state = State::starting;
+    State state = State::starting; ///< where the broker is in its lifecycle
     /// False if only a restart helps: the broker has stopped, or every worker of a subscription is
     /// stuck. A database outage does not clear it, because the broker reconnects by itself.
     bool live = true;
@@ -45,7 +50,7 @@ struct Health {
     bool ready = false;
     std::vector<std::string> problems = {};             ///< why `ready` is false; one sentence each
     std::vector<SubscriptionHealth> subscriptions = {}; ///< empty until start() has succeeded
-    PoolHealth pool = {};
+    PoolHealth pool = {};                               ///< the broker's connections
 };
 
 /// Returns the enumerator's name, such as "stopping".

@@ -8,10 +8,10 @@ namespace rowq {
 
 /// The SQL isolation levels, from weakest to strongest. See Table::isolation().
 enum class Isolation : std::uint8_t {
-    read_uncommitted,
-    read_committed,
-    repeatable_read,
-    serializable,
+    read_uncommitted, ///< MySQL and MariaDB only
+    read_committed,   ///< PostgreSQL, MySQL and MariaDB
+    repeatable_read,  ///< PostgreSQL, MySQL and MariaDB
+    serializable,     ///< all databases; the only level of SQLite
 };
 
 /// Returns the enumerator's name, such as "read_committed".

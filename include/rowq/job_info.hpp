@@ -43,22 +43,22 @@ struct RecordedFailure {
 
 /// One job. Fields are empty if the table has no column for them. All text is untrusted.
 struct JobInfo {
-    std::optional<Id> id = {}; ///< empty if the id column's value is undecodable
-    std::string queue = {};
-    JobState state = JobState::other;
+    std::optional<Id> id = {};        ///< empty if the id column's value is undecodable
+    std::string queue = {};           ///< the queue that the job is in now
+    JobState state = JobState::other; ///< at the time of the query
     /// Counted from 1: the next attempt if the job waits, otherwise the latest.
     std::optional<std::int64_t> attempt = {};
-    std::optional<Timestamp> due_at = {};    ///< empty for done and dead jobs
-    std::optional<std::string> payload = {}; ///< may be binary; see JobQuery::payload_bytes
-    bool payload_truncated = false;          ///< `payload` is only the beginning
-    std::optional<std::string> last_error = {};
-    std::vector<RecordedFailure> errors = {}; ///< oldest first
-    std::optional<std::string> worker = {};   ///< who runs the job, or ran it last
+    std::optional<Timestamp> due_at = {};       ///< empty for done and dead jobs
+    std::optional<std::string> payload = {};    ///< may be binary; see JobQuery::payload_bytes
+    bool payload_truncated = false;             ///< `payload` is only the beginning
+    std::optional<std::string> last_error = {}; ///< the message of the latest failure
+    std::vector<RecordedFailure> errors = {};   ///< oldest first
+    std::optional<std::string> worker = {};     ///< who runs the job, or ran it last
 };
 
 /// One job with its whole row.
 struct JobDetails {
-    JobInfo job = {};
+    JobInfo job = {};                                        ///< what a list shows about the job
     std::vector<std::pair<std::string, Value>> columns = {}; ///< names and values, as stored
     std::optional<std::string> unique_key = {};              ///< see Publisher::push_unique()
 };
@@ -67,13 +67,14 @@ struct JobDetails {
 struct Count {
     /// How `value` relates to the true number.
     enum class Accuracy : std::uint8_t {
-        exact,
+        exact,    ///< every job was counted
         at_least, ///< counting stopped at a limit
         estimate, ///< from a sample or the planner's statistics
     };
-    std::int64_t value = 0;
-    Accuracy accuracy = Accuracy::exact;
+    std::int64_t value = 0;              ///< the number of jobs
+    Accuracy accuracy = Accuracy::exact; ///< whether `value` is exact
 
+    /// Compares all members.
     bool operator==(const Count&) const = default;
 };
 
@@ -83,14 +84,14 @@ struct Count {
 /// The backlog of one queue.
 struct QueueStats {
     std::string queue = {}; ///< empty if the table has no queue column
-    Count due = {};
-    Count delayed = {};
+    Count due = {};         ///< jobs that may be claimed now
+    Count delayed = {};     ///< jobs that are not due yet
     /// Empty if neither the rows nor heartbeats show running jobs. They then count as due.
     std::optional<Count> running = {};
-    Count done = {};
-    Count dead = {};
+    Count done = {};                          ///< finished jobs, if the table keeps them
+    Count dead = {};                          ///< failed or cancelled jobs
     std::optional<Timestamp> oldest_due = {}; ///< since when the oldest due job has been due
-    bool paused = false;
+    bool paused = false;                      ///< the queue or its whole table is paused
     /// The concurrent handlers that live processes provide. Empty without control tables.
     std::optional<std::size_t> workers = {};
 };
@@ -106,7 +107,7 @@ struct TableStats {
 /// Dead jobs whose last error is the same.
 struct ErrorGroup {
     std::string error = {}; ///< pass it as JobFilter::error; empty if none was recorded
-    Count count = {};
+    Count count = {};       ///< the jobs in the group
     std::vector<std::string> queues = {}; ///< some of the queues that these jobs are in
     std::optional<Id> example = {};       ///< one of the jobs
 };
@@ -118,14 +119,16 @@ struct Activity {
     std::int64_t succeeded = 0; ///< acks and drops
     std::int64_t retried = 0;   ///< failed attempts that will be repeated
     std::int64_t dead = 0;      ///< jobs that died
-    /// The time from due to start, over the started jobs. Empty if the table has no due times.
-    std::optional<std::chrono::milliseconds> mean_wait = {}, max_wait = {};
+    /// The mean time from due to start, over the started jobs. Empty if the table has no due times.
+    std::optional<std::chrono::milliseconds> mean_wait = {};
+    /// The longest such time. Empty if `mean_wait` is.
+    std::optional<std::chrono::milliseconds> max_wait = {};
 };
 
 /// A job whose handler is running, according to a heartbeat.
 struct RunningJob {
-    Id id = {};
-    std::string queue = {};
+    Id id = {};                ///< the job's id
+    std::string queue = {};    ///< empty if the table has no queue column
     Timestamp started_at = {}; ///< by the database's clock
     bool stuck = false;        ///< ignores its stop token; see Subscription::timeout()
 };
@@ -157,19 +160,19 @@ struct WorkerSubscription {
 
 /// A broker that has sent a heartbeat within the last 15 s.
 struct WorkerInfo {
-    std::string id = {};      ///< unique to this broker and table
-    std::string name = {};    ///< "host:pid"
-    std::string version = {}; ///< of rowq
-    Timestamp started_at = {};
-    Timestamp heartbeat_at = {};
-    bool stopping = false; ///< shutting down: finishes its jobs and claims no more
-    std::vector<WorkerSubscription> subscriptions = {};
+    std::string id = {};         ///< unique to this broker and table
+    std::string name = {};       ///< "host:pid"
+    std::string version = {};    ///< of rowq
+    Timestamp started_at = {};   ///< when the broker started
+    Timestamp heartbeat_at = {}; ///< when it sent its latest heartbeat
+    bool stopping = false;       ///< shutting down: finishes its jobs and claims no more
+    std::vector<WorkerSubscription> subscriptions = {}; ///< those to this table
 };
 
 /// A pause that is in effect.
 struct Pause {
     std::optional<std::string> queue = {}; ///< empty: the whole table
-    Timestamp since = {};
+    Timestamp since = {};                  ///< when the pause began
 };
 
 } // namespace rowq

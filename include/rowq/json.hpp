@@ -46,6 +46,7 @@ template <class T>
 /// and containers are not checked: nlohmann-json truncates them.
 template <detail::JsonConvertible T>
 struct DefaultCodec<T> {
+    /// Parses a payload as JSON, and converts it to T.
     [[nodiscard]] T decode(std::string_view text) const {
         const auto json = nlohmann::json::parse(text);
         if constexpr (std::integral<T> && !std::is_same_v<T, bool>) {
@@ -56,15 +57,18 @@ struct DefaultCodec<T> {
         }
         return json.template get<T>();
     }
+    /// Returns compact JSON. Throws nlohmann::json::exception for a string that is not UTF-8.
     [[nodiscard]] std::string encode(const T& value) const { return nlohmann::json(value).dump(); }
 };
 
 /// In row mode, stores a struct, container or nlohmann::json member as JSON text.
 template <detail::JsonConvertible T>
 requires(!std::is_enum_v<T>) struct ColumnCodec<T> {
+    /// Returns compact JSON, as DefaultCodec does.
     [[nodiscard]] static std::string encode(const T& value) {
         return DefaultCodec<T>{}.encode(value);
     }
+    /// Parses JSON, as DefaultCodec does.
     [[nodiscard]] static T decode(const std::string& text) {
         return DefaultCodec<T>{}.decode(text);
     }

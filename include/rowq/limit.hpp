@@ -26,6 +26,7 @@ struct Rate {
     /// Returns `burst` or its default.
     [[nodiscard]] std::int64_t effective_burst() const noexcept;
 
+    /// Compares all members. A default burst differs from an explicit one of the same size.
     bool operator==(const Rate&) const = default;
 };
 
@@ -38,14 +39,15 @@ struct Limit {
     /// Applies the limit to each partition key separately. Jobs without a key are exempt.
     bool per_key = false;
     std::optional<std::int64_t> concurrency = {}; ///< jobs in flight at once: 1 to max_limit
-    std::optional<Rate> rate = {};
+    std::optional<Rate> rate = {};                ///< how fast jobs may start
 
+    /// Compares all members.
     bool operator==(const Limit&) const = default;
 };
 
 /// A limit and its current use. With `per_key`, covers at most 10,000 keys.
 struct LimitStatus {
-    Limit limit = {};
+    Limit limit = {}; ///< as it was set
     /// The concurrency slots that workers hold, summed over all keys. A worker keeps a free slot
     /// for up to 0.1 s. Zero without a concurrency limit.
     std::int64_t slots_in_use = 0;

@@ -17,7 +17,7 @@ namespace rowq {
 
 /// A job that passes through Middleware::handle().
 struct HandledJob {
-    Id id = {};
+    Id id = {};               ///< see Delivery::id()
     int attempt = 0;          ///< see Delivery::attempt()
     std::string queue = {};   ///< see Delivery::queue()
     std::string headers = {}; ///< a copy of Delivery::headers()
@@ -28,7 +28,7 @@ struct HandledJob {
 
 /// One call of a handler. Valid only during Middleware::handle().
 struct HandleCall {
-    std::string_view table = {};
+    std::string_view table = {};        ///< as written in the table description
     std::string_view subscription = {}; ///< the queue name, or the table name if there is none
     /// One job, unless the handler takes batches. Do not add, remove or reorder elements.
     std::vector<HandledJob> jobs = {};
@@ -36,7 +36,7 @@ struct HandleCall {
 
 /// One call of Publisher::push() or push_many(). Valid only during Middleware::publish().
 struct PublishCall {
-    std::string_view table = {};
+    std::string_view table = {}; ///< as written in the table description
     std::string_view queue = {}; ///< empty if the table has no queue column
     std::size_t count = 0;       ///< the number of jobs
     bool stores_headers = false; ///< the table has a `headers` column

@@ -11,7 +11,14 @@ namespace rowq {
 class Outcome {
 public:
     /// The possible decisions. See the functions of the same names.
-    enum class Kind : std::uint8_t { ack, drop, retry, retry_after, dead_letter, snooze };
+    enum class Kind : std::uint8_t {
+        ack,         ///< the job has succeeded
+        drop,        ///< the job is discarded
+        retry,       ///< the job runs again at once
+        retry_after, ///< the job runs again after delay()
+        dead_letter, ///< the job has failed for good
+        snooze,      ///< like `retry_after`, but without using an attempt
+    };
 
     /// Creates an outcome. Prefer ack(), drop(), retry(), retry_after(), snooze() and dead_letter().
     constexpr explicit Outcome(Kind kind, std::chrono::microseconds delay = {}) noexcept

@@ -78,10 +78,10 @@ public:
         std::size_t offset_; // index of this row's first value in result_->values
     };
 
-    using value_type = Row;
-    using size_type = std::size_t;
-    using const_iterator = std::vector<Row>::const_iterator;
-    using iterator = const_iterator;
+    using value_type = Row;                                  ///< the element type
+    using size_type = std::size_t;                           ///< the type of a row count or index
+    using const_iterator = std::vector<Row>::const_iterator; ///< a random-access iterator
+    using iterator = const_iterator;                         ///< rows cannot be changed
 
     /// Creates a result without rows or columns.
     Rows() = default;

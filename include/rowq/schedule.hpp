@@ -63,10 +63,11 @@ struct Schedule {
     std::optional<std::string> partition_key = {};   ///< see PushOptions::partition_key
     std::map<std::string, std::string> columns = {}; ///< see PushOptions::columns
 
-    MissedRuns missed = MissedRuns::one;
-    int max_missed = 100;             ///< the limit of MissedRuns::all: 1 to 1,000
-    Overlap overlap = Overlap::allow; ///< `skip` cannot be combined with MissedRuns::all
+    MissedRuns missed = MissedRuns::one; ///< the policy for runs that were missed
+    int max_missed = 100;                ///< the limit of MissedRuns::all: 1 to 1,000
+    Overlap overlap = Overlap::allow;    ///< `skip` cannot be combined with MissedRuns::all
 
+    /// Compares all members.
     bool operator==(const Schedule&) const = default;
 };
 
@@ -88,28 +89,32 @@ struct ScheduleInfo {
 
 /// One page of a table's schedules, in the order of their names.
 struct SchedulePage {
-    Timestamp now = {}; ///< the database's time
-    std::vector<ScheduleInfo> schedules = {};
-    bool more = false; ///< more schedules follow the last one
+    Timestamp now = {};                       ///< the database's time
+    std::vector<ScheduleInfo> schedules = {}; ///< empty if there are none
+    bool more = false;                        ///< more schedules follow the last one
 };
 
 /// Sums up the schedules of a table. Each counts as exactly one of active, paused and failing.
 struct ScheduleStats {
-    std::int64_t active = 0;
-    std::int64_t paused = 0;
-    std::int64_t failing = 0;
+    std::int64_t active = 0;              ///< schedules that are neither paused nor failing
+    std::int64_t paused = 0;              ///< schedules that an operator has paused
+    std::int64_t failing = 0;             ///< schedules whose latest enqueue failed
     std::chrono::milliseconds overdue{0}; ///< how long the earliest run has been due
 };
 
 /// What Admin::add_schedule() did.
-enum class ScheduleChange : std::uint8_t { added, updated, unchanged };
+enum class ScheduleChange : std::uint8_t {
+    added,     ///< there was no schedule with this name
+    updated,   ///< the definition was replaced
+    unchanged, ///< the definition was the same
+};
 
 /// Returns the enumerator's name, such as "added".
 [[nodiscard]] std::string_view to_string(ScheduleChange change) noexcept;
 
 /// A time at which a schedule runs.
 struct RunTime {
-    Timestamp time = {};
+    Timestamp time = {};                ///< the instant of the run
     std::chrono::seconds utc_offset{0}; ///< of the schedule's zone at that time
 };
 

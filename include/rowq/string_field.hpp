@@ -12,8 +12,11 @@ namespace rowq {
 class StringField : public std::string {
 public:
     StringField() = default;
+    /// Copies a NUL-terminated string, which must not be null.
     StringField(const char* text) : std::string(text) {}
+    /// Copies the text.
     StringField(std::string_view text) : std::string(text) {}
+    /// Takes over the text.
     StringField(std::string text) noexcept : std::string(std::move(text)) {}
 };
 

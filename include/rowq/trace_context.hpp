@@ -25,6 +25,7 @@ struct TraceContext {
     /// Returns the 32 hex digits that identify the trace, or "" if `traceparent` is invalid.
     [[nodiscard]] std::string trace_id() const;
 
+    /// Compares both values as text.
     bool operator==(const TraceContext&) const = default;
 };
 

@@ -29,6 +29,7 @@ class Tx {
 public:
     /// Moves the handle. The handler's parameter must hold it again when the handler returns.
     Tx(Tx&&) noexcept = default;
+    /// Moves the handle, under the same rule as the move constructor.
     Tx& operator=(Tx&&) noexcept = default;
 
     /// Runs one statement and returns its result.

@@ -35,7 +35,7 @@ struct UniqueOptions {
 template <class T>
 struct UniqueJob {
     std::string key; ///< 1 to 255 bytes of UTF-8 without zero bytes; case-sensitive
-    T job;
+    T job;           ///< the job, as for Publisher::push()
 };
 
 /// What a push with a unique key did.
@@ -51,9 +51,10 @@ enum class PushOutcome : std::uint8_t {
 
 /// The result of a push with a unique key.
 struct PushResult {
-    Id id = {}; ///< the new job, or the twin of a duplicate
-    PushOutcome outcome = PushOutcome::inserted;
+    Id id = {};                                  ///< the new job, or the twin of a duplicate
+    PushOutcome outcome = PushOutcome::inserted; ///< what the push did
 
+    /// Compares all members.
     bool operator==(const PushResult&) const = default;
 };
 

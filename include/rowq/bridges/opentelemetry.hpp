@@ -141,6 +141,7 @@ struct OpenTelemetryOptions {
 /// Safe to use from any thread, and to share between brokers.
 class OpenTelemetryMiddleware final : public Middleware {
 public:
+    /// Without OpenTelemetryOptions::tracer, takes one from the global provider now.
     explicit OpenTelemetryMiddleware(OpenTelemetryOptions options = {})
         : options_(std::move(options)) {
         if (!options_.tracer)

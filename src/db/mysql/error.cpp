@@ -94,6 +94,14 @@ bool is_transient(unsigned number) {
                  replication_hook_failed});
 }
 
+// The client library has one error number for a bad certificate and for a server that goes away
+// during the TLS handshake.
+bool is_interrupted_handshake(const MysqlFailure& failure) {
+    return std::ranges::any_of(
+        std::array{"unexpected eof", "reset by peer", "Broken pipe"},
+        [&](const char* text) { return failure.text.find(text) != std::string::npos; });
+}
+
 // Galera reports most certification failures as deadlocks. If a transaction from another node
 // aborts a commit, the message instead quotes the storage engine's error number for a deadlock.
 bool is_aborted_commit(const MysqlFailure& failure) {
@@ -175,11 +183,11 @@ Error connect_error(std::string_view name, const MysqlFailure& failure, std::str
         why = ": authentication failed; check the user, password, allowed hosts and ssl_mode";
     if (failure.number == ER_BAD_DB_ERROR) why = ": there is no such database";
     if (failure.number == ER_CON_COUNT_ERROR) why = ": all connections of the server are in use";
-    if (failure.number == CR_SSL_CONNECTION_ERROR)
-        why = ": TLS setup failed; check ssl_mode and ssl_ca in the URL";
+    const bool bad_tls =
+        failure.number == CR_SSL_CONNECTION_ERROR && !is_interrupted_handshake(failure);
+    if (bad_tls) why = ": TLS setup failed; check ssl_mode and ssl_ca in the URL";
     details.retryable = details.cause != ErrorCause::permission_denied &&
-                        failure.number != ER_BAD_DB_ERROR &&
-                        failure.number != CR_SSL_CONNECTION_ERROR;
+                        failure.number != ER_BAD_DB_ERROR && !bad_tls;
     return {
         ErrorCode::connect, fmt::format("cannot connect to {}{}", name, why), std::move(details)};
 }

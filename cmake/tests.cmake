@@ -134,6 +134,14 @@ target_compile_options(rowq_clusters PRIVATE -O0)
 target_link_libraries(rowq_clusters PRIVATE rowq_test_support)
 set_target_properties(rowq_clusters PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 add_dependencies(rowq_clusters rowq_process_worker)
+add_executable(rowq_cluster_features EXCLUDE_FROM_ALL
+    ${PROJECT_SOURCE_DIR}/tests/clusters/features/several_writers_test.cpp)
+rowq_target(rowq_cluster_features)
+target_compile_options(rowq_cluster_features PRIVATE -O0)
+target_link_libraries(rowq_cluster_features PRIVATE rowq_test_support GTest::gtest_main)
+set_target_properties(rowq_cluster_features PROPERTIES
+    UNITY_BUILD OFF RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+add_dependencies(rowq_clusters rowq_cluster_features)
 
 # Benchmarks share the tests' fixtures. The target `benchmarks` builds them; the default does not.
 if(ROWQ_SANITIZE)   # timings under a sanitizer are meaningless

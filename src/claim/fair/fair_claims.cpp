@@ -85,8 +85,7 @@ void FairClaims::search_until_claimed(Progress& progress) {
     auto front = due_keys_.at_front();
     progress.searched_all = front.is_last;
     add_keys(progress, std::move(front.keys));
-    // Only fair() promises a turn to the keys that are not at the front.
-    if (progress.searched_all || !queue_.table.fair()) take_turns(progress);
+    if (progress.searched_all) return take_turns(progress);
     bool from_first_key = false;
     for (std::size_t count = keys_to_search();
          !progress.searched_all && progress.claimed.rows.empty() && !stop.stop_requested();

@@ -126,10 +126,10 @@ TEST_F(TopologyRules, cluster_follows_from_the_variables) {
     EXPECT_EQ(detect({"wsrep_on", "OFF", "wsrep_provider", "/galera.so"}), ClusterKind::none);
     EXPECT_EQ(detect({"wsrep_on", "ON", "wsrep_provider", "none"}), ClusterKind::none);
     const std::string group = "group_replication_group_name";
-    const std::string single = "group_replication_single_primary_mode";
-    EXPECT_EQ(detect({group, "", single, "OFF"}), ClusterKind::none);
-    EXPECT_EQ(detect({group, "a", single, "ON"}), ClusterKind::group_single_primary);
-    EXPECT_EQ(detect({group, "a", single, "OFF"}), ClusterKind::group_multi_primary);
+    const std::string one_primary = "group_replication_single_primary_mode";
+    EXPECT_EQ(detect({group, "", one_primary, "OFF"}), ClusterKind::none);
+    EXPECT_EQ(detect({group, "a", one_primary, "ON"}), ClusterKind::group_single_primary);
+    EXPECT_EQ(detect({group, "a", one_primary, "OFF"}), ClusterKind::group_multi_primary);
 }
 #endif
 

@@ -169,8 +169,11 @@ PooledConnection Pool::try_acquire_spare() {
 PooledConnection Pool::try_acquire_idle() {
     const std::lock_guard lock(mutex_);
     if (idle_.empty() || !try_take_slot(false)) return {};
-    auto connection = std::move(idle_.front());
-    idle_.erase(idle_.begin());
+    // After a failover, any connection may still lead to the old server, so they take turns.
+    if (last_read_only_.load() != Time::min())
+        std::rotate(idle_.begin(), idle_.begin() + 1, idle_.end());
+    auto connection = std::move(idle_.back());
+    idle_.pop_back();
     return {*this, std::move(connection), false};
 }
 

@@ -77,8 +77,8 @@ public:
     // their connection instead of reusing it for more work.
     [[nodiscard]] std::size_t waiting() const;
 
-    // The connection that has been idle the longest, if there is one. After a failover, it may still
-    // lead to the old server while the ones in regular use do not. Never waits or connects.
+    // An open connection that is not in use, if there is one. Until the server has been read-only,
+    // it is the one that acquire() would return. Never waits or connects.
     [[nodiscard]] PooledConnection try_acquire_idle();
 
     // Records that the server is read-only. The URL may lead to a new primary by now, so every

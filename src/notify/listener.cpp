@@ -118,8 +118,11 @@ bool Listener::receive(db::Connection& session, const std::stop_token& stop) {
             if (!probe_received) return false;
             // Heartbeat: checks that the server still responds, and that it is still the primary.
             const std::array calls{query::bind(read_only_, {})};
-            if (session.run(calls, {.limits = {.response = interval_}}).front().rows() > 0)
+            if (session.run(calls, {.limits = {.response = interval_}}).front().rows() > 0) {
+                // The pooled connections in use may all have been opened after the failover.
+                database_.pool()->report_read_only();
                 throw listener_on_read_only_server();
+            }
             next_heartbeat = SteadyClock::now() + interval_;
             continue;
         }

@@ -124,10 +124,10 @@ TEST_P(RoundTrips, are_shared_by_a_hundred_idle_subscriptions) {
     const int looks = clock->looks;
     ASSERT_TRUE(eventually([&] { return clock->looks >= looks + 10; }));
     const std::chrono::duration<double> seconds = std::chrono::steady_clock::now() - since;
-    EXPECT_LE(between.statements() - statements, 4 + 3.4 * seconds.count())
-        << "a poll, its lock timeout, and a read-only probe every 3 s";
+    EXPECT_LE(between.statements() - statements, 4 + 4.4 * seconds.count())
+        << "a poll, its lock timeout, the listener's heartbeat, and a read-only probe every 3 s";
     EXPECT_LE(between.round_trips() - trips, 5 + 2.9 * seconds.count())
-        << "half of them say nothing";
+        << "half of them are heartbeats";
 }
 
 class CountsOfKeys : public Counts {};

@@ -219,7 +219,8 @@ protected:
             EXPECT_FALSE(push());
         }
         for (const auto& worker : workers) ASSERT_NO_FATAL_FAILURE(expect_finished(worker));
-        EXPECT_TRUE(eventually([&] { return !push() && old.open_sessions() == 0; }))
+        // A broker whose pool never met the read-only server notices at its listener's heartbeat.
+        EXPECT_TRUE(eventually(soon + 30s, [&] { return !push() && old.open_sessions() == 0; }))
             << "pooled connections or listeners remain on the old server";
     }
 

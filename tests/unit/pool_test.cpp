@@ -72,19 +72,6 @@ std::optional<Error> error_of(F f) {
     }
 }
 
-TEST(Pool, a_probe_gets_the_connection_that_regular_use_would_never_reach) {
-    Log log;
-    Pool pool(make_in(log), 3, 1min);
-    const Connection* unused = nullptr;
-    {
-        const auto returned_last = pool.acquire();
-        const auto returned_first = pool.acquire();
-        unused = &*returned_first;
-    }
-    EXPECT_NE(&*pool.acquire(), unused);
-    EXPECT_EQ(&*pool.try_acquire_idle(), unused);
-}
-
 TEST(Pool, makes_connections_when_needed_and_keeps_them) {
     Log log;
     Pool pool(make_in(log), 3, 1min);

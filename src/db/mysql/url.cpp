@@ -18,8 +18,7 @@ MysqlUrl::MysqlUrl(std::string_view url)
     database = std::move(parts.path);
     for (const auto& one : hosts_of(url))
         hosts.push_back({one.name, one.port.empty() ? 0 : number("port", one.port, 65'535)});
-    host = hosts.front().name;
-    port = hosts.front().port;
+    select_host(0);
     for (const auto& [key, value] : parts.options) set(key, value);
     if (database.empty()) reject("it names no database; write mysql://user@host/database");
     if (user.empty()) reject("it names no user; write mysql://user@host/database");
@@ -31,9 +30,13 @@ MysqlUrl::MysqlUrl(std::string_view url)
 
 MysqlUrl MysqlUrl::at_host(std::size_t index) const {
     MysqlUrl one = *this;
-    one.host = hosts.at(index).name;
-    one.port = hosts.at(index).port;
+    one.select_host(index);
     return one;
+}
+
+void MysqlUrl::select_host(std::size_t index) {
+    host = hosts.at(index).name;
+    port = hosts.at(index).port;
 }
 
 void MysqlUrl::set(std::string_view key, const std::string& value) {

@@ -56,6 +56,7 @@ public:
     bool single_writer = false;
 
 private:
+    void select_host(std::size_t index);
     void set(std::string_view key, const std::string& value);
     [[nodiscard]] unsigned number(std::string_view what, std::string_view text, unsigned max) const;
 };

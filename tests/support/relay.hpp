@@ -123,6 +123,8 @@ private:
             if (!hold_) watched.push_back({line.server, POLLIN, 0});
         }
         ::poll(watched.data(), watched.size(), 1'000);
+        // A little latency, so that a reply cannot overtake the rest of a pipelined request.
+        ::poll(nullptr, 0, 1);
         if (eventfd_t count = 0; watched[1].revents != 0) ::eventfd_read(wake_, &count);
         return watched[0].revents != 0;
     }

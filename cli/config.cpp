@@ -49,6 +49,7 @@ constexpr std::int64_t max_count = 1'000'000;
 
 [[noreturn]] void reject(
     const std::string& file, const toml::source_region& where, std::string_view text) {
+    if (where.begin.line == 0) throw std::runtime_error(fmt::format("{}: {}", file, text));
     throw std::runtime_error(
         fmt::format("{}:{}:{}: {}", file, where.begin.line, where.begin.column, text));
 }

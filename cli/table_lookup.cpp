@@ -36,10 +36,19 @@ const Config& load_config(const GlobalOptions& globals) {
 
 namespace {
 
+std::string missing_table_hint(const GlobalOptions& globals) {
+    if (globals.config.empty() || load_config(globals).tables.empty())
+        return "create it with \"rowq init\", or name another with --table";
+    std::string names;
+    for (const auto& described : load_config(globals).tables)
+        names += (names.empty() ? "" : ", ") + described.first;
+    return fmt::format("name one with --table; {} describes {}", globals.config, names);
+}
+
 detail::Description describe_standard_table(const GlobalOptions& globals, const std::string& key) {
     detail::sql::InitOptions options;
     options.table = globals.table;
-    options.strategy = detail::ClaimStrategy::row_lock;
+    options.strategy = ClaimStrategy::row_lock;
     const auto database = open_database(globals);
     const auto catalog = [&] {
         try {
@@ -50,37 +59,36 @@ detail::Description describe_standard_table(const GlobalOptions& globals, const 
             throw Error(
                 error.code(),
                 fmt::format(
-                    "{}; choose another file with --db, or create it with \"rowq init\"",
+                    "{}; choose another database with --db or ROWQ_DB, or create it with \"rowq init\"",
                     error.text()),
                 error.details());
         }
     }();
     if (catalog.columns.empty())
         throw Error(
-            ErrorCode::schema,
-            fmt::format(
-                "there is no table {} in {}: create it with \"rowq init\", or name another with --table",
-                globals.table, database->name()));
+            ErrorCode::schema, fmt::format(
+                                   "there is no table {} in {}: {}", globals.table,
+                                   database->name(), missing_table_hint(globals)));
     if (catalog.find("retry_after") == nullptr && catalog.find("attempt") == nullptr)
         throw Error(
             ErrorCode::schema,
             fmt::format(
-                "{0} was not created by \"rowq init\": it has no column \"retry_after\"; describe it "
-                "with \"rowq adopt {0} > rowq.toml\" and pass --config rowq.toml",
+                "{0} was not created by \"rowq init\": it has no column \"retry_after\"; "
+                "pass --config with a file that describes it, which \"rowq adopt {0}\" prints",
                 globals.table));
     const bool has_lease = catalog.find("locked_until") != nullptr;
     detail::control::Schema schema(*database, globals.table);
     const auto registered = detail::control::look_up_registration(schema).registration;
     // If the table has lost its lease column, other commands still work and a broker refuses it.
     const auto strategy = detail::control::parse_claim(registered ? registered->claim : "");
-    if (registered && strategy && (has_lease || strategy != detail::ClaimStrategy::lease)) {
+    if (registered && strategy && (has_lease || strategy != ClaimStrategy::lease)) {
         options.strategy = *strategy;
         options.lock_key = registered->lock_key;
         options.fifo_order = registered->fifo_order;
     } else if (has_lease) {
-        options.strategy = detail::ClaimStrategy::lease;
+        options.strategy = ClaimStrategy::lease;
     }
-    if (!key.empty() && options.strategy == detail::ClaimStrategy::lease)
+    if (!key.empty() && options.strategy == ClaimStrategy::lease)
         throw UsageError(fmt::format(
             "--key: {} uses the lease strategy, which has no lock key; leave --key out, or {}",
             globals.table,
@@ -89,7 +97,7 @@ detail::Description describe_standard_table(const GlobalOptions& globals, const 
                              detail::control::replace_command(globals.table, {"advisory", key}))
                        : "create the table with rowq init --claim advisory"));
     if (!key.empty()) {
-        options.strategy = detail::ClaimStrategy::advisory;
+        options.strategy = ClaimStrategy::advisory;
         options.lock_key = key;
         options.fifo_order.reset();
     }

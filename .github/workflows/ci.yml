@@ -1,4 +1,4 @@
-# Runs the stages of .ci/run and `make docs` for each change, and `make test-rest` once a week.
+# Runs the stages of .ci/run and `make docs` for each change, and the slow targets once a week.
 name: CI
 
 on:
@@ -24,9 +24,10 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test, test-browser, check-static, check-asan, check-tsan, docs, test-rest]
+        target: [test, test-browser, check-static, check-asan, check-tsan, docs, test-package, test-rest]
         exclude:
           - target: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 'test-rest' || '' }}
+          - target: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 'test-package' || '' }}
     steps:
       - uses: actions/checkout@v4
         with:

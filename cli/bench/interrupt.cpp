@@ -16,7 +16,7 @@ void defer_signals() {
     action.sa_handler = [](int signal) { deferred_signal = signal; };
     sigemptyset(&action.sa_mask);
     action.sa_flags = SA_RESTART;
-    for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
+    for (const int signal : {SIGINT, SIGTERM, SIGQUIT, SIGHUP}) {
         struct sigaction before {};
         sigaction(signal, nullptr, &before);
         if (signal == SIGHUP && before.sa_handler == SIG_IGN) continue; // nohup

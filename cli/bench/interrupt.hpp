@@ -1,4 +1,4 @@
-// Postpones termination by SIGINT, SIGTERM or SIGHUP until the temporary table is dropped.
+// Postpones termination by SIGINT, SIGTERM, SIGQUIT or SIGHUP until the table is dropped.
 #pragma once
 
 #include <stdexcept>

@@ -29,7 +29,11 @@ void Progress::count(std::size_t jobs) {
 }
 
 void Progress::note(const std::string& text) {
-    if (quiet_ || !notes_.insert(text).second) return;
+    if (!quiet_) warn(text);
+}
+
+void Progress::warn(const std::string& text) {
+    if (!notes_.insert(text).second) return;
     clear();
     print_error(fmt::format("rowq: {}\n", detail::printable(detail::on_one_line(text))));
 }

@@ -18,6 +18,8 @@ public:
 
     // Prints a line that stays, unless it was printed before. The text may be untrusted.
     void note(const std::string& text);
+    // Like note(), but also with --quiet.
+    void warn(const std::string& text);
 
     // Erases the terminal's line. Call before any other output.
     void clear();

@@ -4,6 +4,7 @@
 #include "bench/payloads.hpp"
 #include "bench/report.hpp"
 #include "commands/setup_options.hpp"
+#include "control/registration.hpp"
 
 #include <rowq/bench_table.hpp>
 
@@ -39,16 +40,22 @@ bench::Result measure_in_new_table(
     const GlobalOptions& globals, const BenchCommand& command, const BrokerOptions& options,
     const std::string& claim, bench::Progress& progress) {
     bench::throw_if_interrupted();
-    BenchTable table(globals.db, claim, options);
+    BenchTable table(globals.db, detail::control::parse_claim(claim).value(), options);
+    bench::Result result;
     try {
-        auto result = bench::Measurement(table, claim, command.settings, options, progress).run();
-        table.drop();
-        return result;
-    } catch (...) {
-        progress.begin(claim + ": dropping the temporary table");
-        table.drop();
+        result = bench::Measurement(table, claim, command.settings, options, progress).run();
+    } catch (const std::exception& cause) {
+        progress.begin(fmt::format("{}: dropping {}", claim, table.table().name()));
+        try {
+            table.drop();
+        } catch (const Error&) {
+            progress.warn(cause.what()); // the error of the drop replaces it
+            throw;
+        }
         throw;
     }
+    table.drop();
+    return result;
 }
 
 void measure_strategies(
@@ -57,7 +64,7 @@ void measure_strategies(
     const auto options = broker_options(globals).statement_timeout(std::chrono::seconds(15));
     progress.note(fmt::format("measuring {} in temporary tables", database_name(globals)));
     for (const auto& found : find_bench_tables(globals.db, options))
-        progress.note(fmt::format(
+        progress.warn(fmt::format(
             "warning: another run created {}; if it was killed, {}", found.name, found.removal));
     bench::defer_signals();
     for (const auto& claim : command.claims) {

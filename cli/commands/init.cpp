@@ -29,7 +29,7 @@ detail::sql::InitOptions init_options(const GlobalOptions& globals, const InitCo
     options.keep_done = command.keep_done;
     options.partition_key = command.partition_key;
     options.bucket = options.distributed = command.distributed;
-    if (command.distributed && options.strategy != detail::ClaimStrategy::lease)
+    if (command.distributed && options.strategy != ClaimStrategy::lease)
         throw UsageError("--distributed needs the lease strategy: leave --claim and --key out");
     return options;
 }

@@ -27,7 +27,7 @@ detail::sql::InitOptions ClaimOptions::for_table(const std::string& table) const
     options.strategy = detail::control::parse_claim(claim_.value_or("")).value_or(options.strategy);
     options.lock_key = lock_key_.value_or("{id}");
     if (fifo_ || fifo_order_) options.fifo_order = parse_fifo_order(fifo_order_.value_or("strict"));
-    const bool advisory = options.strategy == detail::ClaimStrategy::advisory;
+    const bool advisory = options.strategy == ClaimStrategy::advisory;
     if (options.lock_key.empty()) throw UsageError("--key: the key is empty");
     if (lock_key_ && !advisory)
         throw UsageError("--key: only the advisory strategy has a lock key; add --claim advisory");

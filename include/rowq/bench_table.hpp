@@ -3,6 +3,7 @@
 
 #include <rowq/any_table.hpp>
 #include <rowq/broker.hpp>
+#include <rowq/claim_strategy.hpp>
 #include <rowq/detail/api.hpp>
 
 #include <memory>
@@ -30,12 +31,12 @@ public:
     /// Creates the table in the connection's default schema.
     ///
     /// @param url The connection URL, as for Broker.
-    /// @param claim "lease", "row-lock" or "advisory".
+    /// @param claim The strategy that the table is laid out for.
     /// @param options The timeouts and connection hooks to use.
     /// @throws Error `connect` or `database`, with the cause `permission_denied` if the user may
-    ///   not create or may not drop a table; `invalid_config` for an unknown strategy, an in-memory
-    ///   database, or if PostgreSQL would publish the table to logical replicas.
-    BenchTable(std::string_view url, std::string_view claim, const BrokerOptions& options = {});
+    ///   not create or may not drop a table; `invalid_config` for an in-memory database, or if
+    ///   PostgreSQL would publish the table to logical replicas.
+    BenchTable(std::string_view url, ClaimStrategy claim, const BrokerOptions& options = {});
     /// Calls drop(), unless that was called before, and ignores its errors.
     ~BenchTable();
     BenchTable(const BenchTable&) = delete;
@@ -46,7 +47,8 @@ public:
     /// Returns the table's description, in payload mode and with a queue column.
     [[nodiscard]] const AnyTable& table() const noexcept;
 
-    /// Drops the table on a new connection, and keeps trying for 15 s during an outage.
+    /// Drops the table on a new connection, and starts new attempts for 15 s during an outage.
+    /// The last one can add the connection and statement timeouts to that.
     /// @throws Error `database` if that fails. The message says how to remove the table.
     void drop();
 
@@ -57,9 +59,10 @@ private:
 
 /// A table that a BenchTable created. Its process may still be using it, or may have been killed.
 struct FoundBenchTable {
-    std::string name; ///< the table's name, which includes its creation time
-    std::string
-        removal; ///< a sentence part that says how to remove it, such as "run DROP TABLE .."
+    /// The table's name, which includes its creation time.
+    std::string name;
+    /// A part of a sentence that says how to remove it, such as "run DROP TABLE ..".
+    std::string removal;
 };
 
 /// Lists the bench tables of all processes, oldest first. Changes nothing. Thread safe.

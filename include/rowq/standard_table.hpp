@@ -2,6 +2,7 @@
 // column list and no DDL, and the CLI and the dashboard work on it without a configuration file.
 #pragma once
 
+#include <rowq/claim_strategy.hpp>
 #include <rowq/control.hpp>
 #include <rowq/detail/api.hpp>
 #include <rowq/fifo_order.hpp>
@@ -17,8 +18,8 @@ class Broker;
 
 /// Selects the name and variant of the standard table, like the options of `rowq init`.
 struct StandardTableOptions {
-    std::string name = "rowq_jobs"; ///< "table" or "schema.table"; the CLI's `--table`
-    std::string claim = "lease";    ///< the claim strategy: "lease", "row-lock" or "advisory"
+    std::string name = "rowq_jobs";             ///< "table" or "schema.table"; the CLI's `--table`
+    ClaimStrategy claim = ClaimStrategy::lease; ///< the CLI's `--claim`
     /// For the advisory strategy only; see Table::lock_key(). Default: "{id}".
     std::string lock_key = {};
     /// Makes each queue a FIFO group; see Table::fifo(). Not with the advisory strategy or
@@ -52,16 +53,20 @@ struct StandardTableOptions {
 /// it is safe when several processes call it at once, and only reads if everything is in place.
 /// After a failure or a crash, the next call completes the work.
 ///
-/// An existing table keeps its columns and rows, and the description follows it: whether it has
-/// `processed_at` or `partition_key` overrides the options. If the database user may create the
-/// table but not the control tables, the observer gets a warning and the table stays unregistered.
+/// An existing table keeps its columns and rows. If it has `processed_at` or `partition_key`, so
+/// does the description, even if the options omit them.
+///
+/// If the database user may create the table but not the control tables, the observer gets a
+/// warning and the table stays unregistered. Each call then repeats the DDL, which on PostgreSQL
+/// waits for the table's writers; use standard_table() instead once the table exists.
 ///
 /// @param broker Provides the connection. It need not be started, and must not have stopped.
 /// @param options Default: `rowq_jobs`, with leases.
 /// @param lock_timeout See MigrateOptions::lock_timeout.
 /// @throws Error `invalid_config` as standard_table(), or if the table is registered with another
-///   claim strategy, lock key or FIFO order; `schema` if a different table has this name; otherwise
-///   as migrate(). With `fifo_order`, missing privileges on the control tables are an error too.
+///   claim strategy, lock key or FIFO order; `schema`, before any change, if the existing table
+///   lacks a column that the options need; otherwise as migrate(). With `fifo_order`, missing
+///   privileges on the control tables are an error too.
 /// @par Thread safety
 /// Safe to call from any thread.
 ROWQ_API Table<void> create_standard_table(

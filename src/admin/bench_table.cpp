@@ -2,7 +2,6 @@
 #include "sql/bench_table.hpp"
 
 #include "base/value_conversions.hpp"
-#include "control/registration.hpp"
 #include "db/database.hpp"
 #include "db/sqlite/url.hpp"
 #include "db/url.hpp"
@@ -165,15 +164,11 @@ void BenchTable::State::remove() const {
     }
 }
 
-BenchTable::BenchTable(std::string_view url, std::string_view claim, const BrokerOptions& options) {
-    const auto strategy = detail::control::parse_claim(claim);
-    if (!strategy)
-        throw Error(
-            ErrorCode::invalid_config, "the claim strategy must be lease, row-lock or advisory");
+BenchTable::BenchTable(std::string_view url, ClaimStrategy claim, const BrokerOptions& options) {
     const auto name = detail::admin::new_bench_name();
     // Lock keys are database-wide, so the default {id} would block other tables' jobs.
     const detail::sql::InitOptions layout{
-        .table = name, .strategy = *strategy, .lock_key = name + "-{id}"};
+        .table = name, .strategy = claim, .lock_key = name + "-{id}"};
     const auto kind = detail::admin::BenchConnection(url, options).kind();
     state_ = std::make_unique<State>(State{
         .url = std::string(url),

@@ -69,9 +69,11 @@ void init(
     std::chrono::milliseconds lock_timeout) {
     const auto& dialect = sql::dialect_for(database.kind());
     control::Schema schema(database, options.table, lock_timeout);
-    const auto adapted = sql::with_existing_columns(options, schema.job_table_catalog());
+    const auto catalog = schema.job_table_catalog();
+    const auto adapted = sql::with_existing_columns(options, catalog);
     const Table table = sql::indexed_init_table(dialect, adapted);
     control::prepare_for_creation(schema, table);
+    if (!catalog.columns.empty()) check_created(database, options); // never index a foreign table
     for (const auto& statement : dialect.init_ddl(adapted)) schema.write(statement);
     if (table.fifo() || table.keyed()) add_missing_indexes(schema, dialect, table);
 }

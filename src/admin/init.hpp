@@ -8,8 +8,9 @@
 
 namespace rowq::detail::admin {
 
-// Creates the standard table and its indexes. Idempotent and safe to run concurrently. Throws
-// `invalid_config`, before changing anything, if the table is registered with other settings.
+// Creates the standard table and its indexes. Idempotent and safe to run concurrently. Before it
+// changes anything, throws `invalid_config` if the table is registered with other settings, and
+// `schema` if it exists with other columns.
 void init(
     db::Database& database, const sql::InitOptions& options,
     std::chrono::milliseconds lock_timeout = default_lock_timeout);

@@ -1,6 +1,5 @@
 // Implements <rowq/standard_table.hpp> with the steps of `rowq init`.
 #include "admin/init.hpp"
-#include "control/registration.hpp"
 
 #include <rowq/broker.hpp>
 #include <rowq/standard_table.hpp>
@@ -14,18 +13,16 @@ detail::sql::InitOptions to_init_options(const StandardTableOptions& options) {
     const auto require = [&](bool condition, const char* rule) {
         if (!condition) throw Error(ErrorCode::invalid_config, rule).at(options.name, "");
     };
-    const auto strategy = detail::control::parse_claim(options.claim);
-    require(strategy.has_value(), R"(claim must be "lease", "row-lock" or "advisory")");
     require(
-        options.lock_key.empty() || strategy == detail::ClaimStrategy::advisory,
-        R"(only the advisory strategy has a lock key: set claim to "advisory")");
+        options.lock_key.empty() || options.claim == ClaimStrategy::advisory,
+        "only the advisory strategy has a lock key: set claim to ClaimStrategy::advisory");
     require(
         !options.distributed ||
-            (strategy == detail::ClaimStrategy::lease && !options.fifo_order && !options.trigger),
+            (options.claim == ClaimStrategy::lease && !options.fifo_order && !options.trigger),
         "a distributed table needs the lease strategy, and can have no fifo_order or trigger");
     return {
         .table = options.name,
-        .strategy = strategy.value_or(detail::ClaimStrategy::lease),
+        .strategy = options.claim,
         .lock_key = options.lock_key.empty() ? "{id}" : options.lock_key,
         .notify_trigger = options.trigger,
         .keep_done = options.keep_done,

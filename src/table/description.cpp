@@ -8,11 +8,6 @@
 
 namespace rowq::detail {
 
-std::string_view to_string(ClaimStrategy strategy) noexcept {
-    static constexpr std::array names{"row lock", "lease", "advisory lock"};
-    return names.at(static_cast<std::size_t>(strategy));
-}
-
 std::string_view to_string(Role role) noexcept {
     static constexpr std::array names{"id",        "queue",        "priority",      "retry_after",
                                       "attempt",   "locked_until", "processed_at",  "partition_key",

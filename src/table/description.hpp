@@ -4,6 +4,7 @@
 #include "table/json_columns.hpp"
 #include "table/time_encoding.hpp"
 
+#include <rowq/claim_strategy.hpp>
 #include <rowq/detail/description.hpp>
 
 #include <cstdint>
@@ -16,10 +17,6 @@
 
 namespace rowq::detail {
 
-// How a job is kept from other workers while it is in flight.
-enum class ClaimStrategy : std::uint8_t { row_lock, lease, advisory };
-// Returns "row lock", "lease" or "advisory lock".
-[[nodiscard]] std::string_view to_string(ClaimStrategy strategy) noexcept;
 [[nodiscard]] std::string_view to_string(Role role) noexcept; // for example "retry_after"
 
 // True if, in row mode, a column with this role is bound to a member of the user's struct.

@@ -210,6 +210,10 @@ TEST_P(ExistingTables, adopt_reads_check_constraints_and_marks_its_guesses) {
           R"(.retry_after(rowq::epoch_milliseconds("run_at_ms")))", "indexes are sufficient"})
         EXPECT_NE(cpp.find(part), std::string::npos) << part << '\n' << cpp;
     EXPECT_NE(run("rowq adopt nope").err.find("there is no table nope"), std::string::npos);
+    EXPECT_NE(run("rowq --table tasks stats").err.find("pass --config with"), std::string::npos);
+    EXPECT_NE(
+        run("rowq --config rowq.toml --table task stats").err.find("rowq.toml describes tasks"),
+        std::string::npos);
 }
 
 TEST_P(ExistingTables, finished_jobs_of_the_standard_table_never_run_with_a_partial_description) {

@@ -62,10 +62,13 @@ TEST_P(StandardTable, has_the_variants_of_init) {
     };
     const std::vector<Variant> variants{
         {"--claim row-lock --fifo",
-         {.name = "ordered", .claim = "row-lock", .fifo_order = FifoOrder::strict},
+         {.name = "ordered", .claim = ClaimStrategy::row_lock, .fifo_order = FifoOrder::strict},
          {"row-lock", "", FifoOrder::strict}},
         {"--claim advisory --keep-done --partition-key",
-         {.name = "keyed", .claim = "advisory", .partition_key = true, .keep_done = true},
+         {.name = "keyed",
+          .claim = ClaimStrategy::advisory,
+          .partition_key = true,
+          .keep_done = true},
          {"advisory", "{id}"}}};
     auto owner = broker();
     for (const auto& [flags, options, registration] : variants) {
@@ -126,17 +129,33 @@ TEST_P(StandardTable, refuses_other_tables_and_settings) {
     };
     for (const auto& invalid : std::vector<StandardTableOptions>{
              {.name = ""},
-             {.claim = "best"},
              {.lock_key = "{id}"},
-             {.claim = "advisory", .fifo_order = FifoOrder::strict},
+             {.claim = ClaimStrategy::advisory, .fifo_order = FifoOrder::strict},
              {.fifo_order = FifoOrder::strict, .partition_key = true},
-             {.claim = "row-lock", .distributed = true}})
+             {.claim = ClaimStrategy::row_lock, .distributed = true}})
         EXPECT_EQ(code_of(invalid), ErrorCode::invalid_config);
     EXPECT_EQ(code_of({}), std::nullopt);
-    EXPECT_EQ(code_of({.claim = "row-lock"}), ErrorCode::invalid_config);
+    EXPECT_EQ(code_of({.claim = ClaimStrategy::row_lock}), ErrorCode::invalid_config);
     database->session().run("CREATE TABLE other (id integer PRIMARY KEY)");
     EXPECT_EQ(code_of({.name = "other"}), ErrorCode::schema);
     EXPECT_FALSE(find_registration(owner, "other"));
+    EXPECT_EQ(code_of({.keep_done = true}), ErrorCode::schema);
+}
+
+TEST_P(StandardTable, adds_no_index_to_a_table_that_it_refuses) {
+    auto owner = broker();
+    auto& session = database->session();
+    session.run("CREATE TABLE other (id integer PRIMARY KEY, queue varchar(9), priority integer, "
+                "retry_after date, locked_until date, failed_at date)");
+    EXPECT_THROW(create_standard_table(owner, {.name = "other"}), Error);
+    const auto server = GetParam().server;
+    const char* indexes = server == Server::sqlite
+                              ? "sqlite_schema WHERE type = 'index' AND tbl_name = 'other'"
+                          : server == Server::postgres
+                              ? "pg_index WHERE indrelid = 'other'::regclass AND NOT indisprimary"
+                              : "information_schema.statistics WHERE table_schema = DATABASE() AND "
+                                "table_name = 'other' AND index_name <> 'PRIMARY'";
+    EXPECT_EQ(session.number(std::string("SELECT count(*) FROM ") + indexes), 0);
 }
 
 }} // namespace rowq::test

@@ -14,7 +14,7 @@ protected:
         return {database(), jobs(roles), "q", 30};
     }
     // Claims and acks jobs, expecting the ids `first` to `last` in order.
-    void work_off(Claiming& claims, int first, int last) {
+    void drain_queue(Claiming& claims, int first, int last) {
         for (int id = first; id <= last; ++id) {
             auto held = claims.next();
             ASSERT_EQ(id_of(held), std::to_string(id));
@@ -75,12 +75,12 @@ TEST_P(HeldRows, released_jobs_are_claimed_next) {
     insert_range(session(), 1, 20);
     auto claims = claiming();
     auto first = claims.next(), second = claims.next();
-    work_off(claims, 3, 10);
+    drain_queue(claims, 3, 10);
     claims.release(std::move(first));
-    work_off(claims, 1, 1);
+    drain_queue(claims, 1, 1);
     claims.release(std::move(second));
-    work_off(claims, 2, 2);
-    work_off(claims, 11, 20);
+    drain_queue(claims, 2, 2);
+    drain_queue(claims, 11, 20);
     EXPECT_EQ(id_of(claims.next()), "none");
 }
 
@@ -97,18 +97,18 @@ TEST_P(HeldRows, retried_jobs_are_claimed_next) {
 TEST_P(HeldRows, higher_priority_job_is_claimed_next_after_a_wake_up) {
     insert_range(session(), 1, 5);
     auto claims = claiming();
-    work_off(claims, 1, 2);
+    drain_queue(claims, 1, 2);
     add({.id = 10, .priority = -1});
     claims.wake();
-    work_off(claims, 10, 10);
-    work_off(claims, 3, 5);
+    drain_queue(claims, 10, 10);
+    drain_queue(claims, 3, 5);
 }
 
 TEST_P(HeldRows, higher_priority_job_is_found_during_a_backlog_without_a_wake_up) {
     const int rows = 20'000;
     insert_range(session(), 1, rows);
     auto claims = claiming();
-    work_off(claims, 1, 1);
+    drain_queue(claims, 1, 1);
     add({.id = rows + 1, .priority = -1});
     int before = 0;
     for (auto held = claims.next(); id_of(held) != std::to_string(rows + 1); held = claims.next()) {
@@ -122,9 +122,9 @@ TEST_P(HeldRows, higher_priority_job_is_found_during_a_backlog_without_a_wake_up
 TEST_P(HeldRows, claim_rescans_from_the_head_before_reporting_no_jobs) {
     insert_range(session(), 1, 3);
     auto claims = claiming();
-    work_off(claims, 1, 3);
+    drain_queue(claims, 1, 3);
     add({.id = 10, .priority = -1});
-    work_off(claims, 10, 10);
+    drain_queue(claims, 10, 10);
 }
 
 TEST_P(HeldRows, claim_order_holds_for_all_sort_columns) {
@@ -154,10 +154,10 @@ TEST_P(HeldKeys, first_job_of_a_released_key_is_claimed_next) {
     auto claims = claiming();
     auto held = claims.next();
     ASSERT_EQ(id_of(held), "1");
-    work_off(claims, 3, 30);
+    drain_queue(claims, 3, 30);
     claims.settle(std::move(held));
-    work_off(claims, 2, 2);
-    work_off(claims, 31, 40);
+    drain_queue(claims, 2, 2);
+    drain_queue(claims, 31, 40);
 }
 
 class KeptRows : public HeldRows {
@@ -323,10 +323,10 @@ TEST_P(HeldRowsOnPostgres, claims_stay_cheap_when_the_table_grows_after_planning
         auto claims = claiming();
         for (int id = 1; id <= 10; ++id) {
             add({.id = id});
-            work_off(claims, id, id);
+            drain_queue(claims, id, id);
         }
         insert_range(session(), 11, 100'000);
-        work_off(claims, 11, 110);
+        drain_queue(claims, 11, 110);
     }
     // Wait until the sessions have flushed their statistics.
     EXPECT_TRUE(eventually([&] {

@@ -53,7 +53,7 @@ asio::awaitable<void> pause(std::chrono::milliseconds span) {
 TEST_P(Coroutines, ten_thousand_are_in_flight_on_few_threads_and_connections) {
     constexpr int rows = 10'000;
     insert_range(session(), 1, rows);
-    std::atomic<int> in_work = 0;
+    std::atomic<int> in_flight = 0;
     std::atomic<std::ptrdiff_t> running = 0;
     Broker broker(database().url(), options().pool_size(8));
     broker
@@ -62,8 +62,8 @@ TEST_P(Coroutines, ten_thousand_are_in_flight_on_few_threads_and_connections) {
             on_executor(
                 executor(),
                 [&](std::string) -> asio::awaitable<void> {
-                    if (++in_work == rows) running = threads();
-                    while (in_work < rows) co_await pause(50ms);
+                    if (++in_flight == rows) running = threads();
+                    while (in_flight < rows) co_await pause(50ms);
                 }))
         .max_in_flight(rows)
         .drain();

@@ -269,13 +269,13 @@ TEST_P(CustomLocks, serialize_jobs_with_the_same_key) {
                      "classid = 4711 AND datname = current_database()"
                    : "SELECT COUNT(*) FROM (SELECT 'odd' AS name UNION SELECT 'even') AS k WHERE "
                      "IS_USED_LOCK(LEFT(CONCAT('x', DATABASE(), '.accounts-', name), 61))";
-    std::atomic<int> in_work[2] = {0, 0};
+    std::atomic<int> in_flight[2] = {0, 0};
     auto broker = this->broker();
     broker
         .subscribe(
             jobs(), "q",
             [&](const std::string&, const Delivery& delivery) {
-                auto& together = in_work[std::get<std::int64_t>(delivery.id()) % 2];
+                auto& together = in_flight[std::get<std::int64_t>(delivery.id()) % 2];
                 EXPECT_EQ(++together, 1);
                 EXPECT_GE(database().connect()->number(held), 1) << "rowq took locks of its own";
                 --together;

@@ -140,9 +140,9 @@ protected:
     [[nodiscard]] rowq::Table<void> initialize(
         ClaimStrategy claim, const std::string& name, std::optional<FifoOrder> order = {}) {
         detail::sql::InitOptions init{.table = name, .fifo_order = order};
-        if (claim == ClaimStrategy::row_lock) init.strategy = detail::ClaimStrategy::row_lock;
+        if (claim == ClaimStrategy::row_lock) init.strategy = ClaimStrategy::row_lock;
         if (claim == ClaimStrategy::advisory) {
-            init.strategy = detail::ClaimStrategy::advisory;
+            init.strategy = ClaimStrategy::advisory;
             init.lock_key = "{id}";
         }
         detail::admin::init(*detail::db::open_database(database().url(), {}), init);

@@ -17,7 +17,7 @@ class Memory : public QueueTest {
 protected:
     // Measures a worker process that drains the queue. `arguments` follow the claim strategy on the
     // command line of tests/processes/measured_worker.cpp.
-    [[nodiscard]] Cost work_off(std::vector<std::string> arguments) {
+    [[nodiscard]] Cost drain_queue(std::vector<std::string> arguments) {
         arguments.insert(arguments.begin(), {database().url(), std::string(to_string(strategy()))});
         Child worker("measured_worker", arguments);
         const auto number = [&] { return std::stol(worker.line().value_or("0")); };
@@ -48,11 +48,12 @@ ROWQ_EVERY_CASE(Memory);
 // the most statements.
 [[nodiscard]] int max_allocations(const Case& c) {
     const int shared_by_few = slowdown > 1 ? 4 : 0;
+    // SQLite returns the due time twice, for the claim cursor and for the wait time. It is a text
+    // that is too long for the small-string buffer.
+    if (c.server == Server::sqlite)
+        return (c.strategy == ClaimStrategy::lease ? 6 : 8) + shared_by_few;
     if (c.strategy == ClaimStrategy::lease)
         return (c.server == Server::postgres ? 4 : 5) + shared_by_few;
-    // This cell needs almost 7, and slightly more on a busy machine.
-    if (c.server == Server::sqlite && c.strategy == ClaimStrategy::advisory)
-        return 8 + shared_by_few;
     const bool by_libmariadb = c.server == Server::mariadb || c.server == Server::mysql;
     return (by_libmariadb && c.strategy == ClaimStrategy::advisory ? 13 : 7) + shared_by_few;
 }
@@ -64,7 +65,7 @@ TEST_P(Memory, a_message_costs_few_allocations) {
     const int rows = lease() || sqlite() ? scaled(20'000) : 200;
     const auto allocations = [&](int count) {
         insert_range(session(), 1, count);
-        return work_off({"1"}).allocations;
+        return drain_queue({"1"}).allocations;
     };
     const auto few = allocations(rows);
     const auto tripled = allocations(3 * rows);
@@ -73,7 +74,7 @@ TEST_P(Memory, a_message_costs_few_allocations) {
 
 TEST_P(Memory, large_rows_are_held_a_few_at_a_time) {
     add_large_rows();
-    EXPECT_LT(work_off({"8"}).peak_kib, mib(200));
+    EXPECT_LT(drain_queue({"8"}).peak_kib, mib(200));
 }
 
 // Uses the lease strategy, where one claim can return many jobs.
@@ -82,7 +83,7 @@ ROWQ_CASES(MemoryOfMany, cases_of(ClaimStrategy::lease));
 
 TEST_P(MemoryOfMany, claims_are_limited_by_payload_size) {
     add_large_rows();
-    EXPECT_LT(work_off({"1", "500"}).peak_kib, mib(200));
+    EXPECT_LT(drain_queue({"1", "500"}).peak_kib, mib(200));
 }
 
 TEST_P(MemoryOfMany, push_many_uses_bounded_memory) {

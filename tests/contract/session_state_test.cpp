@@ -94,8 +94,9 @@ protected:
                  "SET @tenant = 'a', div_precision_increment = 9, timestamp = 9",
                  "SET completion_type = 2, sql_select_limit = 0",
                  "SET SESSION TRANSACTION READ ONLY", "USE information_schema"},
-                "SELECT CONCAT_WS(',', @@sql_mode, @@time_zone, @@autocommit, @tenant, DATABASE(), "
-                "@@character_set_client, @@div_precision_increment, YEAR(NOW()) = 1970) LIMIT 1",
+                "SELECT CONCAT_WS(',', @@sql_mode, @@time_zone, @@autocommit, HEX(@tenant), "
+                "HEX(DATABASE()), @@character_set_client, @@div_precision_increment, "
+                "YEAR(NOW()) = 1970) LIMIT 1",
                 via);
     }
 

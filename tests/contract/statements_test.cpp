@@ -304,7 +304,7 @@ TEST_P(StatementsTest, dead_letter_preserves_all_columns_except_lease_and_attemp
             for (const auto& statement : s.settlement.dead_letter)
                 run(statement, {{Parameter::id, "17"}, {Parameter::token, with}});
         };
-        const bool lease = described.table.strategy() == detail::ClaimStrategy::lease;
+        const bool lease = described.table.strategy() == ClaimStrategy::lease;
         if (lease) {
             move(later);
             EXPECT_EQ(session().number("SELECT count(*) FROM dead_letters"), 0)
@@ -312,7 +312,7 @@ TEST_P(StatementsTest, dead_letter_preserves_all_columns_except_lease_and_attemp
         }
         move(token);
         EXPECT_EQ(session().column("SELECT id FROM jobs"), std::vector<std::string>{"18"});
-        const bool counts = described.table.strategy() == detail::ClaimStrategy::row_lock &&
+        const bool counts = described.table.strategy() == ClaimStrategy::row_lock &&
                             described.table.has(detail::Role::attempt);
         EXPECT_EQ(
             session().rows("SELECT id, queue, priority, attempt, locked_until IS NULL, account, "

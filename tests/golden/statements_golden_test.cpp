@@ -2,6 +2,7 @@
 #include "sql/recommended_indexes.hpp"
 #include "support/described_tables.hpp"
 #include "support/golden_file.hpp"
+#include "support/job_table.hpp"
 
 #include <gtest/gtest.h>
 
@@ -98,7 +99,6 @@ INSTANTIATE_TEST_SUITE_P(
 
 // Covers the DDL of `rowq init` and the catalog queries.
 TEST_P(GoldenTables, ddl_and_catalog) {
-    using detail::ClaimStrategy;
     const Server server = GetParam();
     const auto& dialect = detail::sql::dialect_for(server);
     std::string text;

@@ -33,7 +33,7 @@ void operator delete(void* place) noexcept { std::free(place); }
 void operator delete(void* place, std::size_t) noexcept { std::free(place); }
 
 int main(int argc, char** argv) try {
-    if (argc < 4) throw std::runtime_error("URL FORM WORKERS [MAX_IN_WORK]");
+    if (argc < 4) throw std::runtime_error("URL STRATEGY WORKERS [MAX_IN_FLIGHT]");
     {
         rowq::Broker broker(argv[1]);
         auto subscription = broker.subscribe(

@@ -95,7 +95,7 @@ std::unique_ptr<TestDatabase> make_database(Server server) {
 
 std::string with_database(const std::string& url, const std::string& name) {
     const auto scheme = url.find("://");
-    if (scheme == std::string::npos) throw std::runtime_error("not an address of a server");
+    if (scheme == std::string::npos) throw std::runtime_error("not a server's connection URL");
     const auto end = std::min(url.find('?', scheme), url.size());
     const auto slash = std::min(url.find('/', scheme + 3), end);
     return url.substr(0, slash) + "/" + name + url.substr(end);

@@ -3,6 +3,7 @@
 
 #include "support/databases.hpp"
 
+#include <rowq/claim_strategy.hpp>
 #include <rowq/observer.hpp>
 #include <rowq/table.hpp>
 #include <rowq/value.hpp>
@@ -13,9 +14,8 @@
 
 namespace rowq::test {
 
+using rowq::ClaimStrategy;
 using rowq::to_string;
-
-enum class ClaimStrategy { row_lock, lease, advisory };
 
 // The spelling used in test names and program arguments, such as "row_lock".
 [[nodiscard]] std::string_view to_string(ClaimStrategy strategy) noexcept;

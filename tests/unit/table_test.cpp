@@ -194,7 +194,6 @@ TEST(Descriptions, map_roles_to_columns) {
 }
 
 TEST(Descriptions, determine_the_claim_strategy) {
-    using detail::ClaimStrategy;
     EXPECT_EQ(
         detail::Table(detail::Access::description(jobs())).strategy(), ClaimStrategy::row_lock);
     EXPECT_EQ(
@@ -203,9 +202,6 @@ TEST(Descriptions, determine_the_claim_strategy) {
     EXPECT_EQ(
         detail::Table(detail::Access::description(jobs().lock_key("k"))).strategy(),
         ClaimStrategy::advisory);
-    EXPECT_EQ(to_string(ClaimStrategy::row_lock), "row lock");
-    EXPECT_EQ(to_string(ClaimStrategy::lease), "lease");
-    EXPECT_EQ(to_string(ClaimStrategy::advisory), "advisory lock");
 }
 
 TEST(Descriptions, name_roles_as_the_builder_does) {

@@ -89,6 +89,7 @@ async function update({ isPoll = false } = {}) {
     let repeats = page.isLive !== false;
     clearTimeout(pollTimer);
     main.classList.toggle('loading', !isPoll);
+    if (!isPoll) infoExpires = 0;
     try {
         if (page.needsInfo === false) refreshInfo().catch(() => {});
         else await refreshInfo();

@@ -21,13 +21,13 @@ constexpr std::chrono::milliseconds min_lock_duration{100};
 constexpr const char* data_node_locks_note =
     "Could not see the locks on the data nodes: query citus_locks and citus_lock_waits.";
 
-// Returns the lock that `look` finds, unless it is missing in any of `samples` later looks.
-template <class Look>
-std::optional<HeldLock> lasting_lock(const Look& look, int samples = 1) {
-    std::optional<HeldLock> lock = look();
+// Returns the lock that `inspect` finds, unless it is missing in any of the later samples.
+template <class Inspect>
+std::optional<HeldLock> lasting_lock(const Inspect& inspect, int samples = 1) {
+    std::optional<HeldLock> lock = inspect();
     for (int i = 0; lock && i < samples; ++i) {
         std::this_thread::sleep_for(min_lock_duration / samples);
-        lock = look();
+        lock = inspect();
     }
     return lock;
 }
@@ -95,7 +95,7 @@ HeldLock LockInspector::table_lock_holders() {
 void LockInspector::inspect_table(JobFacts& facts) {
     notes_.attempt("check for a table lock", [&] {
         if (!table_queries_) {
-            // A busy writer holds the lock most of the time, so two looks are not enough.
+            // A busy writer holds the lock most of the time, so two samples are not enough.
             constexpr int samples = 20;
             const auto path = sqlite_path();
             facts.database_lock = lasting_lock([&] { return sqlite_write_lock(path); }, samples);

@@ -107,7 +107,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, json column, payload
+-- claim -> lock, id, attempt, due time, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
@@ -143,7 +143,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     <= ?2 AND COALESCE(`id` NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT
     RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, json column, payload
+-- claim -> lock, id, attempt, due time, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
     `retry_after`, `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
@@ -215,7 +215,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     = ?1 AND (`retry_after` IS NULL OR `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)
     FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, json column, payload
+-- claim -> lock, id, due time, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `retry_after`, `payload` FROM
     (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
@@ -299,7 +299,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, json column, headers, payload
+-- claim -> lock, id, attempt, due time, headers, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `headers`, `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
@@ -337,7 +337,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     NOT IN (?3...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
     @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, json column, headers, payload
+-- claim -> lock, id, attempt, due time, headers, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
     `retry_after`, `headers`, `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` =
     @rowq_id;
@@ -464,7 +464,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, json column, partition key, payload
+-- claim -> lock, id, attempt, due time, partition key, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     CAST(`account` AS char), `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` =
     @rowq_id;
@@ -505,7 +505,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     NOT IN (?4...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END LIMIT 1 INTO
     @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, json column, partition key, payload
+-- claim -> lock, id, attempt, due time, partition key, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
     `retry_after`, CAST(`account` AS char), `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs`
     ON `id` = @rowq_id;
@@ -583,7 +583,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END WHERE `id` = @rowq_id;
 
--- claim -> lock, id, attempt, json column, headers, payload
+-- claim -> lock, id, attempt, due time, headers, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, `attempt` - 1, `retry_after`,
     `headers`, `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` = @rowq_id;
 
@@ -619,7 +619,7 @@ SELECT rowq_id, rowq_lock FROM (SELECT `id` AS rowq_id, 'accounts-' || COALESCE(
     COALESCE(`id` NOT IN (?2...), true) FOR UPDATE SKIP LOCKED), NOT RELEASE_LOCK(rowq_lock)) END
     LIMIT 1 INTO @rowq_id, @rowq_lock;
 
--- claim -> lock, id, attempt, json column, headers, payload
+-- claim -> lock, id, attempt, due time, headers, payload
 SELECT CASE WHEN @rowq_id IS NOT NULL THEN @rowq_lock END, `id`, COALESCE(`attempt`, 1),
     `retry_after`, `headers`, `payload` FROM (SELECT 1) AS rowq_one LEFT JOIN `jobs` ON `id` =
     @rowq_id;

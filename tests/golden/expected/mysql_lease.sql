@@ -118,7 +118,7 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(
     ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
     > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, json column, payload
+-- claim: ?1 ids, ?2 expiry -> id, attempt, due time, payload
 SELECT `id`, `attempt` - 1, `retry_after`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND
     `locked_until` = ?2;
 
@@ -200,7 +200,7 @@ SELECT `id`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS rowq_2 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, json column, payload
+-- claim: ?1 ids, ?2 expiry -> id, due time, payload
 SELECT `id`, `retry_after`, `payload` FROM `jobs` WHERE `id` IN (?1...) AND `locked_until` = ?2;
 
 -- ack: ?1 id, ?2 token
@@ -292,7 +292,7 @@ UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at`
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, payload
+-- claim: ?1 ids, ?2 expiry -> id, attempt, due time, headers, payload
 SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...)
     AND `locked_until` = ?2;
 
@@ -388,7 +388,7 @@ UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at`
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, queue, payload
+-- claim: ?1 ids, ?2 expiry -> id, attempt, due time, headers, queue, payload
 SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `queue`, `payload` FROM `jobs` WHERE `id` IN
     (?1...) AND `locked_until` = ?2;
 
@@ -517,7 +517,7 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(
     ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
     > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, payload
+-- claim: ?1 ids, ?2 expiry -> id, attempt, due time, headers, payload
 SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...)
     AND `locked_until` = ?2;
 
@@ -673,7 +673,7 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(
     ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
     > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, json column, partition key, payload
+-- claim: ?1 ids, ?2 expiry -> id, attempt, due time, partition key, payload
 SELECT `id`, `attempt` - 1, `retry_after`, CAST(`account` AS char), `payload` FROM `jobs` WHERE `id`
     IN (?1...) AND `locked_until` = ?2;
 
@@ -764,7 +764,7 @@ UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `account` = ?2
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
     0 > 0 THEN `attempt` + 1 ELSE 2 END, `locked_until` = ?1 WHERE `id` IN (?2...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, json column, partition key, payload
+-- claim: ?1 ids, ?2 expiry -> id, attempt, due time, partition key, payload
 SELECT `id`, `attempt` - 1, `retry_after`, `account`, `payload` FROM `jobs` WHERE `id` IN (?1...)
     AND `locked_until` = ?2;
 
@@ -878,7 +878,7 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(
     ?1 THEN `attempt` ELSE CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` + 0
     > 0 THEN `attempt` + 1 ELSE 2 END END, `locked_until` = ?2 WHERE `id` IN (?3...);
 
--- claim: ?1 ids, ?2 expiry -> id, attempt, json column, headers, payload
+-- claim: ?1 ids, ?2 expiry -> id, attempt, due time, headers, payload
 SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `payload` FROM `jobs` WHERE `id` IN (?1...)
     AND `locked_until` = ?2;
 

@@ -46,7 +46,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`id`);
 
 ---- row_lock_usual
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, json column, payload, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, payload, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `payload`, `retry_after` FROM (SELECT
     `retry_after` AS rowq_1, `id` AS rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON
@@ -98,7 +98,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- row_lock_undated
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, json column, payload, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, due time, payload, retry_after
 SELECT `id`, `retry_after`, `payload`, `retry_after` FROM (SELECT `retry_after` AS rowq_1, `id` AS
     rowq_2 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND (`retry_after` IS NULL OR
     `retry_after` <= ?2) AND COALESCE(`id` NOT IN (?3...), true)) AS rowq_due STRAIGHT_JOIN `jobs`
@@ -149,7 +149,7 @@ SELECT MAX(GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
     HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0)) INTO @rowq_group_taken FROM (SELECT
     COALESCE(?1, `queue`) AS rowq_group FROM `jobs` LIMIT 1) AS rowq_named;
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, json column, headers, payload, priority, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
     FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
     INDEX (`claim`) WHERE `queue` = ?1 AND `processed_at` IS NULL ORDER BY `priority`,
@@ -206,7 +206,7 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- row_lock_fifo_all
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, json column, headers, queue, payload, priority, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, queue, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `queue`, `payload`, `priority`,
     `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM
     `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `processed_at` IS NULL ORDER BY `priority`,
@@ -277,14 +277,14 @@ CREATE INDEX `jobs_claim_all_pending` ON `jobs` (`processed_at`, `queue`, `prior
 
 ---- row_lock_isolated
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, json column, headers, payload, priority, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
     FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
     INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND COALESCE(`id` NOT IN (?3...),
     true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <=
     ?2 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
--- claim: ?1 id, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, payload, priority, retry_after
+-- claim: ?1 id, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
     FROM `jobs` WHERE `id` = ?1 AND `queue` = ?2 AND `retry_after` <= ?3 AND COALESCE(`id` NOT IN
     (?4...), true) FOR UPDATE SKIP LOCKED;
@@ -335,7 +335,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- row_lock_full
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, json column, headers, payload, priority, retry_after
+-- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
     FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
     INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND
@@ -436,7 +436,7 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- row_lock_keyed
 
--- claim: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> id, attempt, json column, partition key, payload, priority, retry_after
+-- claim: ?1 queue, ?2 partition keys, ?3 now, ?4 excluded ids, ?5 limit -> id, attempt, due time, partition key, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, CAST(`account` AS char), `payload`, `priority`,
     `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM
     `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND COALESCE(CAST(`account` AS char) NOT IN
@@ -491,7 +491,7 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- row_lock_ordered
 
--- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, attempt, json column, partition key, payload, priority, retry_after
+-- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, attempt, due time, partition key, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `account`, `payload`, `priority`, `retry_after`
     FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
     INDEX (`claim`) WHERE `queue` = ?1 AND `account` = ?2 AND `processed_at` IS NULL ORDER BY
@@ -551,7 +551,7 @@ CREATE INDEX `jobs_by_key_all_pending` ON `jobs` (`queue`, `processed_at`, `acco
 
 ---- row_lock_one_queue
 
--- claim: ?1 now, ?2 excluded ids, ?3 limit -> id, attempt, json column, headers, payload, priority, retry_after
+-- claim: ?1 now, ?2 excluded ids, ?3 limit -> id, attempt, due time, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
     FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
     INDEX (`claim`) WHERE `retry_after` <= ?1 AND COALESCE(`id` NOT IN (?2...), true)) AS rowq_due

@@ -14,7 +14,7 @@ CREATE TABLE IF NOT EXISTS `rowq_jobs` (
     INDEX `rowq_jobs_claim_pending` (`queue`, `failed_at`, `priority`, `retry_after`, `id`)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
--- init, row lock
+-- init, row_lock
 CREATE TABLE IF NOT EXISTS `app`.`jobs` (
     id bigint NOT NULL AUTO_INCREMENT PRIMARY KEY,
     queue varchar(255) NOT NULL DEFAULT 'default',
@@ -29,7 +29,7 @@ CREATE TABLE IF NOT EXISTS `app`.`jobs` (
     INDEX `jobs_claim_pending` (`queue`, `failed_at`, `priority`, `retry_after`, `id`)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
--- init, advisory lock
+-- init, advisory
 CREATE TABLE IF NOT EXISTS `rowq_jobs` (
     id bigint NOT NULL AUTO_INCREMENT PRIMARY KEY,
     queue varchar(255) NOT NULL DEFAULT 'default',

@@ -125,7 +125,7 @@ SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AN
     "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <>
     ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, json column, payload, retry_after, crashed attempt
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, due time, payload, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE "queue" = $1 AND "retry_after" <=
     $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
@@ -138,7 +138,7 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" 
     c3, "payload" AS c4, "retry_after" AS c5, rowq_crashed AS c6, "retry_after" AS o0, "id" AS o1)
     SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0, o1;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, json column, payload, retry_after, crashed attempt
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, due time, payload, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("retry_after", "id") > ($1, $2)
     AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5)
@@ -252,7 +252,7 @@ SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id"
     "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7
     FOR UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $7;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, json column, payload, retry_after
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, due time, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1
     AND "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id"
     <> ALL($4), true) ORDER BY "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_first
@@ -265,7 +265,7 @@ WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs"
     "retry_after" AS c4, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM rowq_taken
     ORDER BY o0, o1;
 
--- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, token, json column, payload, retry_after
+-- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, token, due time, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE
     ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS
     NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id"
@@ -370,7 +370,7 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM 
     = $1 AND "processed_at" IS NULL AND "locked_until" <= $2 AND current_setting('rowq.group_taken')
     = 'true' FOR UPDATE SKIP LOCKED));
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, json column, headers, payload, priority, retry_after
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" = (SELECT "id" FROM
     "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id"
     LIMIT 1) AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until"
@@ -474,7 +474,7 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM 
     = ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND "processed_at" IS
     NULL AND "locked_until" <= $1 FOR UPDATE SKIP LOCKED));
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 expiry -> id, attempt, token, json column, headers, queue, payload, priority, retry_after
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 expiry -> id, attempt, token, due time, headers, queue, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
@@ -626,7 +626,7 @@ SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_aft
     IS NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) ORDER BY "priority",
     "retry_after", "id" LIMIT $8 FOR UPDATE SKIP LOCKED;
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, json column, headers, payload, priority, retry_after, crashed attempt
+-- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY
     "priority" LIMIT 1) UNION ALL SELECT (SELECT "priority" FROM "jobs" WHERE "priority" >
@@ -652,7 +652,7 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8
     FROM rowq_taken ORDER BY o0, o1, o2;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 suspect threshold, $10 expiry -> id, attempt, token, json column, headers, payload, priority, retry_after, crashed attempt
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 suspect threshold, $10 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") >
     ($1, $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND
@@ -818,7 +818,7 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY
     "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $6;
 
--- claim: $1 queue, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit, $7 suspect threshold, $8 expiry -> id, attempt, token, json column, partition key, payload, priority, retry_after, crashed attempt
+-- claim: $1 queue, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit, $7 suspect threshold, $8 expiry -> id, attempt, token, due time, partition key, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" WHERE "queue" = $1 ORDER BY "priority" LIMIT 1) UNION ALL
     SELECT (SELECT "priority" FROM "jobs" WHERE "priority" > rowq_priority AND "queue" = $1 ORDER BY
@@ -929,7 +929,7 @@ UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM 
     = $1 AND "account" = ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND
     "processed_at" IS NULL AND "locked_until" <= $2 FOR UPDATE SKIP LOCKED));
 
--- claim: $1 subscription queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, json column, partition key, payload, priority, retry_after
+-- claim: $1 subscription queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, due time, partition key, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
@@ -1067,7 +1067,7 @@ SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_aft
     COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR UPDATE
     SKIP LOCKED;
 
--- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, json column, headers, payload, priority, retry_after, crashed attempt
+-- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
     ((SELECT "priority", 1 FROM "jobs" ORDER BY "priority" LIMIT 1) UNION ALL SELECT (SELECT
     "priority" FROM "jobs" WHERE "priority" > rowq_priority ORDER BY "priority" LIMIT 1),
@@ -1090,7 +1090,7 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     c5, "priority" AS c6, "retry_after" AS c7, rowq_crashed AS c8, "priority" AS o0, "retry_after"
     AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
 
--- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, json column, headers, payload, priority, retry_after, crashed attempt
+-- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 suspect threshold, $9 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") >
     ($1, $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND

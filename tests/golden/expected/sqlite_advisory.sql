@@ -74,7 +74,7 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
     (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY
     "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, payload, key
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, payload, key
 SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", 'accounts-' ||
     COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS
     JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3 AND (?4 IS NULL OR
@@ -144,7 +144,7 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
     "retry_after" <= ?6 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
     true)) ORDER BY "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, json column, payload, key
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, due time, payload, key
 SELECT "id", "retry_after", "payload", 'accounts-' || COALESCE(CAST("account" AS text), '') FROM
     (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue"
     = ?2 AND ("retry_after" IS NULL OR "retry_after" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN
@@ -211,7 +211,7 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, payload, key
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, headers, payload, key
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", 'accounts-' ||
     COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS
     JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS
@@ -337,7 +337,7 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 partition keys, ?4 now, ?5 excluded ids -> id, attempt, json column, partition key, payload, key
+-- claim: ?1 ids, ?2 queue, ?3 partition keys, ?4 now, ?5 excluded ids -> id, attempt, due time, partition key, payload, key
 SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text), "payload", 'accounts-'
     || COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS
     JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND COALESCE(CAST("account" AS text) NOT IN
@@ -410,7 +410,7 @@ SELECT * FROM (SELECT "id", 'accounts-' || COALESCE(CAST("account" AS text), '')
 -- claim: ?1 cursor priority -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, json column, headers, payload, key
+-- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, due time, headers, payload, key
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", 'accounts-' ||
     COALESCE(CAST("account" AS text), '') FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS
     JOIN "jobs" WHERE "id" = rowq_id AND "retry_after" <= ?2 AND (?3 IS NULL OR COALESCE("id" NOT IN

@@ -75,14 +75,14 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 
 ---- lease_usual
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, json column, payload, retry_after, crashed attempt
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, due time, payload, retry_after, crashed attempt
 SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", "retry_after", CASE WHEN
     "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs" WHERE "queue" = ?1 AND
     "retry_after" <= ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR
     COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "retry_after", "id"
     LIMIT ?5;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, json column, payload, retry_after, crashed attempt
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, due time, payload, retry_after, crashed attempt
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", "retry_after", CASE
     WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs" WHERE "retry_after"
     IS ?1 AND "id" > ?2 AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND
@@ -156,7 +156,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- lease_undated
 
--- claim: ?1 queue, ?2 lease cutoff, ?3 excluded ids, ?4 limit, ?5 now -> id, json column, payload, retry_after
+-- claim: ?1 queue, ?2 lease cutoff, ?3 excluded ids, ?4 limit, ?5 now -> id, due time, payload, retry_after
 SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" WHERE "queue" = ?1
     AND "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?2) AND (?3 IS NULL
     OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER BY "retry_after", "id"
@@ -165,7 +165,7 @@ SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" 
     <= ?2) AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) ORDER
     BY "retry_after", "id" LIMIT ?4) LIMIT ?4;
 
--- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, json column, payload, retry_after
+-- claim: ?1 cursor retry_after, ?2 cursor id, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, due time, payload, retry_after
 SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" WHERE "retry_after"
     IS ?1 AND "id" > ?2 AND "queue" = ?3 AND ("locked_until" IS NULL OR "locked_until" <= ?4) AND
     (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true)) ORDER BY
@@ -232,7 +232,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- lease_fifo
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids -> id, attempt, json column, headers, payload, priority, retry_after
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids -> id, attempt, due time, headers, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after"
     FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?1 AND "processed_at" IS NULL
     ORDER BY "priority", "retry_after", "id" LIMIT 1) AND "queue" = ?1 AND "retry_after" <= ?2 AND
@@ -309,7 +309,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_fifo_all
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids -> id, attempt, json column, headers, queue, payload, priority, retry_after
+-- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids -> id, attempt, due time, headers, queue, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "queue", "payload", "priority",
     "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?1 AND
     "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) AND "queue" = ?1 AND
@@ -411,14 +411,14 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_all_pending" ON "jobs" ("queue", "priorit
 
 ---- lease_full
 
--- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, attempt, json column, headers, payload, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, attempt, due time, headers, payload, priority, retry_after, crashed attempt
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after",
     CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs" WHERE
     "priority" IS ?1 AND "queue" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND
     ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT
     value FROM json_each(?5)), true)) ORDER BY "priority", "retry_after", "id" LIMIT ?6;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 limit, ?8 now -> id, attempt, json column, headers, payload, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 lease cutoff, ?6 excluded ids, ?7 limit, ?8 now -> id, attempt, due time, headers, payload, priority, retry_after, crashed attempt
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority",
     "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs"
     WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND "queue" = ?4 AND "processed_at"
@@ -552,7 +552,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_keyed
 
--- claim: ?1 cursor priority, ?2 queue, ?3 partition keys, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, attempt, json column, partition key, payload, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 queue, ?3 partition keys, ?4 now, ?5 lease cutoff, ?6 excluded ids, ?7 limit -> id, attempt, due time, partition key, payload, priority, retry_after, crashed attempt
 SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text), "payload", "priority",
     "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs"
     WHERE "priority" IS ?1 AND "queue" = ?2 AND COALESCE(CAST("account" AS text) NOT IN (SELECT
@@ -560,7 +560,7 @@ SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text), "pa
     "locked_until" <= ?5) AND (?6 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?6)),
     true)) ORDER BY "priority", "retry_after", "id" LIMIT ?7;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 partition keys, ?6 lease cutoff, ?7 excluded ids, ?8 limit, ?9 now -> id, attempt, json column, partition key, payload, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 partition keys, ?6 lease cutoff, ?7 excluded ids, ?8 limit, ?9 now -> id, attempt, due time, partition key, payload, priority, retry_after, crashed attempt
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text),
     "payload", "priority", "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END FROM "jobs" WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" >
@@ -642,7 +642,7 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- lease_ordered
 
--- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids -> id, attempt, json column, partition key, payload, priority, retry_after
+-- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids -> id, attempt, due time, partition key, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "retry_after", "account", "payload", "priority", "retry_after"
     FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?1 AND "account" = ?2 AND
     "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) AND "queue" = ?1 AND
@@ -730,14 +730,14 @@ CREATE INDEX IF NOT EXISTS "jobs_by_key_all_pending" ON "jobs" ("queue", "accoun
 
 ---- lease_one_queue
 
--- claim: ?1 cursor priority, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, json column, headers, payload, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, attempt, due time, headers, payload, priority, retry_after, crashed attempt
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after",
     CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs" WHERE
     "priority" IS ?1 AND "retry_after" <= ?2 AND ("locked_until" IS NULL OR "locked_until" <= ?3)
     AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY
     "priority", "retry_after", "id" LIMIT ?5;
 
--- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, json column, headers, payload, priority, retry_after, crashed attempt
+-- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 lease cutoff, ?5 excluded ids, ?6 limit, ?7 now -> id, attempt, due time, headers, payload, priority, retry_after, crashed attempt
 SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority",
     "retry_after", CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END FROM "jobs"
     WHERE "priority" IS ?1 AND "retry_after" IS ?2 AND "id" > ?3 AND ("locked_until" IS NULL OR

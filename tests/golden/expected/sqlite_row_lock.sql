@@ -69,7 +69,7 @@ SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "retry_after" IS ?1 
     COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY "retry_after", "id"
     LIMIT ?5) LIMIT ?5;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, payload
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "payload" FROM (SELECT value AS rowq_id FROM
     json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND "retry_after" <= ?3
     AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
@@ -135,7 +135,7 @@ SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "retry_after" IS ?1 
     (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) ORDER BY
     "retry_after", "id" LIMIT ?5) LIMIT ?5;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, json column, payload
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, due time, payload
 SELECT "id", "retry_after", "payload" FROM (SELECT value AS rowq_id FROM json_each(?1)) CROSS JOIN
     "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND ("retry_after" IS NULL OR "retry_after" <= ?3)
     AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true));
@@ -187,7 +187,7 @@ SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FRO
     "queue" = ?1 AND "retry_after" <= ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR COALESCE("id"
     NOT IN (SELECT value FROM json_each(?3)), true));
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, payload
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, headers, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload" FROM (SELECT value AS
     rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND
     "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
@@ -270,7 +270,7 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
     value FROM json_each(?4)), true))) LIMIT ?5;
 
--- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, json column, headers, queue, payload
+-- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, due time, headers, queue, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "queue", "payload" FROM (SELECT value
     AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" AS rowq_row WHERE "id" = rowq_id AND "queue" =
     rowq_row."queue" AND "retry_after" <= ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR
@@ -346,7 +346,7 @@ SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priorit
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, payload
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, headers, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload" FROM (SELECT value AS
     rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND
     "retry_after" <= ?3 AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
@@ -417,7 +417,7 @@ SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priorit
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 AND
     "processed_at" IS NULL ORDER BY "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, json column, headers, payload
+-- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, headers, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload" FROM (SELECT value AS
     rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND
     "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
@@ -540,7 +540,7 @@ SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priorit
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) AND "queue" = ?2 ORDER BY
     "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 queue, ?3 partition keys, ?4 now, ?5 excluded ids -> id, attempt, json column, partition key, payload
+-- claim: ?1 ids, ?2 queue, ?3 partition keys, ?4 now, ?5 excluded ids -> id, attempt, due time, partition key, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS text), "payload" FROM (SELECT
     value AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND
     COALESCE(CAST("account" AS text) NOT IN (SELECT value FROM json_each(?3)), true) AND
@@ -622,7 +622,7 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= ?3 AND "processed_at" IS NULL AND
     (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true))) LIMIT ?5;
 
--- claim: ?1 ids, ?2 subscription queue, ?3 now, ?4 excluded ids -> id, attempt, json column, partition key, payload
+-- claim: ?1 ids, ?2 subscription queue, ?3 now, ?4 excluded ids -> id, attempt, due time, partition key, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "account", "payload" FROM (SELECT value AS
     rowq_id FROM json_each(?1)) CROSS JOIN "jobs" AS rowq_row WHERE "id" = rowq_id AND "queue" = ?2
     AND "account" = rowq_row."account" AND "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS
@@ -683,7 +683,7 @@ SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priorit
 -- claim: ?1 cursor priority -> priority
 SELECT "priority" FROM "jobs" WHERE "priority" > COALESCE(?1, -9e999) ORDER BY "priority" LIMIT 1;
 
--- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, json column, headers, payload
+-- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, due time, headers, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload" FROM (SELECT value AS
     rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "retry_after" <= ?2 AND
     (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));

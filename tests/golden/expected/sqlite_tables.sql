@@ -21,7 +21,7 @@ CREATE INDEX IF NOT EXISTS "rowq_jobs_claim_pending" ON "rowq_jobs" ("queue", "p
 CREATE INDEX IF NOT EXISTS "rowq_jobs_dead" ON "rowq_jobs" ("queue", "id") WHERE "failed_at" IS NOT
     NULL;
 
--- init, row lock
+-- init, row_lock
 CREATE TABLE IF NOT EXISTS "app"."jobs" (
     id INTEGER PRIMARY KEY AUTOINCREMENT,
     queue TEXT NOT NULL DEFAULT 'default',
@@ -35,14 +35,14 @@ CREATE TABLE IF NOT EXISTS "app"."jobs" (
     created_at TEXT NOT NULL DEFAULT (strftime('%Y-%m-%d %H:%M:%f000', 'now'))
 );
 
--- init, row lock
+-- init, row_lock
 CREATE INDEX IF NOT EXISTS "app"."jobs_claim_pending" ON "jobs" ("queue", "priority", "retry_after",
     "id") WHERE "failed_at" IS NULL;
 
--- init, row lock
+-- init, row_lock
 CREATE INDEX IF NOT EXISTS "app"."jobs_dead" ON "jobs" ("queue", "id") WHERE "failed_at" IS NOT NULL;
 
--- init, advisory lock
+-- init, advisory
 CREATE TABLE IF NOT EXISTS "rowq_jobs" (
     id INTEGER PRIMARY KEY AUTOINCREMENT,
     queue TEXT NOT NULL DEFAULT 'default',
@@ -56,11 +56,11 @@ CREATE TABLE IF NOT EXISTS "rowq_jobs" (
     created_at TEXT NOT NULL DEFAULT (strftime('%Y-%m-%d %H:%M:%f000', 'now'))
 );
 
--- init, advisory lock
+-- init, advisory
 CREATE INDEX IF NOT EXISTS "rowq_jobs_claim_pending" ON "rowq_jobs" ("queue", "priority",
     "retry_after", "id") WHERE "failed_at" IS NULL;
 
--- init, advisory lock
+-- init, advisory
 CREATE INDEX IF NOT EXISTS "rowq_jobs_dead" ON "rowq_jobs" ("queue", "id") WHERE "failed_at" IS NOT
     NULL;
 

@@ -16,7 +16,7 @@ function status({ process, subscription }) {
     if (subscription.paused) return badge('paused', 'warning');
     if (subscription.worker_pool && subscription.running.length === 0)
         return badge(subscription.busy < subscription.workers ? 'idle' : 'waiting', 'neutral');
-    return subscription.busy > 0 ? badge('working', 'good') : badge('idle', 'neutral');
+    return subscription.busy > 0 ? badge('busy', 'good') : badge('idle', 'neutral');
 }
 
 function usage({ subscription: { busy, workers, worker_pool: pool } }) {

@@ -46,8 +46,8 @@ demo-ui:  ## show the dashboard with live traffic on SQLite, until Ctrl-C
 
 test:  ## build, start the servers and run the fast tests on all databases
 	@tools/setup test
-	@tools/build dev
-	@ROWQ_TORTURE=4 $(call run,dev,fast)
+	@tools/build quick
+	@ROWQ_TORTURE=4 $(call run,quick,fast)
 
 check:  ## static checks, then the core tests under ASan, UBSan and TSan
 	@tools/stages check-static check-asan check-tsan
@@ -60,7 +60,7 @@ test-rest:  ## the stages that .ci/run omits
 	@tools/stages test-slow test-frameworks torture check-asan-slow check-tsan-slow check-files \
 		bench-build bench-counts test-monitoring test-opentelemetry test-guides docs
 
-test-slow:  ## the tests that `make test` omits, except torture
+test-slow:  ## the tests that `make test` omits, except torture, on an optimised build
 	@tools/setup test
 	@tools/build dev
 	@$(call run,dev,slow) --exclude Torture
@@ -97,7 +97,7 @@ test-package: package  ## check the packages with lintian, and build the order s
 
 test-browser:  ## test the dashboard in headless Chromium
 	@tools/setup browser
-	@tools/build dev rowq_cli
+	@tools/build quick rowq_cli
 	@tests/browser/run
 
 test-clusters:  ## fail over Galera, Group Replication and Patroni under load; ONLY=regex selects clusters
@@ -148,8 +148,8 @@ check-static:
 	@tools/check-format
 	@tools/check-includes
 	@tools/docs
-	@tools/build dev all rowq_headers
-	@tools/run-tests --check-tiers --list >/dev/null
+	@tools/build quick all rowq_headers
+	@tools/run-tests --build build/quick --check-tiers --list >/dev/null
 	@tools/check-tidy --unity
 
 check-files:

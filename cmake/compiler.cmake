@@ -4,9 +4,11 @@ if(PROJECT_IS_TOP_LEVEL)
     set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
     find_program(ROWQ_CCACHE ccache)
     if(ROWQ_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-        # ccache needs these two settings to cache files that use a precompiled header.
+        # ccache needs the sloppiness and the clang option to cache files that use a precompiled
+        # header. Its depend mode saves a run of the preprocessor for each miss.
         set(CMAKE_CXX_COMPILER_LAUNCHER
-            env CCACHE_SLOPPINESS=pch_defines,time_macros ${ROWQ_CCACHE})
+            env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${ROWQ_CCACHE})
+        add_compile_options("$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
     endif()
     if(ROWQ_TESTS)   # dozens of programs to link
         include(CheckLinkerFlag)

@@ -121,7 +121,7 @@ fuzz:  ## run each fuzzer for SECONDS=60; ONLY=regex selects fuzzers
 	@tools/build fuzz fuzzers
 	@tools/fuzz $(or $(SECONDS),60) "$$ONLY"
 
-matrix:  ## run the contract tests on every available server version, and write docs/tested.md
+matrix:  ## run the contract and fault tests on other server versions, and write docs/tested.md
 	@tools/setup test
 	@tools/build dev
 	@tools/matrix
@@ -154,7 +154,7 @@ check-static:
 
 check-files:
 	@tools/setup check
-	@tools/check-tidy
+	@tools/check-tidy --not-unity
 
 check-asan check-tsan check-asan-slow check-tsan-slow: check-%:
 	@tools/setup check

@@ -18,7 +18,7 @@ find_path(ASIO_INCLUDE asio/awaitable.hpp)
 if(ASIO_INCLUDE)
     rowq_bridge(asio)
     target_include_directories(rowq_bridge_asio SYSTEM INTERFACE ${ASIO_INCLUDE})
-    # Asio 1.22 does not detect that Clang 14 supports standard coroutines.
+    # Asio 1.22 does not detect that Clang supports standard coroutines with libstdc++.
     target_compile_definitions(rowq_bridge_asio INTERFACE
         "$<$<CXX_COMPILER_ID:Clang>:ASIO_HAS_CO_AWAIT;ASIO_HAS_STD_COROUTINE>")
     # Clang 14 cannot generate code for coroutines with this UBSan check.

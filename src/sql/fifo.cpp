@@ -27,7 +27,11 @@ Sql group_has_no(const TableSql& t, Leases leases, std::string_view group) {
     if (!t.uses(ClaimStrategy::lease)) return {};
     const Sql test =
         leases == Leases::active ? " > " + t.lease_time(Parameter::lease_cutoff) : " IS NOT NULL";
-    return "NOT EXISTS (SELECT 1 FROM " + t.hinted_if_skewed(t.lease_index()) +
+    const std::string source = t.hinted_if_skewed(t.lease_index());
+    // MySQL 8.0.19 turns the subquery into an antijoin, which ignores the last column of the forced
+    // index and reads the group's whole backlog.
+    const std::string hint = source != t.name && group.empty() ? "/*+ NO_SEMIJOIN() */ " : "";
+    return "NOT EXISTS (SELECT " + hint + "1 FROM " + source +
            where({in_queue(t, group), may_be_leased(t), t.column(Role::locked_until) + test}) + ")";
 }
 

@@ -3,7 +3,7 @@
 
 pkg_check_modules(libpqxx QUIET IMPORTED_TARGET libpqxx)
 find_package(SQLiteCpp QUIET)
-find_package(Boost QUIET)   # SOCI's headers include it
+find_package(Boost QUIET CONFIG)   # SOCI's headers include it
 find_path(SOCI_INCLUDE soci/soci.h)
 find_library(SOCI_CORE soci_core)
 

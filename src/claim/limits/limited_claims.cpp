@@ -135,11 +135,12 @@ ClaimResult LimitedClaims::claim_in_key_limit(ClaimRequest request, bool per_key
 
 // An empty queue is reported as such, so that the subscription can idle or finish its drain.
 ClaimResult LimitedClaims::hold_back(Time retry_at) {
+    ClaimResult claimed;
     if (const Time now = Time::clock::now(); now >= jobs_wait_until_.load()) {
-        if (!has_due_jobs()) return {};
+        if (!has_due_jobs()) return claimed;
         jobs_wait_until_ = now + waiting_jobs_check_interval;
     }
-    ClaimResult claimed{.rows = {}, .rescan_at = Time::max()};
+    claimed.rescan_at = Time::max();
     mark_held_back(claimed, std::min(retry_at, jobs_wait_until_.load()));
     return claimed;
 }

@@ -283,6 +283,9 @@ ROWQ_CASES(TransactionsOnServers, cases_where([](const Case& c) {
 
 // A statement timeout closes the connection, which also releases any row lock.
 TEST_P(TransactionsOnServers, a_statement_that_takes_too_long_costs_an_attempt) {
+    // Older servers notice a closed connection only when the statement ends.
+    if (postgres() && row_lock() && session().number("SHOW server_version_num") < 140000)
+        GTEST_SKIP() << "needs PostgreSQL 14";
     add({.id = 1});
     std::atomic<int> ran = 0;
     Broker broker(database().url(), options().statement_timeout(5s));

@@ -137,7 +137,10 @@ TEST_P(Limited, a_saturated_key_does_not_block_other_keys) {
     second.start();
     ASSERT_TRUE(eventually([&] { return count("id > 290") == 0 && running.now() == 2; }));
     EXPECT_TRUE(eventually_explains(290, "concurrency_limited"));
-    session().run("DELETE FROM jobs WHERE id > 30");
+    // MariaDB 11 would scan the table, and wait for the running jobs' row locks.
+    session().run(
+        mysql() ? "DELETE jobs FROM jobs FORCE INDEX (PRIMARY) WHERE id > 30"
+                : "DELETE FROM jobs WHERE id > 30");
     gate.open();
     EXPECT_TRUE(eventually([&] { return count() == 0 && status().slots_in_use == 0; }));
     EXPECT_EQ(running.key_peak(), 2);

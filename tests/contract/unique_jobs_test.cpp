@@ -50,6 +50,9 @@ protected:
     }
     // Takes the snapshot too.
     void begin(Session& own, const std::string& level) const {
+        // With this setting, the default since 11.6, MariaDB reports conflicts as PostgreSQL does.
+        if (mysql() && !own.rows("SHOW VARIABLES LIKE 'innodb_snapshot_isolation'").empty())
+            own.run("SET innodb_snapshot_isolation = OFF");
         if (sqlite())
             own.run("BEGIN IMMEDIATE");
         else if (postgres())

@@ -73,7 +73,7 @@ void init(
     const auto adapted = sql::with_existing_columns(options, catalog);
     const Table table = sql::indexed_init_table(dialect, adapted);
     control::prepare_for_creation(schema, table);
-    if (!catalog.columns.empty()) check_created(database, options); // never index a foreign table
+    if (!catalog.columns.empty()) check_created(database, options); // before adding any index
     for (const auto& statement : dialect.init_ddl(adapted)) schema.write(statement);
     if (table.fifo() || table.keyed()) add_missing_indexes(schema, dialect, table);
 }

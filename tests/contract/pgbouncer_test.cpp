@@ -4,6 +4,7 @@
 #include "support/postgres_database.hpp"
 #include "support/required.hpp"
 
+#include <atomic>
 #include <cstdlib>
 #include <string>
 #include <vector>
@@ -58,6 +59,26 @@ TEST_P(BehindPgbouncer, jobs_run_once_and_settings_do_not_leak) {
         EXPECT_EQ(others.back()->one("SHOW enable_sort"), "on");
         EXPECT_EQ(others.back()->one("SHOW plan_cache_mode"), "auto");
     }
+}
+
+TEST_P(BehindPgbouncer, an_attempt_fails_only_if_its_handler_replaced_the_transaction) {
+    session().run("CREATE TABLE written (run int)");
+    add({.id = 1});
+    std::atomic<int> runs = 0;
+    Broker broker(proxied(), options());
+    const auto handler = [&](const std::string&, Tx& tx) {
+        const int run = ++runs;
+        tx.run("RESET ALL");
+        tx.run("SAVEPOINT a");
+        tx.run(run == 1 ? "ROLLBACK AND CHAIN" : "ROLLBACK TO SAVEPOINT a");
+        tx.run("INSERT INTO written VALUES (" + std::to_string(run) + ")");
+    };
+    broker.subscribe(jobs(), "q", handler).backoff(often, often).poll_interval(often);
+    broker.start();
+    ASSERT_TRUE(eventually([&] { return count() == 0; })) << recorder->troubles();
+    broker.stop();
+    EXPECT_EQ(runs, 2);
+    EXPECT_EQ(session().one("SELECT string_agg(run::text, ',') FROM written"), "2");
 }
 
 TEST_P(BehindPgbouncer, broker_warns_and_falls_back_to_polling) {

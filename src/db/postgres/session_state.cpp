@@ -25,6 +25,11 @@ constexpr auto suspended_settings = std::to_array<std::string_view>(
      "idle_in_transaction_session_timeout"});
 constexpr std::size_t identity_settings = 2;
 
+// Identifies a transaction behind a transaction pooler, where transaction_marker has no session
+// value to return to. The result does not depend on any setting.
+constexpr std::string_view transaction_start =
+    "(extract(epoch FROM transaction_timestamp()) * 1000000)::bigint::text";
+
 using SettingValues = std::map<std::string, std::string, std::less<>>;
 
 // Returns `value` as SQL that is valid under any client_encoding and standard_conforming_strings.
@@ -51,8 +56,8 @@ Query values_query(const std::vector<std::string>& columns) {
 }
 
 // Builds the query that switches from a handler's settings to rowq's (`baseline`). It returns the
-// previous values of suspended_settings, synchronous_commit and transaction_marker, in this order.
-Query suspend_query(SettingValues baseline) {
+// previous values of suspended_settings and synchronous_commit, then the transaction's marker.
+Query suspend_query(SettingValues baseline, bool pooled) {
     // List pg_temp last, or a handler's temporary tables would hide rowq's tables.
     auto& path = baseline["search_path"];
     path += path.empty() ? "pg_temp" : ", pg_temp";
@@ -62,7 +67,10 @@ Query suspend_query(SettingValues baseline) {
     };
     for (const auto name : suspended_settings) read(name);
     read("synchronous_commit");
-    read(transaction_marker);
+    if (pooled)
+        columns.emplace_back(transaction_start);
+    else
+        read(transaction_marker);
     for (const auto name : suspended_settings) {
         auto set = set_if_different(name, setting_literal(baseline[std::string(name)]), true);
         // A settlement disables timeouts in order to wait for locks; leave them disabled.
@@ -161,8 +169,22 @@ void PgSessionState::read_baseline() {
     baseline.emplace("session_authorization", text(shown[1].at(0, 0)));
     baseline.emplace("role", text(shown[2].at(0, 0)));
     baseline.emplace(transaction_marker, marker_outside);
-    restore_ = restore_query(baseline, connection_.shared_.pools_transactions());
-    suspend_ = suspend_query(std::move(baseline));
+    const bool pooled = connection_.shared_.pools_transactions();
+    restore_ = restore_query(baseline, pooled);
+    suspend_ = suspend_query(std::move(baseline), pooled);
+}
+
+// Reads the value that changes when a handler ends the transaction and begins another.
+Value PgSessionState::read_marker() {
+    static const Query setting(fmt::format("SHOW {}", transaction_marker));
+    static const Query start(fmt::format("VALUES ({})", transaction_start));
+    const Query& query = connection_.shared_.pools_transactions() ? start : setting;
+    return connection_.run_directly(std::array{Call{&query, {}}}, {}).front().at(0, 0);
+}
+
+bool PgSessionState::is_other_transaction(const Value& marker) const {
+    if (connection_.shared_.pools_transactions()) return as_text(marker) != as_text(start_);
+    return as_text(marker) == marker_outside;
 }
 
 // Runs `first`, which switches settings, and then `calls`. Takes one round trip, unless a call has
@@ -184,6 +206,7 @@ Results PgSessionState::run_after(Call first, std::span<const Call> calls, const
 
 Result PgSessionState::run_user(std::span<const Call> calls) {
     if (suspend_.empty()) read_baseline();
+    if (mode_ == Mode::clean && connection_.shared_.pools_transactions()) start_ = read_marker();
     auto results = std::exchange(mode_, Mode::user) == Mode::suspended
                        ? run_after({&resume_query(), saved_}, calls, {})
                        : connection_.run_directly(calls, {});
@@ -191,9 +214,7 @@ Result PgSessionState::run_user(std::span<const Call> calls) {
     if (last_tag_ == "COMMIT" || !connection_.in_transaction()) {
         ended_ = true;
     } else if (last_tag_ == "ROLLBACK") { // either TO SAVEPOINT or AND CHAIN
-        static const Query show(fmt::format("SHOW {}", transaction_marker));
-        const auto marker = connection_.run_directly(std::array{Call{&show, {}}}, {});
-        ended_ = as_text(marker.front().at(0, 0)) == marker_outside;
+        ended_ = is_other_transaction(read_marker());
     }
     return std::move(results.back());
 }
@@ -209,7 +230,7 @@ Results PgSessionState::suspend_and_run(std::span<const Call> calls, const Frame
     mode_ = Mode::suspended;
     saved_ = std::move(all.front().values);
     synchronous_commit_ = saved_.at(suspended_settings.size());
-    if (as_text(saved_.at(suspended_settings.size() + 1)) == marker_outside) ended_ = true;
+    if (is_other_transaction(saved_.at(suspended_settings.size() + 1))) ended_ = true;
     saved_.resize(suspended_settings.size());
     if (ended_) throw transaction_ended_error();
     Results results;

@@ -43,6 +43,8 @@ private:
     enum class Mode : std::uint8_t { clean, user, suspended };
 
     void read_baseline();
+    [[nodiscard]] Value read_marker();
+    [[nodiscard]] bool is_other_transaction(const Value& marker) const;
     void run_script(const std::string& statements);
     void repeat_setup() noexcept;
     [[nodiscard]] Results run_after(Call first, std::span<const Call> calls, const Frame& frame);
@@ -55,6 +57,7 @@ private:
     Query restore_;            // applies rowq's settings after RESET ALL
     std::vector<Value> saved_; // the handler's settings while rowq's are in effect
     Value synchronous_commit_;
+    Value start_; // behind a transaction pooler: when the handler's transaction began
     std::string last_tag_;
     Mode mode_ = Mode::clean;
     bool ended_ = false;

@@ -319,7 +319,8 @@ TEST_P(StoppingLeases, finishes_even_if_release_is_blocked) {
 }
 
 TEST_P(StoppingLeases, releases_prefetched_jobs_without_a_grace_period) {
-    constexpr int quick = 3'000;
+    // Enough to grow the prefetch window, but fewer than the 2,000 unsettled jobs that stop claims.
+    constexpr int quick = 1'200;
     insert_range(session(), 1, quick + 2'000);
     Broker broker(database().url(), options().grace(0ms));
     Gate gate;

@@ -104,7 +104,7 @@ protected:
     void expect_ended_by(const Statements& ending, Via via, bool fails_at_once = true) {
         SCOPED_TRACE(ending.front());
         session().run("CREATE TABLE IF NOT EXISTS written (n int)");
-        add({.id = 1});
+        add({.id = 101}); // must differ from the id that the handler's push generates
         std::atomic<int> runs = 0;
         auto worker = broker();
         Publisher<std::string> publisher(worker, jobs(), "next");

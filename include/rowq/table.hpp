@@ -270,8 +270,8 @@ public:
     /// Makes each queue a FIFO group: its jobs run one at a time, in claim order, across all
     /// brokers that use fifo().
     ///
-    /// While a group's first unfinished job is in flight or not yet due, it blocks the rest. Call
-    /// after queue(). Cannot be combined with lock_key() or partition_key().
+    /// While a job of a group is in flight, it blocks the rest. Call after queue().
+    /// Cannot be combined with lock_key() or partition_key().
     ///
     /// @param order Whether later jobs may overtake one that is delayed, backing off or dead. All
     ///   subscriptions to the table must use the same order.
@@ -383,7 +383,8 @@ public:
         return with(detail::Role::errors, column, true);
     }
 
-    /// Sets a time column that publishers fill with the time of the push.
+    /// Sets a time column that publishers fill with the time of the push. Its value must never
+    /// change, because settlements use it to tell a job from a later one that has reused its id.
     [[nodiscard]] constexpr Table created_at(TimeColumn column) const {
         return with(detail::Role::created_at, column, false);
     }

@@ -35,6 +35,7 @@ BulkChange::BulkChange(
       live_(tables.live()) {}
 
 std::int64_t BulkChange::run(const std::vector<Id>& ids, const JobFilter& filter) {
+    for (const auto& view : tables_.views()) reject_ambiguous(view, ids);
     for (const auto& view : tables_.views()) {
         if (const auto listed = ids.empty() ? find_by_index(view, filter) : ids)
             change_listed(view, *listed);
@@ -42,6 +43,22 @@ std::int64_t BulkChange::run(const std::vector<Id>& ids, const JobFilter& filter
             change_table(view);
     }
     return changed_;
+}
+
+// An id names one job, but not every table has a constraint that ensures it.
+void BulkChange::reject_ambiguous(const sql::JobView& view, std::span<const Id> ids) const {
+    if (ids.empty()) return;
+    const auto check = statements_(view).check;
+    for (const auto& rows : read_unless_locked(database_, calls_for(ids, {&check, 1}))) {
+        std::set<Id> seen;
+        for (std::size_t i = 0; i < rows.rows(); ++i) {
+            const auto id = query::decode_id(check, rows.at(i, 0));
+            if (id && !seen.insert(*id).second)
+                throw Error(
+                    ErrorCode::schema, "several rows have this id: change the right one with SQL")
+                    .at(view.t.table.name(), "", id);
+        }
+    }
 }
 
 // Returns the sorted ids of the jobs that meet the filter, if indexes find them quickly. That spares

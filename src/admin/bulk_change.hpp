@@ -25,6 +25,7 @@ public:
     std::int64_t run(const std::vector<Id>& ids, const JobFilter& filter);
 
 private:
+    void reject_ambiguous(const sql::JobView& view, std::span<const Id> ids) const;
     [[nodiscard]] std::optional<std::vector<Id>> find_by_index(
         const sql::JobView& view, const JobFilter& filter) const;
     void change_table(const sql::JobView& view);

@@ -1,7 +1,7 @@
 #include "admin/table_survey.hpp"
 
 #include "preflight/content_checks.hpp"
-#include "query/bind.hpp"
+#include "sql/buckets.hpp"
 #include "sql/column_types.hpp"
 #include "sql/text.hpp"
 
@@ -15,39 +15,45 @@ namespace rowq::detail::admin {
 
 namespace {
 
-const sql::CatalogColumn* find_id_column(const sql::Catalog& catalog) {
-    for (const auto& column : catalog.columns) {
-        if (sql::lower(column.name) == "id") return &column;
-    }
-    for (const auto& index : catalog.indexes) {
+bool is_primary_key(const sql::Catalog& catalog, const sql::CatalogColumn& column) {
+    return std::ranges::any_of(catalog.indexes, [&](const sql::CatalogIndex& index) {
         const bool is_key = index.name == "PRIMARY" || index.name.ends_with("_pkey") ||
                             index.name == "(rowid)" || index.name.starts_with("sqlite_autoindex");
-        if (!is_key || index.columns.size() != 1) continue;
-        if (const auto* column = catalog.find(index.columns.front())) return column;
-    }
-    const auto counter = std::ranges::find_if(catalog.columns, sql::is_sequence);
-    return counter == catalog.columns.end() ? nullptr : &*counter;
+        return is_key && index.columns == std::vector{column.name};
+    });
+}
+
+// Only the standard table has buckets, and its ids come from one sequence.
+const sql::CatalogColumn* find_id_column(const sql::Catalog& catalog) {
+    const bool has_buckets = sql::is_bucket_column(catalog.find("bucket"));
+    const auto rank = [&](const sql::CatalogColumn& column) {
+        const bool unique = catalog.is_unique({column.name, has_buckets ? "bucket" : column.name});
+        if (!unique && !catalog.ids_may_repeat) return 0;
+        if (sql::lower(column.name) == "id") return 4;
+        if (unique && is_primary_key(catalog, column)) return 3;
+        if (sql::is_sequence(column)) return 2;
+        return unique && !column.nullable ? 1 : 0;
+    };
+    const auto best = std::ranges::max_element(catalog.columns, {}, rank);
+    return rank(*best) > 0 ? &*best : nullptr;
 }
 
 } // namespace
 
 TableSurvey::TableSurvey(db::Database& database, std::string name)
     : database_(database), name_(std::move(name)) {
-    const auto& dialect = sql::dialect_for(kind());
-    const auto columns = query::fetch(database_, dialect.catalog_columns(described()), {});
-    if (columns.rows() == 0)
+    catalog_ = preflight::read_catalog(database_, described());
+    if (catalog_.columns.empty())
         throw Error(
             ErrorCode::schema, fmt::format(
                                    "there is no table {} in {}: check the name's case and schema",
                                    name_, database_.name()));
-    const auto indexes = query::fetch(database_, dialect.catalog_indexes(described()), {});
-    catalog_ = sql::read_catalog(columns.values, columns.columns, indexes.values, indexes.columns);
     const auto* found = find_id_column(catalog_);
     if (found == nullptr)
         throw Error(
             ErrorCode::schema,
             fmt::format(
-                "{} has no column named id and no single-column primary key; rowq needs one column that identifies each job, so add one or write the description by hand",
+                "{} has no column that a primary key or unique constraint covers alone; rowq needs one column that identifies each job, so add such a constraint or column",
                 name_));
     id_ = *found;
 }

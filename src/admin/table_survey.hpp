@@ -19,7 +19,8 @@ public:
     [[nodiscard]] db::Kind kind() const noexcept { return database_.kind(); }
     [[nodiscard]] const sql::Catalog& catalog() const noexcept { return catalog_; }
 
-    // The column named "id", or else the primary key, or else an auto-increment column.
+    // Of the unique columns, the one named "id", or else the primary key, or else an auto-increment
+    // column, or else the first that cannot be NULL.
     [[nodiscard]] const sql::CatalogColumn& id() const noexcept { return id_; }
 
     // Some of the column's distinct values, as text. Empty if the user may not read them.

@@ -43,8 +43,7 @@ void ack(
     if (queue.database.pool() != nullptr && queue.table.isolation() > Isolation::read_committed)
         session.rollback();
     throw unchanged_error(
-        queue, Outcome::Kind::ack, content.id, session.run(find_row_calls(queue, content.id)),
-        tokens);
+        queue, Outcome::Kind::ack, content.id, session.run(find_row_calls(queue, content)), tokens);
 }
 
 // Sends the acks in one round trip. Repeats those that changed nothing through ack(), which tries

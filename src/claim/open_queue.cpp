@@ -44,6 +44,14 @@ void apply_default_isolation(
     if (level == "serializable") table.set_isolation(Isolation::serializable);
 }
 
+// A guard is an advisory lock, which all workers must see. Citus and clusters with several
+// primaries keep such locks on one node, and SQLite has no row locks to guard against.
+bool can_guard_leases(db::Database& database, const Table& table) {
+    return table.strategy() == ClaimStrategy::lease && !table.bucketed() &&
+           database.pool() != nullptr && database.server().takes_named_locks &&
+           !database.cluster().is_multi_primary();
+}
+
 // The table of `rowq init` keeps dead and, optionally, done jobs. They must not run again even if
 // the description omits the columns that mark them.
 void exclude_undescribed_finished_jobs(const sql::Catalog& catalog, Table& table) {
@@ -104,6 +112,7 @@ Planned plan_queue(
     if (request.options.unordered_keys) table.use_unordered_keys();
     if (request.options.fair) table.make_fair();
     table.set_max_attempts(request.options.max_attempts.value_or(0));
+    if (can_guard_leases(database, table)) table.guard_leases();
     apply_default_isolation(database, dialect, request, table);
     apply_time_precision(dialect, catalog, table);
     auto plan = dialect.plan(table, catalog, dead_letter_destination(request));

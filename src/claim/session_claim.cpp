@@ -115,13 +115,13 @@ Error lock_lost(const Queue& queue, const Id& id) {
 }
 
 db::RunResult ack_with_writes(
-    const Queue& queue, db::Connection& session, std::span<const db::Call> ack, const Id& id,
+    const Queue& queue, db::Connection& session, std::span<const db::Call> ack, const Content& job,
     db::LockWaitObserver* lock_wait) {
     auto acked = session.try_run({ack, {.lock_wait = lock_wait}});
     // If the handler updated its own row, PostgreSQL has moved the row and the ack missed it.
     // find_row_calls() finds the new location for a second try.
     if (!acked.error && changed_nothing(acked.results) && queue.table.locks_separately() &&
-        !session.try_run({find_row_calls(queue, id), {}}).error)
+        !session.try_run({find_row_calls(queue, job), {}}).error)
         acked = session.try_run({ack, {.lock_wait = lock_wait}});
     if (acked.error || changed_nothing(acked.results)) {
         session.rollback();
@@ -133,7 +133,8 @@ db::RunResult ack_with_writes(
 
 void check_settled(
     const Queue& queue, db::Connection& session, const db::RunResult& ran, Outcome::Kind kind,
-    const Id& id) {
+    const Content& job) {
+    const Id& id = job.id;
     const auto check = [&](const db::RunResult& one) {
         if (!one.error) return;
         if (one.error->connection_lost() && !one.error->outcome_unknown())
@@ -142,7 +143,7 @@ void check_settled(
     };
     check(ran);
     if (!changed_nothing(ran.results)) return;
-    auto inspected = session.try_run({find_row_calls(queue, id), {}});
+    auto inspected = session.try_run({find_row_calls(queue, job), {}});
     check(inspected);
     throw unchanged_error(queue, kind, id, std::move(inspected.results));
 }

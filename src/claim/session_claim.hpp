@@ -71,11 +71,11 @@ private:
 // the connection failed before anything could be committed.
 void check_settled(
     const Queue& queue, db::Connection& session, const db::RunResult& ran, Outcome::Kind kind,
-    const Id& id);
+    const Content& job);
 
 // Acks a job in its handler's open transaction. Commits both the ack and the writes, or neither.
 [[nodiscard]] db::RunResult ack_with_writes(
-    const Queue& queue, db::Connection& session, std::span<const db::Call> ack, const Id& id,
+    const Queue& queue, db::Connection& session, std::span<const db::Call> ack, const Content& job,
     db::LockWaitObserver* lock_wait);
 
 // Runs `work` and returns its exception, or null on success, as SettlementListener::settled()

@@ -20,6 +20,7 @@ Job::Job(
       held_(std::move(held)) {
     // The settlement needs these parts of the content that was moved out.
     held_->content.id = content.id;
+    held_->content.stamp = content.stamp;
     if (table.all_groups()) held_->content.queue = content.queue;
 }
 

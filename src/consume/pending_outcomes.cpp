@@ -28,6 +28,7 @@ std::size_t fingerprint_of(const Content& content) {
     std::size_t result =
         content.row_json_hash ? *content.row_json_hash : std::visit(hash, content.payload);
     const auto mix = [&](std::size_t part) { result = result * 1'000'003 + part; };
+    mix(hash(content.stamp));
     mix(hash(content.headers));
     mix(hash(content.queue));
     mix(hash(content.partition_key));

@@ -66,6 +66,32 @@ void check_epoch_unit(
 
 } // namespace
 
+sql::Catalog read_catalog(db::Database& database, const Table& table) {
+    const auto& dialect = sql::dialect_for(database.kind());
+    const auto read = [&](const sql::Statement& statement) {
+        return query::fetch(database, statement, {});
+    };
+    const auto columns = read(dialect.catalog_columns(table));
+    if (columns.rows() == 0) return {};
+    const auto indexes = read(dialect.catalog_indexes(table));
+    auto catalog =
+        sql::read_catalog(columns.values, columns.columns, indexes.values, indexes.columns);
+    const auto keys = read(dialect.catalog_unique_keys(table));
+    for (std::size_t i = 0; i < keys.rows(); ++i) {
+        if (i == 0 || keys.at(i, 0) != keys.at(i - 1, 0)) catalog.unique_keys.emplace_back();
+        catalog.unique_keys.back().push_back(as_text(keys.at(i, 1)).value_or(""));
+    }
+    const auto kind_query = dialect.catalog_kind(table);
+    for (const auto& value : (kind_query ? read(*kind_query) : db::Result{}).values) {
+        using enum sql::TableKind;
+        const auto kind = as_text(value);
+        catalog.kind = kind == "view" ? view : kind == "parent" ? parent : partitioned;
+    }
+    catalog.ids_may_repeat = dialect.checks_ids() && catalog.kind != sql::TableKind::plain &&
+                             !catalog.is_unique({table.column(Role::id)});
+    return catalog;
+}
+
 Findings check_content(db::Database& database, const Table& table, const sql::Catalog& catalog) {
     Findings findings;
     for (const auto& column : table.columns()) {

@@ -7,6 +7,9 @@
 
 namespace rowq::detail::preflight {
 
+// Reads all that the catalog says about the table. The result has no columns if there is none.
+[[nodiscard]] sql::Catalog read_catalog(db::Database& database, const Table& table);
+
 // Finds status values that a constraint forbids, and epoch columns with the wrong unit. Sends no
 // query for a table without such columns.
 [[nodiscard]] Findings check_content(

@@ -153,6 +153,45 @@ Findings role_warnings(const Table& table, const sql::Catalog& catalog) {
     return findings;
 }
 
+// Each statement on a table with buckets names the job's bucket too.
+std::optional<Finding> check_unique_id(const sql::TableSql& t) {
+    const auto& id = t.table.column(Role::id);
+    std::vector key{id};
+    if (t.table.bucketed()) key.push_back(t.table.column(Role::bucket));
+    if (t.find(Role::id) == nullptr || t.catalog.ids_may_repeat || t.catalog.is_unique(key))
+        return std::nullopt;
+    const auto message = fmt::format(
+        "no unique constraint covers the id column \"{}\" alone, so finishing one job could "
+        "change another row with the same id",
+        id);
+    if (t.catalog.kind == sql::TableKind::view)
+        return Finding{
+            ErrorCode::schema, message,
+            "describe the table behind this view, with the view's condition as its where"};
+    auto ddl = t.dialect.index_ddl(t.table, {"_unique_id", "(" + t.id + ")", ""});
+    ddl.insert(ddl.find("INDEX"), "UNIQUE ");
+    return Finding{
+        ErrorCode::schema, message, "describe a unique column as the id, or add: " + ddl};
+}
+
+std::optional<Finding> check_id_reuse(const sql::TableSql& t) {
+    if (!t.needs_stamp() || t.table.has_binary_ids() || sql::has_uuid_type(*t.find(Role::id)))
+        return std::nullopt;
+    const auto* created = t.find(Role::created_at);
+    const bool whole_seconds =
+        created != nullptr &&
+        (t.table.time(Role::created_at).step >= std::chrono::seconds(1) ||
+         (!t.table.time(Role::created_at).is_epoch && t.dialect.time_precision(*created) == 0));
+    if (created != nullptr && !whole_seconds) return std::nullopt;
+    return Finding{
+        ErrorCode::schema,
+        fmt::format(
+            "if a running job is deleted and a new job reuses its id{}, as after a TRUNCATE, "
+            "the table cannot tell them apart, and the new job gets the outcome of the old one",
+            whole_seconds ? " within the second in which it was created" : ""),
+        "describe a created_at column with fractional seconds, or use leases", Severity::warning};
+}
+
 std::optional<Finding> check_lease_length(const Table& table) {
     const auto* column = table.find(Role::locked_until);
     const auto declared = table.declared_lease().value_or(std::chrono::seconds(30));

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "preflight/findings.hpp"
-#include "sql/catalog.hpp"
+#include "sql/table_sql.hpp"
 
 namespace rowq::detail::preflight {
 
@@ -12,6 +12,12 @@ namespace rowq::detail::preflight {
 
 // Returns warnings about a description that works, but probably not as intended.
 [[nodiscard]] Findings role_warnings(const Table& table, const sql::Catalog& catalog);
+
+// Returns an error if a statement for one job could change a second row that has the same id.
+[[nodiscard]] std::optional<Finding> check_unique_id(const sql::TableSql& t);
+
+// Returns a warning if a settlement could change a later job that has reused its job's id.
+[[nodiscard]] std::optional<Finding> check_id_reuse(const sql::TableSql& t);
 
 // Returns a warning if a subscription overrides the lease length of a locked_at column.
 [[nodiscard]] std::optional<Finding> check_lease_length(const Table& table);

@@ -29,6 +29,8 @@ Findings StartupChecks::check_table() {
         if (findings_.empty()) check_table_topology();
         if (!findings_.empty()) return findings_;
         findings_ = check_columns(request_, dialect_, catalog_);
+        if (auto error = check_unique_id({dialect_, table, catalog_}))
+            findings_.push_back(std::move(*error));
         const auto unsafe_settings =
             read(dialect_.unsafe_settings(table, dead_letter_destination(request_)));
         for (const auto& message : unsafe_settings.values)
@@ -47,10 +49,10 @@ Findings StartupChecks::check_operation(
         add(check_access(table, statements));
         add(check_clock(clock));
         add(check_session_timeouts());
+        add(schema_warnings(table));
     } catch (const Error& error) {
         all.push_back({error.code(), error.text(), {}, Severity::error, error.details()});
     }
-    add(schema_warnings(table));
     return all;
 }
 
@@ -76,6 +78,35 @@ Findings StartupChecks::schema_warnings(const Table& table) const {
     for (auto& warning : role_warnings(table, catalog_)) warnings.push_back(std::move(warning));
     for (const auto& advice : dialect_.schema_warnings(table, catalog_))
         warnings.push_back({ErrorCode::schema, advice, {}, Severity::warning});
+    if (auto warning = check_id_reuse({dialect_, table, catalog_}))
+        warnings.push_back(std::move(*warning));
+    for (auto& warning : reference_warnings(table)) warnings.push_back(std::move(warning));
+    return warnings;
+}
+
+// InnoDB has only shared and exclusive row locks, and a foreign key's shared lock excludes rowq's.
+Findings StartupChecks::reference_warnings(const Table& table) const {
+    const bool holds_rows = table.strategy() == ClaimStrategy::row_lock && !request_.writes;
+    if (!holds_rows && !table.serializes_keys()) return {};
+    std::vector<std::string> tables;
+    for (const auto& name : read(dialect_.conflicting_references(table)).values)
+        tables.push_back(as_text(name).value_or(""));
+    if (tables.empty()) return {};
+    const auto cause =
+        fmt::format("a foreign key in {} references this table", fmt::join(tables, ", "));
+    Findings warnings;
+    if (holds_rows)
+        warnings.push_back(
+            {ErrorCode::schema,
+             cause + ", so a handler that writes a row for its job there on another connection "
+                     "waits for its own worker's row lock (a self-deadlock)",
+             "use the lease strategy, or drop the foreign key", Severity::warning});
+    if (table.serializes_keys())
+        warnings.push_back(
+            {ErrorCode::schema,
+             cause + ", so while an open transaction refers to a job, later jobs of its "
+                     "partition key can overtake it",
+             "order the jobs by key across processes, or drop the foreign key", Severity::warning});
     return warnings;
 }
 
@@ -101,19 +132,12 @@ void StartupChecks::check_table_topology() try {
 }
 
 void StartupChecks::read_catalog() try {
-    const auto columns = read(dialect_.catalog_columns(request_.table));
-    if (columns.rows() == 0) {
+    catalog_ = preflight::read_catalog(database_, request_.table);
+    if (catalog_.columns.empty())
         findings_.push_back(
             {ErrorCode::schema,
              fmt::format("there is no table {} in {}", request_.table.name(), database_.name()),
              "create it, or check the name's case, the schema and the user's privileges"});
-        return;
-    }
-    const auto indexes = read(dialect_.catalog_indexes(request_.table));
-    catalog_ = sql::read_catalog(columns.values, columns.columns, indexes.values, indexes.columns);
-    const auto partitioning = read(dialect_.catalog_partitioning(request_.table));
-    catalog_.partitioned = partitioning.rows() > 0;
-    catalog_.ids_may_repeat = catalog_.partitioned && as_integer(partitioning.at(0, 0)) == 0;
 } catch (const Error& error) {
     const auto grant = dialect_.schema_usage_grant(request_.table);
     if (error.cause() != ErrorCause::permission_denied || grant.empty()) throw;

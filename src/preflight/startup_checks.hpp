@@ -44,6 +44,7 @@ public:
 
 private:
     [[nodiscard]] db::Result read(const std::optional<sql::Statement>& statement) const;
+    [[nodiscard]] Findings reference_warnings(const Table& table) const;
     void check_server_and_cluster();
     void read_catalog();
     void check_table_topology();

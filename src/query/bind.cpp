@@ -58,6 +58,7 @@ Value argument(sql::Parameter parameter, const Inputs& inputs, std::size_t& writ
         return inputs.row == nullptr ? to_value(inputs.id)
                                      : argument_of_insert(parameter, inputs.row, written);
     case sql::Parameter::token: return inputs.token;
+    case sql::Parameter::stamp: return inputs.stamp;
     case sql::Parameter::expiry: return inputs.expiry;
     case sql::Parameter::due_at: return inputs.due_at;
     case sql::Parameter::destination: return inputs.destination;
@@ -128,6 +129,7 @@ void read_output(
         if (row.content.lease_expired) row.content.attempt = read_attempt(value);
         break;
     case sql::Output::token: row.token = statement.token_encoding.decode(value); break;
+    case sql::Output::stamp: row.content.stamp = as_text(value).value_or(""); break;
     case sql::Output::headers: // PHP encodes an empty map as []
         if (auto text = as_text(value); text && *text != "[]")
             row.content.headers = std::move(*text);

@@ -82,6 +82,7 @@ struct Inputs {
     const Position* cursor = nullptr; // the cursor, for statements that resume after a row
     Value key = {};
     Bucket bucket = 0;
+    std::string stamp = {};
 };
 
 // Fills the statement's parameters from `inputs`. `statement` must outlive the returned call.

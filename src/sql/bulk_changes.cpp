@@ -24,7 +24,7 @@ Sql where_in_bulk_batch(const TableSql& t, const Sql& condition) {
 // Applies `changes`, which lack their WHERE clause, to the rows that meet `condition`. Pages by id,
 // which is always indexed, so the table is scanned once however many rows remain.
 BulkStatements bulk_change(
-    const TableSql& t, const Sql& condition, const std::vector<Sql>& changes,
+    const TableSql& t, const Sql& condition, const std::vector<Sql>& changes, RowChange effect,
     const Sql& destination = "NULL") {
     const auto find = [&](const Sql& range) {
         return t.statement(
@@ -36,7 +36,7 @@ BulkStatements bulk_change(
     const Sql check = "SELECT " + t.id + ", " + destination + " FROM " + t.name + batch;
     // Citus cannot lock rows in several shards. Tables with buckets use leases, which `condition`
     // tests, so the changes are safe without locks.
-    const auto locking = t.table.bucketed() ? "" : t.dialect.bulk_syntax().locking;
+    const auto locking = t.table.bucketed() ? "" : t.lock_or_skip(effect);
     BulkStatements statements{
         find(""),
         find(t.id + " > " + Parameter::cursor_id),
@@ -133,15 +133,17 @@ BulkStatements retry_statements(const JobView& view, const JobFilter& filter) {
     const TableSql& t = view.t;
     const Sql due = t.equals(Role::retry_after, t.time(Role::retry_after, Parameter::now));
     return bulk_change(
-        t, matches_in_state(view, filter, JobState::delayed), {"UPDATE " + t.name + " SET " + due});
+        t, matches_in_state(view, filter, JobState::delayed), {"UPDATE " + t.name + " SET " + due},
+        RowChange::keeps_keys);
 }
 
 BulkStatements cancel_statements(const JobView& view, const JobFilter& filter) {
+    const auto effect = cancel_effect(view.t.table);
     const Sql waits = "(" + has_job_state(view, JobState::due) + " OR " +
                       has_job_state(view, JobState::delayed) + ")";
     auto statements = bulk_change(
         view.t, conjunction({filter.state ? Sql() : waits, matches_filter(view, filter)}),
-        {cancel_change(view.t, cancel_effect(view.t.table))});
+        {cancel_change(view.t, effect)}, row_change(effect));
     statements.changes_due_jobs = filter.state != JobState::delayed;
     return statements;
 }
@@ -162,8 +164,9 @@ Statement deletion_page(
 
 BulkStatements delete_statements(
     const JobView& view, const JobFilter& filter, std::optional<Timestamp> ended_by) {
-    auto statements =
-        bulk_change(view.t, is_deletable(view, filter, ended_by), {"DELETE FROM " + view.t.name});
+    auto statements = bulk_change(
+        view.t, is_deletable(view, filter, ended_by), {"DELETE FROM " + view.t.name},
+        RowChange::removes_key);
     statements.changes_due_jobs = filter.state.value_or(JobState::due) == JobState::due;
     return statements;
 }
@@ -175,7 +178,8 @@ BulkStatements redrive_statements(
     if (rules.skips_cancelled && t.table.records_failures())
         condition << " AND NOT (" << has_last_error(t, cancelled_message) << ")";
     if (view.is_dead_letter_table)
-        return bulk_change(t, condition, {redrive_copy(t, home), "DELETE FROM " + t.name});
+        return bulk_change(
+            t, condition, {redrive_copy(t, home), "DELETE FROM " + t.name}, RowChange::removes_key);
 
     Sql destination = "NULL";
     if (view.has_dead_letters() && !rules.has_destination) {
@@ -185,7 +189,8 @@ BulkStatements redrive_statements(
         destination = "CASE WHEN " + moved + " THEN " + origin + " END";
         condition << " AND ((" << moved << ") IS NOT TRUE OR " << origin << " IS NOT NULL)";
     }
-    auto statements = bulk_change(t, condition, {redrive_update(t, false)}, destination);
+    auto statements =
+        bulk_change(t, condition, {redrive_update(t, false)}, RowChange::keeps_keys, destination);
     if (t.has(Role::queue))
         statements.move = {
             t.statement(redrive_update(t, true) + where_in_bulk_batch(t, condition))};

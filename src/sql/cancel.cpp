@@ -17,9 +17,13 @@ bool supports_effect(const Table& table, CancelEffect effect) noexcept {
     return effect != CancelEffect::mark_done || table.keeps_done_jobs();
 }
 
+RowChange row_change(CancelEffect effect) noexcept {
+    const bool deletes = effect == CancelEffect::discard || effect == CancelEffect::remove;
+    return deletes ? RowChange::removes_key : RowChange::keeps_keys;
+}
+
 Sql cancel_change(const TableSql& t, CancelEffect effect) {
-    if (effect == CancelEffect::discard || effect == CancelEffect::remove)
-        return "DELETE FROM " + t.name;
+    if (row_change(effect) == RowChange::removes_key) return "DELETE FROM " + t.name;
     const Status status = effect == CancelEffect::mark_dead ? Status::dead : Status::done;
     return "UPDATE " + t.name + " SET " +
            separated({set_finished(t, status), set_failure(t)}, ", ");
@@ -46,7 +50,7 @@ CancelStatements cancel_statements(const JobView& view, CancelEffect effect) {
             t.statement(cancel_change(t, effect) + row + " AND (" + unchanged + ") IS TRUE")};
     }
     return {
-        t.statement(find), t.statement(find + t.dialect.bulk_syntax().locking),
+        t.statement(find), t.statement(find + t.lock_or_skip(row_change(effect))),
         t.statement(cancel_change(t, effect) + row)};
 }
 

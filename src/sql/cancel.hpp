@@ -12,6 +12,7 @@ enum class CancelEffect : std::uint8_t { mark_dead, mark_done, discard, remove }
 [[nodiscard]] CancelEffect cancel_effect(const Table& table) noexcept;
 // Whether the description has the columns for this effect.
 [[nodiscard]] bool supports_effect(const Table& table, CancelEffect effect) noexcept;
+[[nodiscard]] RowChange row_change(CancelEffect effect) noexcept;
 
 // An UPDATE or DELETE without its WHERE clause. An UPDATE records Inputs::failure.
 [[nodiscard]] Sql cancel_change(const TableSql& t, CancelEffect effect);

@@ -147,6 +147,19 @@ const CatalogColumn* Catalog::find(std::string_view column) const noexcept {
     return found == columns.end() ? nullptr : &*found;
 }
 
+// The constraints of a parent do not cover its children.
+bool Catalog::is_unique(const std::vector<std::string>& names) const {
+    const auto is_named = [&](const auto& column) { return std::ranges::count(names, column) > 0; };
+    return kind != TableKind::parent && std::ranges::any_of(unique_keys, [&](const auto& key) {
+               return std::ranges::all_of(key, is_named);
+           });
+}
+
+bool Catalog::is_in_unique_key(std::string_view column) const {
+    return std::ranges::any_of(
+        unique_keys, [&](const auto& key) { return std::ranges::count(key, column) > 0; });
+}
+
 Catalog read_catalog(
     const std::vector<Value>& columns, std::size_t column_width, const std::vector<Value>& indexes,
     std::size_t index_width) {

@@ -6,6 +6,7 @@
 #include <rowq/value.hpp>
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -38,12 +39,20 @@ struct CatalogIndex {
     bool operator==(const CatalogIndex&) const = default;
 };
 
+// What a table's name stands for. A parent has children that inherit from it.
+enum class TableKind : std::uint8_t { plain, partitioned, parent, view };
+
 struct Catalog {
     std::vector<CatalogColumn> columns;
     std::vector<CatalogIndex> indexes;
-    // From Dialect::catalog_partitioning(). Only the startup checks fill these in.
-    bool partitioned = false;
-    bool ids_may_repeat = false; // partitioned, and no constraint makes the id alone unique
+    // Only preflight::read_catalog() fills in the following members.
+    TableKind kind = TableKind::plain;
+    std::vector<std::vector<std::string>> unique_keys = {}; // see Dialect::catalog_unique_keys()
+    bool ids_may_repeat = false; // no constraint covers the id, so each statement must check it
+
+    // Whether a constraint keeps two rows from having the same values in `names`.
+    [[nodiscard]] bool is_unique(const std::vector<std::string>& names) const;
+    [[nodiscard]] bool is_in_unique_key(std::string_view column) const;
     [[nodiscard]] const CatalogColumn* find(std::string_view column) const noexcept;
 };
 

@@ -44,12 +44,15 @@ struct IndexParts {
     std::string predicate; // WHERE clause, if partial indexes are supported; may be empty
 };
 
+// The change for which a statement locks a row. Only one that deletes the row or changes a unique
+// key has to wait for the transactions that refer to the row through a foreign key.
+enum class RowChange : std::uint8_t { keeps_keys, removes_key };
+
 // Database-specific SQL fragments for bulk changes by id.
 struct BulkSyntax {
     std::string_view before; // follows the id column
     Parameter rows;          // `ids` for a list, or `id` to run the statement once per row
     std::string_view after;
-    std::string_view locking;      // clause that locks rows and skips those already locked
     std::string_view override_ids; // clause that lets an insert override a generated id
 };
 
@@ -123,8 +126,17 @@ public:
     // The catalog queries whose results read_catalog() parses.
     [[nodiscard]] virtual Statement catalog_columns(const Table& table) const = 0;
     [[nodiscard]] virtual Statement catalog_indexes(const Table& table) const = 0;
-    // Returns a row if the table is partitioned: the number of unique indexes on the id alone.
-    [[nodiscard]] virtual std::optional<Statement> catalog_partitioning(const Table&) const {
+    // Selects the unique indexes that cover all rows, sorted by name: the index and one of its
+    // columns per row. The column is NULL for an expression.
+    [[nodiscard]] virtual Statement catalog_unique_keys(const Table& table) const = 0;
+    // Selects "partitioned", "parent" or "view" (see TableKind), or no row for a plain table.
+    // Only MySQL reports views: elsewhere their columns are nullable, which rules out an id.
+    [[nodiscard]] virtual std::optional<Statement> catalog_kind(const Table&) const { return {}; }
+    // Whether the statements can fail on an ambiguous id; see Catalog::ids_may_repeat.
+    [[nodiscard]] virtual bool checks_ids() const noexcept { return false; }
+    // Selects the tables with a foreign key to this one, if the lock that such a key takes on a
+    // row conflicts with rowq's own row locks.
+    [[nodiscard]] virtual std::optional<Statement> conflicting_references(const Table&) const {
         return {};
     }
 
@@ -215,6 +227,16 @@ public:
     // A condition that no other session holds the advisory lock of a row's key. It may take that
     // lock until the transaction ends. Empty if the database has no advisory locks.
     [[nodiscard]] virtual std::string advisory_key_is_free(const TableSql&) const { return {}; }
+
+    // The weakest locking clause that is enough for `change`, such as " FOR UPDATE". Empty if the
+    // database has no row locks.
+    [[nodiscard]] virtual std::string_view row_lock(RowChange change) const noexcept = 0;
+
+    // An expression that renders any value of `column`, including NULL, as text that does not
+    // depend on the session's settings.
+    [[nodiscard]] virtual std::string stable_text(const std::string& column) const {
+        return "COALESCE(CAST(" + column + " AS " + std::string(text_type()) + "), '')";
+    }
 
     // An expression for the errors column `column` with Parameter::error_entry appended.
     [[nodiscard]] virtual Sql appended_error(const std::string& column) const = 0;

@@ -5,10 +5,37 @@
 
 namespace rowq::detail::sql {
 
-Sql head_id(const TableSql& t, std::string_view group) {
+namespace {
+
+Sql first_of_group(
+    const TableSql& t, std::string_view group, const Sql& column, const Sql& condition) {
     const auto scan = ordered_scan(t, group);
-    return "(SELECT " + t.id + " FROM " + t.hinted_if_skewed(t.claim_index()) +
-           where({scan.filter, may_be_head(t), t.valid_id}) + scan.order_by + " LIMIT 1)";
+    return "(SELECT " + column + " FROM " + t.hinted_if_skewed(t.claim_index()) +
+           where({scan.filter, condition, t.valid_id}) + scan.order_by + " LIMIT 1)";
+}
+
+} // namespace
+
+// A search for the first due row would read all of a group's delayed rows, of which there may be
+// millions. But within a priority the due rows come first, so if the group's first row is delayed,
+// only the later priorities remain. MySQL cannot start a correlated scan there, so it first checks
+// that there are any.
+Sql head_id(const TableSql& t, std::string_view group) {
+    if (t.table.strict_order() || !t.scans_by_priority() || t.nullable(Role::retry_after))
+        return first_of_group(t, group, t.id, may_be_head(t));
+    TableSql later = t;
+    later.name += " AS rowq_later";
+    const std::string priority = t.column(Role::priority);
+    const std::string is_later = priority + " > " + t.name + "." + priority;
+    Sql head = "CASE WHEN " + has_due_time(t) + " THEN " + t.id;
+    if (t.dialect.index_features().hints)
+        head << " WHEN " << priority << " = (SELECT " << priority << " FROM "
+             << later.hinted(t.claim_index().index) << where({in_queue(t, group), is_pending(t)})
+             << " ORDER BY " << t.column(Role::queue) << " DESC, " << priority
+             << " DESC LIMIT 1) THEN NULL";
+    head << " ELSE " << first_of_group(later, group, t.id, conjunction({is_later, may_be_head(t)}))
+         << " END";
+    return first_of_group(t, group, head, is_pending(t));
 }
 
 Sql has_due_head(const TableSql& t, std::string_view group) {

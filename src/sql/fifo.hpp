@@ -1,5 +1,5 @@
 // Subqueries and conditions on FIFO groups. They take no locks. A group's head is its first
-// unfinished row, due or not. See sql/predicates.hpp for the `group` argument.
+// row that meets may_be_head(). See sql/predicates.hpp for the `group` argument.
 #pragma once
 
 #include "sql/predicates.hpp"

@@ -40,7 +40,11 @@ struct RowLockQueries {
     // `row_holders` finds all row locks.
     std::optional<Statement> probe;
     HolderQueries row_holders;
-    HolderQueries key_holders; // empty without advisory locks
+    HolderQueries key_holders;  // empty without advisory locks
+    HolderQueries waiters = {}; // the sessions that wait to lock the row
+    // Takes the weakest lock on the row, which no claim skips, unless it would have to wait. After
+    // that, `row_holders` can tell which holders merely refer to the row, and leaves those out.
+    std::optional<Statement> reveal_strengths = {};
 };
 
 // Both return nothing for a database without sessions. The first needs no catalog.
@@ -55,5 +59,8 @@ struct RowLockQueries {
 [[nodiscard]] TableLockQueries mysql_table_lock_queries(const TableSql& t);
 // MariaDB has no performance_schema.data_locks.
 [[nodiscard]] RowLockQueries mysql_row_lock_queries(const TableSql& t, bool has_data_locks);
+// The condition that the InnoDB transaction `t`, with its session `s`, waits for a row lock in a
+// statement on a table that has a foreign key to the job table.
+[[nodiscard]] std::string mysql_waits_in_referencing_table(const TableSql& t);
 
 } // namespace rowq::detail::sql

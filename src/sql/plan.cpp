@@ -52,6 +52,7 @@ struct StatementList {
     void add(Name n, const LeasePlan::LockThenRenew& p) {
         add_all(n, p.lock_rows, p.update, p.read_tokens);
     }
+    void add(Name n, const LeasePlan::Guard& p) { add_all(n, p.lock, p.unlock, p.limit_idle_time); }
     void add(Name n, const RowLockPlan& p) { add_all(n, p.claim, p.method); }
     void add(Name n, const RowLockPlan::FindThenLock& p) { add(n, p.lock_by_id); }
     void add(Name n, const RowLockPlan::GroupThenHead& p) { add(n, p.groups); }
@@ -83,7 +84,8 @@ std::vector<NamedStatement> list_statements(const QueuePlan& plan) {
     list.add_all("release", settlement.release, settlement.release_later);
     list.add("dead letter", settlement.dead_letter);
     list.add("inspecting a row", inspection.find_row);
-    if (const auto* lease = std::get_if<LeasePlan>(&claim)) list.add("renew", lease->renewal);
+    if (const auto* lease = std::get_if<LeasePlan>(&claim))
+        list.add_all("renew", lease->renewal, lease->guard);
     list.add("polling for due jobs", inspection.due_queues);
     list.add("finding unfinished jobs", inspection.unfinished);
     list.add("finding invalid ids", inspection.invalid_ids);

@@ -74,6 +74,14 @@ struct LeasePlan {
         Statement read_tokens;
     };
 
+    // An advisory lock on one job, with which claims leave its expired lease alone; see LeaseGuard.
+    struct Guard {
+        Statement lock; // tries to take it for Parameter::id, and returns it if that succeeds
+        Statement unlock;
+        // Has the server end the session if it idles in this transaction for the length of a lease.
+        Statement limit_idle_time;
+    };
+
     std::variant<UpdateReturning, SelectUpdate, SelectUpdateRead> method;
     // Selects due rows without leasing them. PostgreSQL runs it only to get past rows that cannot
     // be claimed, and omits it for FIFO groups, whose jobs must not be skipped.
@@ -82,6 +90,7 @@ struct LeasePlan {
     std::variant<RenewReturning, LockThenRenew> renewal;
     // If claims write a running status: makes the running jobs with an expired lease pending.
     std::optional<Statement> requeue_expired = {};
+    std::optional<Guard> guard = {}; // set if Table::guards_leases()
 };
 
 struct RowLockPlan {
@@ -169,7 +178,7 @@ struct SettlementPlan {
 };
 
 struct InspectionPlan {
-    Statement find_row; // selects a row by id, with its lease token if there is one
+    Statement find_row; // selects a row by id and stamp, with its lease token if there is one
     // Given queue names in `ids`, selects the zero-based positions of those that have a due row.
     // Rows under a row or advisory lock count; rows with an active lease do not.
     // On a table with buckets it checks only Parameter::queue, as position 0.

@@ -71,15 +71,6 @@ Sql has_pending_status(const TableSql& t) {
     return t.column(Role::status) + " BETWEEN " + pending + " AND " + pending;
 }
 
-Sql has_due_time(const TableSql& t, DueTime time) {
-    if (!t.has(Role::retry_after) || time == DueTime::any) return {};
-    const std::string column = t.column(Role::retry_after);
-    if (time == DueTime::null) return column + " IS NULL";
-    Sql past = column + " <= " + t.time(Role::retry_after, Parameter::now);
-    if (time == DueTime::past || !t.nullable(Role::retry_after)) return past;
-    return "(" + column + " IS NULL OR " + past + ")";
-}
-
 } // namespace
 
 Sql in_queue(const TableSql& t, std::string_view group) {
@@ -129,6 +120,15 @@ OrderedScan ordered_scan(const TableSql& t, std::string_view group) {
         " ORDER BY " + prefix + t.claim_order()};
 }
 
+Sql has_due_time(const TableSql& t, DueTime time) {
+    if (!t.has(Role::retry_after) || time == DueTime::any) return {};
+    const std::string column = t.column(Role::retry_after);
+    if (time == DueTime::null) return column + " IS NULL";
+    Sql past = column + " <= " + t.time(Role::retry_after, Parameter::now);
+    if (time == DueTime::past || !t.nullable(Role::retry_after)) return past;
+    return "(" + column + " IS NULL OR " + past + ")";
+}
+
 Sql passes_filter(const TableSql& t) {
     const auto condition = custom_condition(t.dialect, t.table.condition());
     return condition.empty() ? "" : "(" + condition + ")";
@@ -137,7 +137,8 @@ Sql passes_filter(const TableSql& t) {
 Sql is_pending(const TableSql& t) { return is_unfinished_with(t, has_pending_status(t)); }
 
 Sql may_be_head(const TableSql& t) {
-    if (!t.table.strict_order()) return conjunction({is_pending(t), is_not_skipped(t)});
+    if (!t.table.strict_order())
+        return conjunction({has_due_time(t), is_pending(t), is_not_skipped(t)});
     if (!t.table.dead_head_blocks()) return is_pending(t);
     return conjunction({has_pending_status(t), is_unset(t, Role::processed_at), passes_filter(t)});
 }

@@ -33,12 +33,13 @@ struct OrderedScan {
 };
 [[nodiscard]] OrderedScan ordered_scan(const TableSql& t, std::string_view group = {});
 
+[[nodiscard]] Sql has_due_time(const TableSql& t, DueTime time = DueTime::past_or_null);
 // The row meets the `where` of the table and of the subscription.
 [[nodiscard]] Sql passes_filter(const TableSql& t);
 // The row passes the filter and is neither done nor dead. It may be leased, unless the table marks
 // leased jobs with a running status.
 [[nodiscard]] Sql is_pending(const TableSql& t);
-// The row has a place in its FIFO group. In strict order that includes skipped jobs and, if
+// The row has a place in its FIFO group. In strict order that includes delayed and skipped jobs and, if
 // Table::dead_head_blocks(), jobs with a failed_at. For a dead status see follows_no_dead_job().
 [[nodiscard]] Sql may_be_head(const TableSql& t);
 // Like is_pending(), but for the state that a job has while it is leased.

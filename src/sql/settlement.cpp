@@ -34,9 +34,7 @@ Sql where_claimed_row(const TableSql& t) {
         text << " AND " << t.column(Role::locked_until) << t.dialect.token_equals()
              << t.lease_time(Parameter::token);
     if (t.table.locks_separately()) text << t.dialect.locked_row_condition();
-    if (!t.in_bucket.empty()) text << " AND " << t.in_bucket;
-    if (!t.unique_id.empty()) text << " AND " << t.unique_id;
-    return text;
+    return conjunction({text, t.has_stamp(), t.in_bucket, t.unique_id});
 }
 
 Statement update_claimed_row(const TableSql& t, const std::vector<Sql>& assignments) {

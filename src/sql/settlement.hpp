@@ -8,7 +8,7 @@ namespace rowq::detail::sql {
 
 [[nodiscard]] SettlementPlan settlement_plan(const TableSql& t);
 
-// A WHERE clause that matches one row by id and, with leases, by token.
+// A WHERE clause that matches one row by id and by its lease token or stamp, if it has one.
 [[nodiscard]] Sql where_claimed_row(const TableSql& t);
 [[nodiscard]] Statement update_claimed_row(const TableSql& t, const std::vector<Sql>& assignments);
 // The SET list that marks a job as done or dead, in a table that keeps such jobs.

@@ -23,6 +23,7 @@ enum class Parameter : std::uint8_t {
     limit,              // integer: maximum number of rows
     id,                 // the job's id
     token,              // fencing token: the lease expiry that the claim stored
+    stamp,              // text: the job's Output::stamp
     expiry,             // the new lease expiry
     due_at,             // when the row is due again
     destination,        // the queue that a dead-letter move or redrive writes
@@ -68,6 +69,7 @@ enum class Output : std::uint8_t {
     id,
     attempt, // the value before this claim incremented it
     token,
+    stamp, // see TableSql::stamp()
     headers,
     payload,
     data, // row mode: in the order of the description

@@ -3,6 +3,8 @@
 
 #include "sql/column_types.hpp"
 
+#include <algorithm>
+
 namespace rowq::detail::sql {
 
 const Catalog& TableSql::no_catalog() {
@@ -144,6 +146,32 @@ std::string TableSql::lock_key() const {
     return joined(parts, " || ");
 }
 
+bool TableSql::needs_stamp() const {
+    const bool has_row_locks = !dialect.row_lock(RowChange::removes_key).empty();
+    return uses(ClaimStrategy::advisory) || (uses(ClaimStrategy::row_lock) && !has_row_locks);
+}
+
+std::string TableSql::stamp() const {
+    return needs_stamp() && has(Role::created_at) ? dialect.stable_text(column(Role::created_at))
+                                                  : "";
+}
+
+Sql TableSql::has_stamp() const {
+    return stamp().empty() ? Sql() : stamp() + " = " + Parameter::stamp;
+}
+
+RowChange TableSql::update_of(std::initializer_list<Role> written) const {
+    const bool changes_key = std::ranges::any_of(written, [&](Role role) {
+        return has(role) && catalog.is_in_unique_key(table.column(role));
+    });
+    return changes_key ? RowChange::removes_key : RowChange::keeps_keys;
+}
+
+std::string TableSql::lock_or_skip(RowChange change) const {
+    const std::string lock(dialect.row_lock(change));
+    return lock.empty() ? lock : lock + " SKIP LOCKED";
+}
+
 ResultColumns TableSql::job_columns(bool counted, bool with_token) const {
     ResultColumns columns{{id, Output::id}};
     if (has(Role::attempt)) {
@@ -152,6 +180,7 @@ ResultColumns TableSql::job_columns(bool counted, bool with_token) const {
         columns.push_back({counted ? before : attempt_number(), Output::attempt});
     }
     if (with_token) columns.push_back({column(Role::locked_until), Output::token});
+    if (!stamp().empty()) columns.push_back({stamp(), Output::stamp});
     if (has(Role::retry_after)) columns.push_back({column(Role::retry_after), Output::due_at});
     if (has(Role::created_at) && (!has(Role::retry_after) || nullable(Role::retry_after)))
         columns.push_back({column(Role::created_at), Output::created_at});

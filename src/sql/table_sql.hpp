@@ -3,6 +3,8 @@
 
 #include "sql/text.hpp"
 
+#include <initializer_list>
+
 namespace rowq::detail::sql {
 
 inline constexpr const char* skip_locked = " FOR UPDATE SKIP LOCKED";
@@ -90,6 +92,21 @@ struct TableSql {
     [[nodiscard]] Sql set_locked_by() const;
     // The rendered lock key, as a text expression; NULL renders as empty text.
     [[nodiscard]] std::string lock_key() const;
+
+    // Whether a claimed job's row can be replaced by another with the same id, unnoticed. A row
+    // lock prevents that, and a lease token reveals it.
+    [[nodiscard]] bool needs_stamp() const;
+    // If needs_stamp(), an expression that tells a job from its successors: its creation time, the
+    // only column that neither rowq nor a handler has a reason to change. Otherwise empty.
+    [[nodiscard]] std::string stamp() const;
+    // The condition that the row has the stamp Parameter::stamp. Empty without a stamp().
+    [[nodiscard]] Sql has_stamp() const;
+
+    // What an update of the columns with these roles does to the row's unique keys.
+    [[nodiscard]] RowChange update_of(std::initializer_list<Role> written) const;
+    // The clause that locks rows for `change` and skips those on which it would have to wait. Empty
+    // if the database has no row locks.
+    [[nodiscard]] std::string lock_or_skip(RowChange change) const;
 
     // The columns that a claim returns: id, attempt, token if asked for, due time, headers, group or
     // partition key, JSON columns, then the payload or data columns. If the attempt was already `counted`, the

@@ -70,7 +70,7 @@ UniqueKeySql::UniqueKeySql(const ControlSql& control) {
 
 TwinSql::TwinSql(const TableSql& t)
     : find(t.statement(select_twin(t))),
-      lock(t.statement(select_twin(t) + t.dialect.bulk_syntax().locking)),
+      lock(t.statement(select_twin(t) + t.lock_or_skip(RowChange::keeps_keys))),
       remove(t.statement("DELETE FROM " + t.name + twin_row(t))) {
     if (!t.has(Role::retry_after)) return;
     reschedule = t.statement(

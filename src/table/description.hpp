@@ -101,6 +101,10 @@ public:
     }
     void set_lease(std::chrono::milliseconds length) noexcept;
 
+    // Whether an expired lease stays valid while its worker holds an advisory lock on the job.
+    [[nodiscard]] bool guards_leases() const noexcept { return guards_leases_; }
+    void guard_leases() noexcept { guards_leases_ = true; }
+
     // How the column with this role stores times. The default encoding if there is no such column.
     [[nodiscard]] TimeEncoding time(Role role) const noexcept;
     // Records the precision that the catalog reports, if it is coarser than the declared one.
@@ -283,6 +287,7 @@ private:
     bool ordered_by_key_ = false;
     bool unordered_keys_ = false;
     bool fair_ = false;
+    bool guards_leases_ = false;
     KeyScope key_scope_ = KeyScope::none;
 };
 

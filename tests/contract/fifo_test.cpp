@@ -118,16 +118,17 @@ TEST_P(Fifo, a_higher_priority_job_waits_for_the_job_in_flight) {
     EXPECT_FALSE(overlap);
 }
 
-TEST_P(Fifo, a_head_that_is_not_due_holds_its_group) {
+TEST_P(Fifo, due_jobs_overtake_more_urgent_ones_that_are_delayed) {
     add({.id = 1, .due = far_future});
-    add({.id = 2, .priority = 1});
+    add({.id = 2, .priority = 1, .due = far_future});
+    add({.id = 3, .priority = 5});
+    add({.id = 4, .priority = 2});
     Broker broker = this->broker();
     work(broker, [](const Delivery&) { return ack(); });
     broker.start();
-    ASSERT_TRUE(eventually_reported(Event::Kind::idle, 3));
-    EXPECT_EQ(started(), Ids{});
+    ASSERT_TRUE(eventually_started({4, 3}));
     session().run("UPDATE jobs SET retry_after = '2020-01-01 00:00:00.000000'");
-    EXPECT_TRUE(eventually_started({1, 2}));
+    EXPECT_TRUE(eventually_started({4, 3, 1, 2}));
 }
 
 TEST_P(Fifo, a_retry_keeps_the_head_and_a_delayed_one_lets_others_pass) {
@@ -410,6 +411,24 @@ TEST_P(FifoAll, visits_more_groups_than_one_scan_returns) {
     ASSERT_TRUE(eventually_settled(Outcome::Kind::ack, 2)) << recorder->troubles();
     add({.id = 500, .queue = "g1000"});
     EXPECT_TRUE(eventually_settled(Outcome::Kind::ack, 3)) << recorder->troubles();
+}
+
+TEST_P(FifoAll, a_delayed_job_holds_up_no_group_or_key) {
+    order_by_account(database());
+    const auto by_key = jobs({.partition_key = true});
+    const auto by_id = jobs({.fifo = true}).order_by("id");
+    for (const int variant : {0, 1, 2}) {
+        session().run("DELETE FROM jobs");
+        add({.id = 1, .due = far_future, .account = "a"});
+        add({.id = 2, .priority = variant == 2 ? 0 : 5, .account = "a"});
+        Broker broker = this->broker();
+        const auto handler = [](const std::string&) {};
+        if (variant == 0) broker.subscribe(jobs({.fifo = true}), fifo_all, handler);
+        if (variant == 1) broker.subscribe(by_key, "q", handler).ordered_by_key();
+        if (variant == 2) broker.subscribe(by_id, fifo_all, handler);
+        broker.start();
+        EXPECT_TRUE(eventually([&] { return count("id = 2") == 0; })) << variant;
+    }
 }
 
 TEST_P(FifoAll, needs_a_table_described_as_fifo) {

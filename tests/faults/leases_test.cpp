@@ -102,4 +102,27 @@ TEST_P(LeasesBesideAnAck, are_renewed_while_an_ack_is_blocked) {
     expect_all_finished();
 }
 
+// A worker keeps a lease that it cannot renew because the row is locked, but only while it runs.
+class GuardedLease : public FaultTest {};
+
+ROWQ_CASES(GuardedLease, cases_where([](const Case& c) {
+               return c.strategy == ClaimStrategy::lease && c.server != Server::sqlite;
+           }));
+
+TEST_P(GuardedLease, ends_when_its_worker_freezes) {
+    add({.id = 1});
+    const WorkerArguments arguments{
+        {"until", gate_file()}, {"lease_ms", std::to_string(short_lease.count())}};
+    const auto frozen = start(arguments);
+    ASSERT_TRUE(eventually_running(*frozen, 1));
+    const auto holder = database().connect();
+    holder->run("BEGIN; SELECT 1 FROM jobs FOR UPDATE");
+    ASSERT_TRUE(
+        eventually([&] { return count(seconds_until(database(), "locked_until") + " < 0") == 1; }));
+    frozen->signal(SIGSTOP);
+    holder->run("COMMIT");
+    const auto other = start(arguments);
+    EXPECT_TRUE(eventually_running(*other, 1));
+}
+
 }} // namespace rowq::test

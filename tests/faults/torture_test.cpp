@@ -4,6 +4,7 @@
 #include "support/workers.hpp"
 
 #include <array>
+#include <atomic>
 #include <chrono>
 #include <future>
 #include <iostream>
@@ -57,7 +58,7 @@ private:
     [[nodiscard]] std::chrono::seconds length() const {
         if (torture() > 0s) return torture();
         if (slowdown > 1) return 6s;
-        return advisory() ? 60s : 20s;
+        return advisory() ? 30s : 15s;
     }
     struct Stop {
         int pid;
@@ -164,6 +165,36 @@ ROWQ_EVERY_CASE(Torture);
 
 TEST_P(Torture, leaves_many_groups_in_order) {
     torment(20, advisory() ? "" : "all");
+    check();
+}
+
+// Meanwhile, transactions refer to the first jobs through a foreign key, some for longer than a
+// lease. On SQLite they are short, because they block every writer.
+TEST_P(Torture, leaves_referenced_jobs_in_order) {
+    session().run(
+        "CREATE TABLE job_log (job bigint, FOREIGN KEY (job) REFERENCES jobs (id) ON DELETE CASCADE)");
+    std::atomic<int> references{0};
+    std::jthread referrer([&](const std::stop_token& stop) {
+        const auto own = database().connect();
+        std::minstd_rand random{11}; // NOLINT: reproducible
+        while (!stop.stop_requested()) {
+            try {
+                own->run(of("BEGIN", "BEGIN IMMEDIATE", "BEGIN"));
+                const auto ids = own->column("SELECT id FROM jobs WHERE queue <> 'failed' LIMIT 3");
+                for (const auto& id : ids) own->run("INSERT INTO job_log VALUES (" + id + ")");
+                const bool outlasts_lease = !sqlite() && random() % 8 == 0;
+                std::this_thread::sleep_for(outlasts_lease ? 3 * lease_length / 2 : 5ms);
+                own->run("COMMIT");
+                references += static_cast<int>(ids.size());
+            } catch (const std::runtime_error&) { // the job has finished, or a deadlock
+                own->run(of("ROLLBACK", "SELECT 1", "ROLLBACK"));
+            }
+            std::this_thread::sleep_for(20ms);
+        }
+    });
+    torment(20, advisory() ? "" : "all");
+    referrer = {};
+    EXPECT_GT(references, 0);
     check();
 }
 

@@ -98,6 +98,7 @@ void add_strategy(std::vector<DescribedTable>& tables, ClaimStrategy strategy) {
             detail::Access::description(describe(strategy, {.isolation = Isolation::serializable})),
             "failed");
     add("full", detail::Access::description(describe(strategy, {.processed_at = true})), "failed");
+    if (strategy == ClaimStrategy::lease) tables.back().table.guard_leases();
     add("keyed",
         detail::Access::description(describe(strategy, {.headers = false, .partition_key = true})),
         "failed");
@@ -107,6 +108,7 @@ void add_strategy(std::vector<DescribedTable>& tables, ClaimStrategy strategy) {
                 strategy, {.headers = false, .processed_at = true, .partition_key = true})),
             "failed");
         tables.back().table.order_by_key();
+        if (strategy == ClaimStrategy::lease) tables.back().table.guard_leases();
     }
     add("one_queue", detail::Access::description(describe(strategy, {.queue = false})),
         "dead_letters");
@@ -194,6 +196,7 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
         "limit",
         "id",
         "token",
+        "stamp",
         "expiry",
         "due_at",
         "destination",
@@ -233,10 +236,10 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
 
 std::string_view to_string(detail::sql::Output output) noexcept {
     static constexpr std::array<std::string_view, 20> names{
-        "id",         "attempt",    "token",       "headers", "payload",         "data",
-        "lock",       "key",        "seen",        "queue",   "partition key",   "bucket",
-        "awaited",    "priority",   "retry_after", "version", "crashed attempt", "due time",
-        "created_at", "json column"};
+        "id",       "attempt",    "token",      "stamp",       "headers", "payload",
+        "data",     "lock",       "key",        "seen",        "queue",   "partition key",
+        "bucket",   "awaited",    "priority",   "retry_after", "version", "crashed attempt",
+        "due time", "created_at", "json column"};
     return names.at(static_cast<std::size_t>(output));
 }
 

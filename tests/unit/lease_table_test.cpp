@@ -42,6 +42,27 @@ TEST_F(LeaseTableTest, ReportsNoExpiryWhenTheClockStepsBack) {
     EXPECT_EQ(ids(leases.ended(start + 10s)), std::vector<std::int64_t>{3});
 }
 
+TEST_F(LeaseTableTest, ABlockedLeaseEndsWithItsGuard) {
+    const auto guarded = add(1), unguarded = add(2);
+    EXPECT_EQ(leases.begin_round(start + 20s).size(), 2U);
+    leases.blocked(guarded);
+    leases.blocked(unguarded);
+    leases.end_round(start + 21s);
+    leases.guarded({Id{std::int64_t{1}}}, start + 60s, start + 20s);
+    EXPECT_EQ(ids(leases.ended(start + length)), std::vector<std::int64_t>{2});
+    EXPECT_FALSE(leases.has_ended(guarded, start + length));
+    EXPECT_EQ(leases.next_expiry(), start + 60s);
+
+    // A guard that comes after the lease has ended does not revive it.
+    leases.guarded(leases.blocked_ids(), start + 90s, start + 50s);
+    EXPECT_TRUE(leases.has_ended(unguarded, start + 50s));
+    EXPECT_TRUE(leases.ended(start + 60s).empty());
+
+    leases.guarded({}, start + 110s, start + 70s);
+    EXPECT_EQ(ids(leases.ended(start + 70s)), std::vector<std::int64_t>{1});
+    EXPECT_EQ(leases.next_expiry(), std::nullopt);
+}
+
 // After two renewals with unknown outcomes, the row may hold any of three tokens.
 TEST_F(LeaseTableTest, KeepsAllPossibleTokensAfterUnknownOutcomes) {
     const auto number = add(1);

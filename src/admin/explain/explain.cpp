@@ -97,6 +97,9 @@ void FactGatherer::inspect_readable_table() {
     });
     locks_.inspect_table(facts_);
     if (state == JobState::due) locks_.inspect_job(target, facts_);
+    if (facts_.strategy == ClaimStrategy::row_lock &&
+        (state == JobState::running || facts_.row_lock))
+        locks_.inspect_waiters(target, facts_);
     if (state == JobState::due && facts_.live.available)
         notes_.attempt("check the limits", [&] {
             facts_.limits = reached_limits(

@@ -82,6 +82,7 @@ struct JobFacts {
     std::optional<HeldLock> row_lock = {};
     std::optional<HeldLock> claim_lock = {}; // the file lock that replaces a row lock on SQLite
     std::optional<HeldLock> key_lock = {};
+    std::optional<HeldLock> row_waiters = {}; // row-lock strategy: sessions that wait for the row
 
     // Other jobs.
     std::optional<Id> running_with_lock_key = {};

@@ -118,6 +118,11 @@ void LockInspector::inspect_job(const Target& target, JobFacts& facts) {
     });
 }
 
+void LockInspector::inspect_waiters(const Target& target, JobFacts& facts) {
+    if (const auto queries = sql::row_lock_queries(database_.kind(), target.table_sql()))
+        facts.row_waiters = lasting_lock([&] { return find_lock(queries->waiters, facts.id); });
+}
+
 bool LockInspector::waits_for_lock(const sql::Statement& probe) try {
     database_.read(std::array{query::bind(probe, {})}, {.lock = table_lock_timeout});
     return false;
@@ -155,7 +160,7 @@ std::optional<HeldLock> LockInspector::find_lock(const sql::HolderQueries& queri
 
 std::optional<HeldLock> LockInspector::find_row_lock(
     const sql::RowLockQueries& queries, const Id& id) {
-    if (!queries.probe) return find_lock(queries.row_holders, id);
+    if (!queries.probe) return find_conflicting_lock(queries, id);
     // A claim that skipped the row during the probe would run a later job of its key first.
     if (table_.keyed()) {
         auto lock = find_lock(queries.row_holders, id);
@@ -170,6 +175,20 @@ std::optional<HeldLock> LockInspector::find_row_lock(
         std::array{query::bind(*queries.probe, {.id = id})}, {.lock = table_lock_timeout});
     if (free.front().rows() > 0) return std::nullopt;
     return find_holders(queries.row_holders, id);
+}
+
+// Leaves out the locks of foreign keys, which do not hold up a claim.
+std::optional<HeldLock> LockInspector::find_conflicting_lock(
+    const sql::RowLockQueries& queries, const Id& id) {
+    auto lock = find_lock(queries.row_holders, id);
+    if (!lock || !queries.reveal_strengths) return lock;
+    notes_.attempt("tell whether the row's lock is only that of a foreign key", [&] {
+        database_.read(
+            std::array{query::bind(*queries.reveal_strengths, {.id = id})},
+            {.lock = table_lock_timeout});
+        lock = find_lock(queries.row_holders, id);
+    });
+    return lock;
 }
 
 void LockInspector::inspect_file_locks(JobFacts& facts) {

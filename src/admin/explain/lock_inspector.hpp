@@ -22,6 +22,8 @@ public:
     void inspect_table(JobFacts& facts);
     // Fills in the locks on the job's row and key.
     void inspect_job(const Target& target, JobFacts& facts);
+    // Fills in the sessions that wait for the job's row.
+    void inspect_waiters(const Target& target, JobFacts& facts);
 
 private:
     [[nodiscard]] bool waits_for_lock(const sql::Statement& probe);
@@ -29,6 +31,8 @@ private:
     [[nodiscard]] std::optional<HeldLock> find_lock(
         const sql::HolderQueries& queries, const Id& id);
     [[nodiscard]] std::optional<HeldLock> find_row_lock(
+        const sql::RowLockQueries& queries, const Id& id);
+    [[nodiscard]] std::optional<HeldLock> find_conflicting_lock(
         const sql::RowLockQueries& queries, const Id& id);
     void inspect_file_locks(JobFacts& facts);
     [[nodiscard]] std::string sqlite_path();

@@ -65,7 +65,7 @@ bool QueuePosition::can_scan() const {
 // of delayed ones. Once a priority has only delayed rows left, the scan jumps to the next.
 QueuePosition::Scan QueuePosition::scan() const {
     const auto t = table_sql();
-    const bool jumps = !table_.fifo() && t.scans_by_priority() && !t.nullable(Role::retry_after);
+    const bool jumps = t.scans_by_priority() && !t.nullable(Role::retry_after);
     Scan found{{0, Count::Accuracy::at_least}, {}};
     query::Position cursor;
     auto values = inputs();
@@ -83,16 +83,19 @@ QueuePosition::Scan QueuePosition::scan() const {
             }
             due = as_integer(rows.at(row, 1)) == 1;
             cursor.priority = rows.at(row, 2);
-            if (!id) continue;
+            if (!id || !(due || table_.strict_order())) continue;
             if (table_.fifo() && found.heads.empty()) found.heads.push_back(*id);
-            if (table_.fifo() || (due && !facts_.live.running.contains(*id))) ++found.ahead.value;
+            if (table_.fifo() || !facts_.live.running.contains(*id)) ++found.ahead.value;
         }
         if (found.ahead.accuracy == Count::Accuracy::exact || due || !jumps) break;
     }
     if (!table_.fifo()) return found;
     const auto dead = sql::select_blocking_dead_status(t);
     for (const auto& id : {dead ? select_id(*dead) : std::nullopt, job_in_flight()}) {
-        if (id && *id != facts_.id) found.heads.insert(found.heads.begin(), *id);
+        if (!id || *id == facts_.id) continue;
+        const bool counted = table_.strict_order() || std::ranges::count(found.heads, *id) > 0;
+        if (!counted) ++found.ahead.value;
+        found.heads.insert(found.heads.begin(), *id);
     }
     return found;
 }

@@ -121,6 +121,7 @@ private:
     void add_dead(bool moved);
     void add_recorded_decode_error();
     void add_cancel_request();
+    void add_self_deadlock();
     void add_lease(Timestamp until, const LiveState::Running* running);
     void add_delay();
     void add_pause();
@@ -163,6 +164,7 @@ ReasonList::ReasonList(const JobFacts& facts) : facts_(facts) {
 std::vector<Reason> ReasonList::decide() && {
     if (add_absent() || add_finished()) return std::move(reasons_);
     add_cancel_request();
+    add_self_deadlock();
     if (add_in_flight() || add_excluded()) {
         add_table_locks();
         return std::move(reasons_);
@@ -293,6 +295,25 @@ void ReasonList::add_cancel_request() {
         {"cancel_requested",
          "An operator has asked to cancel or delete the job, so it will not start again.",
          "Wait: a worker completes the request once the job's handler and locks have let go."});
+}
+
+void ReasonList::add_self_deadlock() {
+    const auto& waiters = facts_.row_waiters;
+    // Without heartbeats, only PostgreSQL shows whether the row's holder is a worker.
+    const bool may_run =
+        heartbeat_of(facts_.id) != nullptr || is_claimed() || !facts_.live.available;
+    if (!waiters || !may_run) return;
+    const auto& waiter = waiters->holders.front();
+    reasons_.push_back(
+        {"self_deadlock",
+         fmt::format(
+             "Session {} {} for the job's row lock. If that session is the handler's, this is a "
+             "self-deadlock: the worker keeps the lock until the handler returns.",
+             waiter.session, waiter.certain ? "is waiting" : "may be waiting"),
+         or_terminate(
+             *waiters, "Use leases if handlers write the job's row, or rows that reference it, on "
+                       "their own connection. For now, wait for that statement's timeout"),
+         holder_evidence(*waiters)});
 }
 
 bool ReasonList::add_in_flight() {

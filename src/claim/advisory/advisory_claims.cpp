@@ -214,6 +214,7 @@ ClaimedRow AdvisoryClaims::lock_then_count(
         auto row = read(connection.run(calls, {.begin = true}).back());
         ClaimCalls update;
         inputs.id = row.content.id;
+        inputs.stamp = row.content.stamp;
         if (row.has_id)
             update.push_back(query::bind(plan_.two_steps.value().count_attempt, inputs));
         const auto counted = connection.try_run({update, {.commit = true}});
@@ -377,7 +378,7 @@ std::optional<ClaimResult> AdvisoryClaims::settle_and_claim(
         LockWaitWarning warning(callbacks_, id, event_name(kind));
         std::tie(settled, claimed) = session->run_both(
             {settling, {.begin = true, .commit = true, .lock_wait = &warning}}, {next, {}});
-        check_settled(queue_, *session, settled, kind, id);
+        check_settled(queue_, *session, settled, kind, held.content);
     });
     finished.owner->settled(failure);
     if (claimed.results.empty()) {
@@ -417,7 +418,7 @@ db::RunResult AdvisoryClaims::settle_on(
         });
     };
     if (!session.in_transaction()) return run(settling);
-    auto settled = ack_with_writes(queue_, session, settling, held.content.id, lock_wait);
+    auto settled = ack_with_writes(queue_, session, settling, held.content, lock_wait);
     if (settled.error && settled.error->cause() == ErrorCause::conflict)
         static_cast<void>(run(release_calls(queue_, held.content)));
     return settled;
@@ -438,7 +439,7 @@ void AdvisoryClaims::settle_and_unlock(
             {settling, {.begin = true, .commit = true, .lock_wait = lock_wait}}, {unlocking, {}});
     }
     const auto failure =
-        failure_of([&] { check_settled(queue_, *session, settled, kind, held.content.id); });
+        failure_of([&] { check_settled(queue_, *session, settled, kind, held.content); });
     if (freed.error)
         session.discard();
     else if (!is_unlocked(freed.results))

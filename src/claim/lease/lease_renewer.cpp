@@ -83,10 +83,12 @@ void LeaseRenewer::start_task_thread(Task task, LeaseSet* leases, Lock& lock) {
 
 void LeaseRenewer::run_tasks(Task task, LeaseSet* leases) {
     while (leases != nullptr) {
-        if (task == Task::renew)
+        if (task == Task::renew) {
             leases->renew();
-        else
+            leases->guard_blocked_leases();
+        } else {
             leases->report_expiries();
+        }
         const std::lock_guard lock(mutex_);
         if (--leases->running_tasks_ == 0) task_finished_.notify_all();
         leases = take_due(task);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "claim/claims.hpp"
+#include "claim/lease/lease_guard.hpp"
 #include "claim/lease/lease_table.hpp"
 
 #include <array>
@@ -64,9 +65,11 @@ public:
         using Lock = std::unique_lock<std::mutex>;
         using Round = std::vector<LeaseTable::Renewal>;
 
+        void schedule(Task task, std::optional<Timestamp> at);
         void schedule_tasks();
         void report_expiries();
         void renew();
+        void guard_blocked_leases();
         [[nodiscard]] std::map<Id, Timestamp> send(
             const Round& round, Timestamp& expiry, std::chrono::milliseconds extra = {}) const;
         [[nodiscard]] db::Results renew_returning(
@@ -96,6 +99,8 @@ public:
         std::condition_variable round_ended_;
         std::pmr::unsynchronized_pool_resource entries_;
         LeaseTable lease_table_;
+        LeaseGuard guard_{queue_}; // used without the mutex by the thread that set guarding_
+        bool guarding_ = false;
         bool abandoned_ = false;
 
         // When each Task is scheduled in the renewer; max() if it is not. Written under

@@ -68,8 +68,7 @@ void LeaseRenewer::LeaseSet::remove(LeaseTable::Number number) noexcept {
 
 bool LeaseRenewer::LeaseSet::ended(LeaseTable::Number number, Timestamp now) {
     const std::lock_guard lock(mutex_);
-    const auto tokens = lease_table_.tokens(number);
-    return std::all_of(tokens.begin(), tokens.end(), [&](Timestamp end) { return end <= now; });
+    return lease_table_.has_ended(number, now);
 }
 
 LeaseTable::Tokens LeaseRenewer::LeaseSet::begin_settling(LeaseTable::Number number) {
@@ -109,15 +108,15 @@ void LeaseRenewer::LeaseSet::extend(
     *queue_.oldest_lease = lease_table_.oldest_expiry();
 }
 
+void LeaseRenewer::LeaseSet::schedule(Task task, std::optional<Timestamp> at) {
+    if (!abandoned_ && at && *at < scheduled_at_[static_cast<std::size_t>(task)].load())
+        renewer_.schedule(*this, task, *at);
+}
+
 // Schedules the next renewal and expiry check. Call with the mutex held after any change that may
 // make them due sooner. They are never moved later: an early wake-up is cheaper than updating the
 // renewer for every job.
 void LeaseRenewer::LeaseSet::schedule_tasks() {
-    if (abandoned_) return;
-    const auto schedule = [this](Task task, std::optional<Timestamp> at) {
-        if (at && *at < scheduled_at_[static_cast<std::size_t>(task)].load())
-            renewer_.schedule(*this, task, *at);
-    };
     schedule(Task::renew, lease_table_.next_round());
     schedule(Task::report_expiries, lease_table_.next_expiry());
 }
@@ -162,6 +161,24 @@ void LeaseRenewer::LeaseSet::renew() {
         failed(lock, round, *error, expiry);
     else
         apply_results(lock, round, tokens);
+}
+
+// Follows each renewal, and repeats as long as any guard is held or needed.
+void LeaseRenewer::LeaseSet::guard_blocked_leases() {
+    Lock lock(mutex_);
+    if (abandoned_ || guarding_) return;
+    const auto blocked = lease_table_.blocked_ids();
+    if (blocked.empty() && guard_.empty()) return;
+    guarding_ = true;
+    lock.unlock();
+    const auto until = queue_.clock.now() + queue_.lease;
+    const auto held = guard_.hold(blocked, limits());
+    lock.lock();
+    guarding_ = false;
+    const auto now = queue_.clock.now();
+    lease_table_.guarded(held, until, now);
+    schedule(Task::renew, now + RenewalTiming{queue_.lease}.pause());
+    schedule_tasks();
 }
 
 Inputs LeaseRenewer::LeaseSet::inputs_of(const Round& round) const {
@@ -258,7 +275,7 @@ std::map<Id, Timestamp> LeaseRenewer::LeaseSet::send_custom(
     try {
         return renew_with_custom_sql(round, expiry);
     } catch (const Error& error) {
-        if (error.cause() != ErrorCause::lock_not_available || round.size() == 1) throw;
+        if (error.cause() != ErrorCause::lock_not_available) throw;
     }
     std::map<Id, Timestamp> tokens;
     for (const auto& renewal : round) {
@@ -355,7 +372,7 @@ void LeaseRenewer::LeaseSet::apply_results(
         if (found == tokens.end()) {
             if (auto holder = lease_table_.lost(number)) lost.push_back(std::move(*holder));
         } else if (found->second == token) {
-            lease_table_.failed(number);
+            lease_table_.blocked(number);
         } else {
             lease_table_.renewed(number, found->second);
             ++renewed;

@@ -39,6 +39,7 @@ std::optional<LeaseTable::Holder> LeaseTable::supersede(const Id& id) {
     auto& lease = leases_.at(found->second);
     if (lease.state == State::settling || lease.state == State::lost) return std::nullopt;
     unindex(lease);
+    blocked_.erase(found->second);
     lease.state = State::lost;
     return Holder{lease.id, lease.signal};
 }
@@ -51,6 +52,7 @@ void LeaseTable::remove(Number number) {
     if (lease.state == State::settling) unindex_settling(lease);
     const auto newest = newest_.find(lease.id);
     if (newest != newest_.end() && newest->second == number) newest_.erase(newest);
+    blocked_.erase(number);
     leases_.erase(found);
 }
 
@@ -82,6 +84,7 @@ void LeaseTable::renewed(Number number, Timestamp token) {
     auto* lease = renewing(number);
     if (lease == nullptr) return;
     unindex(*lease);
+    blocked_.erase(number);
     lease->token = token;
     lease->unconfirmed.clear();
     lease->state = State::held;
@@ -92,6 +95,7 @@ std::optional<LeaseTable::Holder> LeaseTable::lost(Number number) {
     auto* lease = renewing(number);
     if (lease == nullptr) return std::nullopt;
     unindex(*lease);
+    blocked_.erase(number);
     lease->state = State::lost;
     return Holder{lease->id, lease->signal};
 }
@@ -103,6 +107,31 @@ void LeaseTable::failed(Number number, std::optional<Timestamp> unconfirmed) {
     if (unconfirmed) lease->unconfirmed.push_back(*unconfirmed);
 }
 
+void LeaseTable::blocked(Number number) {
+    if (renewing(number) != nullptr) blocked_.try_emplace(number);
+    failed(number);
+}
+
+std::set<Id> LeaseTable::blocked_ids() const {
+    std::set<Id> ids;
+    for (const auto& entry : blocked_) ids.insert(leases_.at(entry.first).id);
+    return ids;
+}
+
+void LeaseTable::guarded(const std::set<Id>& ids, Timestamp until, Timestamp now) {
+    for (auto& [number, blocked] : blocked_) {
+        const auto& lease = leases_.at(number);
+        const bool unbroken = std::max(lease.token, blocked.guarded_until) > now;
+        blocked.guarded_until = unbroken && ids.contains(lease.id) ? until : Timestamp{};
+    }
+}
+
+bool LeaseTable::has_ended(Number number, Timestamp now) const {
+    const auto blocked = blocked_.find(number);
+    if (blocked != blocked_.end() && blocked->second.guarded_until > now) return false;
+    return std::ranges::all_of(tokens(number), [&](Timestamp end) { return end <= now; });
+}
+
 void LeaseTable::end_round(Timestamp next_not_before) {
     round_under_way_ = false;
     not_before_ = next_not_before;
@@ -110,7 +139,11 @@ void LeaseTable::end_round(Timestamp next_not_before) {
 
 std::optional<Timestamp> LeaseTable::next_expiry() const {
     const auto next = by_expiry_.upper_bound(reported_until_);
-    return next == by_expiry_.end() ? std::nullopt : std::optional(next->first);
+    auto earliest = next == by_expiry_.end() ? Timestamp::max() : next->first;
+    for (const auto& [number, blocked] : blocked_) {
+        if (blocked.overdue) earliest = std::min(earliest, blocked.guarded_until);
+    }
+    return earliest == Timestamp::max() ? std::nullopt : std::optional(earliest);
 }
 
 std::vector<LeaseTable::Holder> LeaseTable::ended(Timestamp now) {
@@ -120,8 +153,17 @@ std::vector<LeaseTable::Holder> LeaseTable::ended(Timestamp now) {
     for (auto peers = by_expiry_.upper_bound(reported_until_); peers != rest; ++peers) {
         for (const Number number : peers->second) {
             const auto& lease = leases_.at(number);
-            holder.push_back({lease.id, lease.signal});
+            if (const auto blocked = blocked_.find(number); blocked != blocked_.end())
+                blocked->second.overdue = true;
+            else
+                holder.push_back({lease.id, lease.signal});
         }
+    }
+    for (auto& [number, blocked] : blocked_) {
+        if (!blocked.overdue || blocked.guarded_until > now) continue;
+        blocked.overdue = false;
+        const auto& lease = leases_.at(number);
+        if (lease.state != State::settling) holder.push_back({lease.id, lease.signal});
     }
     reported_until_ = now;
     return holder;
@@ -160,6 +202,7 @@ void LeaseTable::extended(Number number, Timestamp token, bool certain) {
     auto& lease = leases_.at(number);
     if (lease.state != State::settling) return;
     if (certain) {
+        if (token != lease.token) blocked_.erase(number);
         unindex_settling(lease);
         ++settling_expiries_[token];
         lease.token = token;

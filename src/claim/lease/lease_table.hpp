@@ -14,6 +14,7 @@
 #include <memory>
 #include <memory_resource>
 #include <optional>
+#include <set>
 #include <unordered_map>
 #include <vector>
 
@@ -75,7 +76,17 @@ public:
     // renewing -> held with the old token. If the renewal's outcome is unknown, `unconfirmed` is
     // the token that it may have written.
     void failed(Number number, std::optional<Timestamp> unconfirmed = std::nullopt);
+    // Like failed(), because another session has locked the row. The lease counts as blocked until
+    // it is renewed, lost or removed.
+    void blocked(Number number);
     void end_round(Timestamp next_not_before);
+
+    [[nodiscard]] std::set<Id> blocked_ids() const;
+    // Records that the blocked leases of `ids` stay valid until `until`, unless they have already
+    // ended by `now`. All others end with their token. See LeaseGuard.
+    void guarded(const std::set<Id>& ids, Timestamp until, Timestamp now);
+    // Whether the lease may have ended by `now`, whichever token its row holds.
+    [[nodiscard]] bool has_ended(Number number, Timestamp now) const;
 
     // The earliest expiry of a held or renewing lease that ended() has not reported yet.
     [[nodiscard]] std::optional<Timestamp> next_expiry() const;
@@ -117,6 +128,11 @@ private:
         State state = State::held;
     };
 
+    struct Blocked {
+        Timestamp guarded_until = {};
+        bool overdue = false; // its token has expired, and ended() has not reported it yet
+    };
+
     void index_by_expiry(Number number, Lease& lease);
     void unindex(const Lease& lease);
     void unindex_settling(const Lease& lease);
@@ -128,6 +144,7 @@ private:
     std::pmr::unordered_map<Id, Number> newest_;              // the latest lease of each row
     std::map<Timestamp, std::vector<Number>> by_expiry_;      // held and renewing leases by expiry
     std::pmr::map<Timestamp, std::size_t> settling_expiries_; // number of settling leases per token
+    std::map<Number, Blocked> blocked_;
     Timestamp reported_until_ = Timestamp::min();
     Timestamp not_before_ = Timestamp::min(); // earliest start of the next round
     bool round_under_way_ = false;

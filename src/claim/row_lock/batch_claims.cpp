@@ -227,7 +227,7 @@ std::optional<Error> RowLockBatches::check(
     if (changed.affected > 0) return std::nullopt;
     const Id& id = row.held->content.id;
     return unchanged_error(
-        queue_, row.settlement.kind, id, session.run(find_row_calls(queue_, id)));
+        queue_, row.settlement.kind, id, session.run(find_row_calls(queue_, row.held->content)));
 }
 
 } // namespace

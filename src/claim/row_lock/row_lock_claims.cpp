@@ -86,7 +86,7 @@ std::optional<ClaimResult> RowLockClaims::settle_and_claim(
         std::tie(settled, claimed) = session->run_both(
             {settling, {.commit = true, .lock_wait = &warning}},
             {claiming, {.begin = true, .limits = queue_.limits()}});
-        check_settled(queue_, *session, settled, kind, id);
+        check_settled(queue_, *session, settled, kind, finished.held->content);
     });
     finished.owner->settled(failure);
     if (failure) return std::nullopt;
@@ -111,12 +111,12 @@ void RowLockClaims::settle_now(ClaimedJob& held, const Settlement& settlement) {
     const bool commits_writes = held.wrote() && settlement.kind == Outcome::Kind::ack;
     LockWaitWarning warning(callbacks_, held.content.id, event_name(settlement.kind));
     auto settled = commits_writes
-                       ? ack_with_writes(queue_, *session, calls, held.content.id, &warning)
+                       ? ack_with_writes(queue_, *session, calls, held.content, &warning)
                        : session->try_run({calls, {.commit = true, .lock_wait = &warning}});
     if (settled.error && settled.error->cause() == ErrorCause::conflict &&
         queue_.table.locks_separately() && !commits_writes)
         settled = settle_again(*session, static_cast<SessionClaim&>(held), calls, warning);
-    check_settled(queue_, *session, settled, settlement.kind, held.content.id);
+    check_settled(queue_, *session, settled, settlement.kind, held.content);
 }
 
 // Recovers after a conflict aborted the claim's transaction: locks the row again and repeats the

@@ -326,7 +326,6 @@ bool Settler::commit_custom(const Item& item, Timestamp token, const db::Limits&
 void Settler::settle_alone(Item& item, Round& round) {
     if (out_of_lock_waits(*item.source, round)) return postpone({&item, 1}, round);
     const auto& queue = item.source->queue_;
-    const Id& id = item.held->content.id;
     item.tried_at = std::chrono::steady_clock::now();
     try {
         prepare_leases({&item, 1});
@@ -339,7 +338,8 @@ void Settler::settle_alone(Item& item, Round& round) {
         return report_result(item, std::current_exception());
     }
     try {
-        report_result(item, resolve_unchanged(item, database_.read(find_row_calls(queue, id))));
+        auto found = database_.read(find_row_calls(queue, item.held->content));
+        report_result(item, resolve_unchanged(item, std::move(found)));
     } catch (const Error& error) {
         auto details = error.details();
         details.outcome_unknown = false; // the failed statement was only a read
@@ -448,12 +448,9 @@ std::vector<bool> Settler::are_locked(std::span<const Item> items) const {
     const auto& queue = items[0].source->queue_;
     const auto& lock_rows =
         std::get<sql::SettlementPlan::ByList>(queue.plan.settlement.batching).lock_rows;
-    std::vector<Id> ids;
     std::map<Bucket, std::vector<Id>> by_bucket;
-    for (const auto& item : items) {
-        ids.push_back(item.held->content.id);
-        by_bucket[item.held->content.bucket].push_back(ids.back());
-    }
+    for (const auto& item : items)
+        by_bucket[item.held->content.bucket].push_back(item.held->content.id);
     std::vector<db::Call> calls;
     for (const auto& [bucket, listed] : by_bucket)
         calls.push_back(
@@ -467,15 +464,16 @@ std::vector<bool> Settler::are_locked(std::span<const Item> items) const {
     }
     std::vector<bool> locked;
     std::vector<db::Call> lookups;
-    for (const auto& id : ids) {
-        locked.push_back(!free.contains(id));
+    for (const auto& item : items) {
+        const Content& job = item.held->content;
+        locked.push_back(!free.contains(job.id));
         if (locked.back())
-            std::ranges::move(find_row_calls(queue, id), std::back_inserter(lookups));
+            std::ranges::move(find_row_calls(queue, job), std::back_inserter(lookups));
     }
     if (lookups.empty()) return locked;
     const auto found_rows = database_.read(lookups);
     auto lookup = found_rows.begin();
-    for (std::size_t i = 0; i < ids.size(); ++i)
+    for (std::size_t i = 0; i < items.size(); ++i)
         if (locked[i]) locked[i] = (lookup++)->rows() > 0;
     return locked;
 }

@@ -70,6 +70,7 @@ SettlementCalls settlement_calls(
     Inputs inputs = queue.inputs();
     if (queue.name.empty()) inputs.queue = content.queue;
     inputs.id = content.id;
+    inputs.stamp = content.stamp;
     inputs.bucket = content.bucket;
     inputs.due_at = settlement.due_at;
     inputs.failure = settlement.failure.get();
@@ -113,10 +114,8 @@ bool changed_nothing(const db::Results& results) noexcept {
     return !results.empty() && results.front().affected == 0;
 }
 
-std::vector<db::Call> find_row_calls(const Queue& queue, const Id& id) {
-    Inputs inputs;
-    inputs.id = id;
-    return {query::bind(queue.plan.inspection.find_row, inputs)};
+std::vector<db::Call> find_row_calls(const Queue& queue, const Content& job) {
+    return {query::bind(queue.plan.inspection.find_row, {.id = job.id, .stamp = job.stamp})};
 }
 
 Error unchanged_error(
@@ -127,11 +126,14 @@ Error unchanged_error(
         const std::string text = std::string(event_name(kind)).append(" changed nothing: ");
         return queue.located(Error(code, text + std::string(why)), id);
     };
+    const bool stamped =
+        std::ranges::count(queue.plan.inspection.find_row.parameters, sql::Parameter::stamp) > 0;
     const auto lost = lease ? ErrorCode::lease_lost : ErrorCode::lock_lost;
     if (found_rows.front().rows() == 0)
         return error(
-            lost, "the row is gone; it was deleted or hidden after the claim, "
-                  "for example by another worker that finished the job");
+            lost, std::string("the row is gone; it was deleted or hidden after the claim, "
+                              "for example by another worker that finished the job") +
+                      (stamped ? ", or the row with this id now has another created_at" : ""));
     const auto row = read_claimed(queue.plan.inspection.find_row, found_rows.front(), 0);
     if (lease &&
         (!row.token || std::find(tokens.begin(), tokens.end(), *row.token) == tokens.end()))

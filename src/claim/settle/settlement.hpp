@@ -72,7 +72,7 @@ using SettlementCalls = SmallVector<db::Call, 2>;
 [[nodiscard]] bool changed_nothing(const db::Results& results) noexcept;
 
 // Builds the query that inspects a row after its settlement changed nothing.
-[[nodiscard]] std::vector<db::Call> find_row_calls(const Queue& queue, const Id& id);
+[[nodiscard]] std::vector<db::Call> find_row_calls(const Queue& queue, const Content& job);
 
 // Explains why a settlement changed nothing, given the result of find_row_calls(). The code is
 // `lock_lost` or `lease_lost` if the row is gone or has another token, and `database` if the

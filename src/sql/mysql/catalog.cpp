@@ -52,6 +52,24 @@ Statement mysql_indexes(const Dialect& dialect, const Table& table) {
     return text.build(dialect);
 }
 
+Statement mysql_unique_keys(const Dialect& dialect, const Table& table) {
+    Sql text = "SELECT index_name, column_name FROM information_schema.statistics";
+    where_table(text, table);
+    return (text + " AND non_unique = 0 ORDER BY index_name").build(dialect);
+}
+
+Statement mysql_table_kind(const Dialect& dialect, const Table& table) {
+    Sql text = "SELECT 'view' FROM information_schema.tables";
+    where_table(text, table);
+    return (text + " AND table_type = 'VIEW'").build(dialect);
+}
+
+std::string mysql_references(const Table& table) {
+    return "information_schema.referential_constraints WHERE referenced_table_name = " +
+           literal(table.relation()) + " AND unique_constraint_schema = " +
+           (table.schema().empty() ? "DATABASE()" : literal(table.schema()));
+}
+
 // Each branch of the UNION selects a message if its check fails, and no row otherwise.
 Statement mysql_unsafe_settings(
     const Dialect& dialect, const Table& table, std::string_view dead_letter) {
@@ -69,6 +87,8 @@ Statement mysql_unsafe_settings(
           Role::order_by}) {
         if (table.has(role)) columns.push_back(literal(table.column(role)));
     }
+    if (table.strategy() == ClaimStrategy::advisory && table.has(Role::created_at))
+        columns.push_back(literal(table.column(Role::created_at))); // see TableSql::stamp()
     if (columns.empty()) return text.build(dialect);
     text
         << " UNION ALL SELECT CONCAT('column \"', column_name, '\" is overwritten whenever its row "

@@ -38,15 +38,37 @@ std::string rows_by_id(const TableSql& t) {
     return t.hinted(best);
 }
 
+// The name of the advisory lock that guards a row's lease.
+std::string guard_name(const TableSql& t) {
+    return "SHA2(CONCAT('rowq lease ', " + mysql_database(t.table) + ", " +
+           literal("." + lower(t.table.relation()) + " ") + ", HEX(" + t.id + ")), 256)";
+}
+
+// The condition that no worker guards the row's lease. Empty unless Table::guards_leases().
+Sql is_unguarded(const TableSql& t) {
+    if (!t.table.guards_leases()) return {};
+    return "(" + t.column(Role::locked_until) + " IS NULL OR IS_FREE_LOCK(" + guard_name(t) + "))";
+}
+
+LeasePlan::Guard lease_guard(const TableSql& t) {
+    const std::string lock =
+        "CASE WHEN GET_LOCK(" + guard_name(t) + ", 0) = 1 THEN " + guard_name(t) + " END";
+    const auto seconds = std::chrono::ceil<std::chrono::seconds>(t.table.lease()).count();
+    return {
+        .lock = t.select({{lock, Output::lock}}, t.name + " WHERE " + t.id + " = " + Parameter::id),
+        .unlock = t.statement("DO RELEASE_LOCK(" + Parameter::lock + ")"),
+        .limit_idle_time = t.statement("SET SESSION wait_timeout = " + std::to_string(seconds))};
+}
+
 // Like lock_due_rows(), for the rows that a custom claim query has chosen.
 Statement lock_chosen_rows(const TableSql& t) {
     const auto chosen = mysql_chosen_rows(t);
     return t.select(
-        locked_columns(t), "(SELECT " + t.id + " AS rowq_id, " + chosen.rank +
-                               " AS rowq_rank FROM " + chosen.from +
-                               ") AS rowq_due STRAIGHT_JOIN " + rows_by_id(t) + " ON " + t.id +
-                               " = rowq_id" + where({in_queue(t), is_claimable(t)}) +
-                               " ORDER BY rowq_rank LIMIT " + Parameter::limit + skip_locked);
+        locked_columns(t),
+        "(SELECT " + t.id + " AS rowq_id, " + chosen.rank + " AS rowq_rank FROM " + chosen.from +
+            ") AS rowq_due STRAIGHT_JOIN " + rows_by_id(t) + " ON " + t.id + " = rowq_id" +
+            where({in_queue(t), is_claimable(t), is_unguarded(t)}) + " ORDER BY rowq_rank LIMIT " +
+            Parameter::limit + skip_locked);
 }
 
 // Finds due rows without locks, then locks each by id. A locking read in claim order would keep
@@ -71,6 +93,7 @@ Statement lock_due_rows(const TableSql& t, const Sql& range = {}) {
         recheck = conjunction({in_queue(t), is_still_due(t)});
         if (recheck.empty()) recheck = "true";
     }
+    if (!t.table.fifo()) recheck = conjunction({recheck, is_unguarded(t)});
     return t.select(
         locked_columns(t), "(SELECT " + joined(selected, ", ") + " FROM " +
                                t.hinted(t.claim_index().index) + search +
@@ -122,8 +145,9 @@ Statement update_expired(
     const TableSql& t, const Sql& assignments, const std::vector<Sql>& conditions) {
     return t.statement(
         "UPDATE (SELECT " + t.id + " AS rowq_id FROM " + t.hinted_if_skewed(t.lease_index()) +
-        where(conditions) + " LIMIT 1000" + skip_locked + ") AS rowq_ended STRAIGHT_JOIN " +
-        rows_by_id(t) + " ON " + t.id + " = rowq_id SET " + assignments);
+        where({conjunction(conditions), is_unguarded(t)}) + " LIMIT 1000" + skip_locked +
+        ") AS rowq_ended STRAIGHT_JOIN " + rows_by_id(t) + " ON " + t.id + " = rowq_id SET " +
+        assignments);
 }
 
 std::vector<Statement> claim_setup(const TableSql& t) {
@@ -222,6 +246,7 @@ LeasePlan lease_plan(const TableSql& t) {
         .read_tokens = select_tokens(t, listed)};
     LeasePlan plan{method, CandidateScan{lock_due_rows(t), lock_after_cursor(t)}, {}, renewal};
     if (t.table.all_groups()) plan.groups = group_scan(t);
+    if (t.table.guards_leases()) plan.guard = lease_guard(t);
     if (t.table.writes_running())
         plan.requeue_expired =
             update_expired(t, set_requeued(t), {in_subscription(t), is_abandoned(t)});

@@ -48,9 +48,8 @@ public:
     }
     // Bulk changes use one statement per id. With a list, the server may scan the whole table and
     // wait for every row that other sessions have locked.
-    BulkSyntax bulk_syntax() const noexcept override {
-        return {" = ", Parameter::id, "", " FOR UPDATE SKIP LOCKED", ""};
-    }
+    BulkSyntax bulk_syntax() const noexcept override { return {" = ", Parameter::id, "", ""}; }
+    std::string_view row_lock(RowChange) const noexcept override { return " FOR UPDATE"; }
 
     ListSyntax not_listed() const noexcept override { return {" NOT IN (", "...)"}; }
 
@@ -91,6 +90,15 @@ public:
     }
     Statement catalog_indexes(const Table& table) const override {
         return mysql_indexes(*this, table);
+    }
+    Statement catalog_unique_keys(const Table& table) const override {
+        return mysql_unique_keys(*this, table);
+    }
+    std::optional<Statement> catalog_kind(const Table& table) const override {
+        return mysql_table_kind(*this, table);
+    }
+    std::optional<Statement> conflicting_references(const Table& table) const override {
+        return Statement("SELECT DISTINCT table_name FROM " + mysql_references(table));
     }
     // Turns rowq's numbered placeholders (?1) into "?". Starts at VALUES to leave names untouched.
     std::string with_native_placeholders(std::string statement) const override {

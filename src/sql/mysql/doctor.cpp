@@ -2,6 +2,7 @@
 #include "sql/doctor.hpp"
 
 #include "base/value_conversions.hpp"
+#include "sql/job_locks.hpp"
 
 #include <fmt/format.h>
 
@@ -118,6 +119,20 @@ Probe mysql_row_lock_wait(const TableSql& t, const DoctorOptions& options, bool 
             lasts(waited, options.max_lock_wait)),
         .grant = std::string(grant_process) +
                  (mariadb ? "" : "; GRANT SELECT ON performance_schema.data_lock_waits TO it")};
+}
+
+Probe mysql_self_deadlock(const TableSql& t, const DoctorOptions& options) {
+    const auto waited = seconds_since("t.trx_wait_started");
+    return {
+        .problem = {.check = problems::lock_wait.check, .code = "self_deadlock"},
+        .message = "a write to a table with a foreign key to the jobs is waiting for a row lock; "
+                   "if a handler sent it for its own job, it waits for its own worker",
+        .facts = with_transaction({{"waiting for", "CONCAT(" + waited + ", ' s')"}}, ""),
+        .fix = "'use the lease strategy, or drop the foreign key'",
+        .from = fmt::format(
+            "{} WHERE {} AND {} ORDER BY t.trx_wait_started", innodb_sessions,
+            mysql_waits_in_referencing_table(t), lasts(waited, options.max_lock_wait)),
+        .grant = grant_process};
 }
 
 Probe mysql_table_lock_wait(const TableSql& t, const DoctorOptions& options) {
@@ -237,7 +252,7 @@ public:
     explicit MysqlDoctorSql(bool mariadb) noexcept : mariadb_(mariadb) {}
 
     std::vector<Probe> probes(const TableSql& t, const DoctorOptions& options) const override {
-        return {
+        std::vector all{
             mysql_hidden_index(t, mariadb_),
             mysql_default_isolation(mariadb_),
             mysql_table_lock_wait(t, options),
@@ -248,6 +263,8 @@ public:
             mysql_bloat(t),
             mysql_connection_headroom(mariadb_),
             mysql_unsafe_durability()};
+        if (t.uses(ClaimStrategy::row_lock)) all.push_back(mysql_self_deadlock(t, options));
+        return all;
     }
 
     // Only a locking read could tell which rows are locked, so this looks at whole transactions.

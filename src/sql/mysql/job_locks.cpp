@@ -31,30 +31,61 @@ std::string is_lock_on_table(const TableSql& t) {
            " AND LOWER(object_name) = " + literal(lower(t.table.relation()));
 }
 
-// lock_data shows a primary key as a number, a quoted string or in hexadecimal.
-Statement mysql_data_lock_holders(const TableSql& t) {
+// The condition that lock_data is the job's id. It shows a primary key as a number, a quoted string
+// or in hexadecimal.
+Sql is_lock_on_job() {
     const Sql id = Parameter::id;
+    return "CAST(lock_data AS binary) IN (CAST(" + id + " AS binary), CAST(QUOTE(" + id +
+           ") AS binary), CAST(CONCAT('0x', HEX(" + id + ")) AS binary))";
+}
+
+// Selects the InnoDB transactions `t` that `rest` joins and filters, for describe_mysql_holders().
+Sql select_transactions(const Sql& rest) {
+    return "SELECT trx_mysql_thread_id AS rowq_session, " + Sql(innodb_transaction_age) +
+           " AS rowq_age, NULL AS rowq_mode FROM information_schema.innodb_trx t" + rest;
+}
+
+// `status` is GRANTED or WAITING.
+Statement mysql_data_locks(const TableSql& t, std::string_view status) {
     return describe_mysql_holders(
         t,
-        "SELECT trx_mysql_thread_id AS rowq_session, " + Sql(innodb_transaction_age) +
-            " AS rowq_age, NULL AS rowq_mode FROM performance_schema.data_locks"
-            " JOIN information_schema.innodb_trx ON trx_id = engine_transaction_id WHERE " +
-            is_lock_on_table(t) +
-            " AND index_name = 'PRIMARY' AND lock_status = 'GRANTED' AND lock_mode NOT LIKE '%,GAP%'"
-            " AND CAST(lock_data AS binary) IN (CAST(" +
-            id + " AS binary), CAST(QUOTE(" + id + ") AS binary), CAST(CONCAT('0x', HEX(" + id +
-            ")) AS binary))",
+        select_transactions(
+            " JOIN performance_schema.data_locks ON trx_id = engine_transaction_id WHERE " +
+            is_lock_on_table(t) + " AND index_name = 'PRIMARY' AND lock_status = " +
+            literal(status) + " AND lock_mode NOT LIKE '%,GAP%' AND " + is_lock_on_job()),
         true);
+}
+
+// A partition's name follows that of its table in lock_table.
+Statement mariadb_row_waiters(const TableSql& t) {
+    return describe_mysql_holders(
+        t,
+        select_transactions(
+            " JOIN information_schema.innodb_locks ON lock_id = trx_requested_lock_id"
+            " WHERE LOCATE(CONCAT('`', " +
+            mysql_database(t.table) + ", " + literal("`.`" + lower(t.table.relation()) + "`") +
+            "), LOWER(lock_table)) = 1 AND " + is_lock_on_job()),
+        true);
+}
+
+// Without the performance schema, MySQL does not say which row a session waits for.
+Statement mysql_likely_row_waiters(const TableSql& t) {
+    return describe_mysql_holders(
+        t,
+        select_transactions(
+            " JOIN information_schema.processlist s ON s.id = trx_mysql_thread_id"
+            " WHERE NOT @@performance_schema AND " +
+            mysql_waits_in_referencing_table(t)),
+        false);
 }
 
 Statement mysql_locking_transactions(const TableSql& t) {
     return describe_mysql_holders(
         t,
-        "SELECT trx_mysql_thread_id AS rowq_session, " + Sql(innodb_transaction_age) +
-            " AS rowq_age, NULL AS rowq_mode FROM information_schema.innodb_trx"
+        select_transactions(
             " LEFT JOIN information_schema.processlist ON id = trx_mysql_thread_id"
             " WHERE trx_rows_locked + trx_rows_modified > 0 AND COALESCE(LOWER(db) = " +
-            mysql_database(t.table) + ", true) ORDER BY trx_started",
+            mysql_database(t.table) + ", true) ORDER BY trx_started"),
         false);
 }
 
@@ -94,7 +125,12 @@ TableLockQueries mysql_table_lock_queries(const TableSql& t) {
 RowLockQueries mysql_row_lock_queries(const TableSql& t, bool has_data_locks) {
     const Sql the_row = " FROM " + t.name + " WHERE " + t.id + " = " + Parameter::id;
     RowLockQueries queries{t.statement("SELECT 1" + the_row + skip_locked), {}, {}};
-    if (has_data_locks) queries.row_holders.push_back(mysql_data_lock_holders(t));
+    if (has_data_locks) {
+        queries.row_holders.push_back(mysql_data_locks(t, "GRANTED"));
+        queries.waiters = {mysql_likely_row_waiters(t), mysql_data_locks(t, "WAITING")};
+    } else {
+        queries.waiters = {mariadb_row_waiters(t)};
+    }
     queries.row_holders.push_back(mysql_locking_transactions(t));
     if (t.uses(ClaimStrategy::advisory))
         queries.key_holders.push_back(describe_mysql_holders(
@@ -104,6 +140,13 @@ RowLockQueries mysql_row_lock_queries(const TableSql& t, bool has_data_locks) {
                 " HAVING rowq_session IS NOT NULL",
             true));
     return queries;
+}
+
+std::string mysql_waits_in_referencing_table(const TableSql& t) {
+    return "t.trx_state = 'LOCK WAIT' AND EXISTS (SELECT 1 FROM " + mysql_references(t.table) +
+           " AND LOCATE(CAST(table_name AS binary), CAST(t.trx_query AS binary)) > 0"
+           " AND (CAST(s.db AS binary) = CAST(constraint_schema AS binary)"
+           " OR LOCATE(CAST(constraint_schema AS binary), CAST(t.trx_query AS binary)) > 0))";
 }
 
 } // namespace rowq::detail::sql

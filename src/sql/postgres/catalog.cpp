@@ -52,4 +52,24 @@ Statement postgres_indexes(const Dialect& dialect, const Table& table) {
     return text.build(dialect);
 }
 
+// An index does not cover a column whose own collation treats more values as equal.
+Statement postgres_unique_keys(const Dialect& dialect, const Table& table) {
+    return {
+        "SELECT CAST(indexrelid AS bigint), CAST(attname AS text) FROM pg_index"
+        " CROSS JOIN LATERAL generate_series(0, indnkeyatts - 1) AS k(position)"
+        " LEFT JOIN pg_attribute ON attrelid = indrelid AND attnum = indkey[position]"
+        " AND (attcollation = indcollation[position]"
+        " OR (SELECT collisdeterministic FROM pg_collation WHERE oid = attcollation))"
+        " WHERE indisunique AND indisvalid AND indpred IS NULL AND indrelid = to_regclass(" +
+        literal(dialect.quote_table(table.name())) + ") ORDER BY 1"};
+}
+
+Statement postgres_table_kind(const Dialect& dialect, const Table& table) {
+    return {
+        "SELECT CASE relkind WHEN 'p' THEN 'partitioned' ELSE 'parent' END FROM pg_class"
+        " WHERE (relkind = 'p' OR EXISTS (SELECT FROM pg_inherits WHERE inhparent = oid))"
+        " AND oid = to_regclass(" +
+        literal(dialect.quote_table(table.name())) + ")"};
+}
+
 } // namespace rowq::detail::sql

@@ -10,6 +10,7 @@
 #include "sql/postgres/lists.hpp"
 #include "sql/postgres/partitions.hpp"
 #include "sql/postgres/settle_and_renew.hpp"
+#include "sql/predicates.hpp"
 #include "sql/settlement.hpp"
 
 #include <functional>
@@ -39,6 +40,13 @@ ResultColumn save_ctid() {
     return {"set_config('rowq.row', CAST(ctid AS text), true)", Output::version};
 }
 
+// A row-lock claim changes nothing, so a handler may refer to its job from another connection.
+RowChange change_by_claim(const TableSql& t) {
+    if (t.uses(ClaimStrategy::row_lock)) return RowChange::keeps_keys;
+    if (t.uses(ClaimStrategy::advisory)) return t.update_of({Role::attempt});
+    return t.update_of({Role::attempt, Role::locked_until, Role::locked_by, Role::status});
+}
+
 // Returns the SELECT of a claim's candidates.
 using SelectDue = Sql (*)(const TableSql&, const Sql& columns, const Sql& locking);
 
@@ -53,7 +61,8 @@ ClaimQuery claim_query(const TableSql& t, const std::function<Statement(SelectDu
 
 ClaimQuery lock_due_rows(const TableSql& t, const ResultColumns& columns) {
     return claim_query(t, [&](SelectDue select) {
-        return t.statement(select(t, expressions(columns), skip_locked), outputs(columns));
+        return t.statement(
+            select(t, expressions(columns), t.lock_or_skip(change_by_claim(t))), outputs(columns));
     });
 }
 
@@ -69,7 +78,8 @@ RowLockPlan row_lock_plan(const TableSql& t) {
             {t.id + " = " + Parameter::id,
              "ctid = CAST(CAST(" + Parameter::version + " AS text) AS tid)", in_queue(t),
              is_claimable(t)});
-        plan.method = RowLockPlan::FindThenLock{t.select(columns, t.name + row + skip_locked)};
+        plan.method = RowLockPlan::FindThenLock{
+            t.select(columns, t.name + row + t.lock_or_skip(change_by_claim(t)))};
     }
     return plan;
 }
@@ -86,9 +96,9 @@ Statement claim_leases(const TableSql& t, SelectDue select) {
     const auto job = aliased(columns, &ResultColumn::expression, 'c');
     const auto order = aliased(t.sort_columns(), &TableSql::SortColumn::name, 'o');
     return t.statement(
-        "WITH rowq_due AS MATERIALIZED (" + select(t, selected, skip_locked) +
-            "), rowq_taken AS (UPDATE " + t.name + " SET " + t.set_lease() + " FROM " +
-            postgres_lookup_list("rowq_due") +
+        "WITH rowq_due AS MATERIALIZED (" +
+            select(t, selected, t.lock_or_skip(change_by_claim(t))) + "), rowq_taken AS (UPDATE " +
+            t.name + " SET " + t.set_lease() + " FROM " + postgres_lookup_list("rowq_due") +
             where(
                 {t.in_bucket, t.id + postgres_is_listed,
                  postgres_require_unique_id(t, "rowq_id")}) +
@@ -103,8 +113,9 @@ LeasePlan lease_plan(const TableSql& t) {
         LeasePlan::UpdateReturning{claim}, {}, {}, LeasePlan::RenewReturning{postgres_renew(t)}};
     if (t.table.all_groups()) plan.groups = postgres_group_scan(t);
     if (t.table.writes_running())
-        plan.requeue_expired = postgres_update_unlocked(
+        plan.requeue_expired = postgres_update_expired(
             t, set_requeued(t), conjunction({in_subscription(t), is_abandoned(t)}));
+    if (t.table.guards_leases()) plan.guard = postgres_lease_guard(t);
     if (!t.table.fifo()) {
         const auto sort_keys = lock_due_rows(t, t.with_sort_key({{t.id, Output::id}}));
         plan.candidates = CandidateScan{sort_keys.from_head, sort_keys.after_cursor};
@@ -123,7 +134,7 @@ Sql try_key(const TableSql& t) {
            " THEN COALESCE((SELECT true FROM " + t.name + " WHERE " + t.id + " = rowq_id AND (" +
            conjunction({postgres_key_hash(t) + " = rowq_lock", in_queue(t), is_claimable(t)}) +
            ") IS TRUE" + (t.catalog.ids_may_repeat ? " LIMIT 1" : "") +
-           " FOR UPDATE SKIP LOCKED), " +
+           t.lock_or_skip(change_by_claim(t)) + "), " +
            unlock_in_claim(t.dialect, unlock, "pg_advisory_unlock(rowq_lock)") + ") END";
 }
 
@@ -144,16 +155,16 @@ Statement claim_key(const TableSql& t, SelectDue select, bool counts) {
     const Sql only_due = t.catalog.ids_may_repeat
                              ? " AND (" + conjunction({in_queue(t), is_claimable(t)}) + ") IS TRUE"
                              : Sql();
-    // UPDATE and FOR UPDATE see the row's latest version. A plain SELECT would see the snapshot.
-    const Sql read = counts ? "UPDATE " + t.name + " SET " + t.set_next_attempt() +
-                                  " FROM rowq_tried" +
-                                  where(
-                                      {t.id + " = rowq_id", is_not_last_attempt(t),
-                                       postgres_require_unique_id(t, "rowq_id")}) +
-                                  " RETURNING " + job.definitions
-                            : "SELECT " + job.definitions + " FROM " + t.name +
-                                  " AS rowq_row JOIN rowq_tried ON rowq_row." + t.id +
-                                  " = rowq_id" + only_due + " FOR UPDATE OF rowq_row";
+    // An UPDATE and a locking read see the row's latest version. A plain SELECT would see the snapshot.
+    const Sql read =
+        counts ? "UPDATE " + t.name + " SET " + t.set_next_attempt() + " FROM rowq_tried" +
+                     where(
+                         {t.id + " = rowq_id", is_not_last_attempt(t),
+                          postgres_require_unique_id(t, "rowq_id")}) +
+                     " RETURNING " + job.definitions
+               : "SELECT " + job.definitions + " FROM " + t.name +
+                     " AS rowq_row JOIN rowq_tried ON rowq_row." + t.id + " = rowq_id" + only_due +
+                     t.dialect.row_lock(RowChange::keeps_keys) + " OF rowq_row";
     auto returned = outputs(columns);
     returned.insert(returned.begin(), {Output::lock, Output::seen, Output::awaited});
     return t.statement(
@@ -176,7 +187,7 @@ AdvisoryPlan advisory_plan(const TableSql& t) {
         .method = AdvisoryPlan::TryEachKey{},
         .unlock = custom.empty() ? t.statement("SELECT pg_advisory_unlock(" + Parameter::lock + ")")
                                  : custom_unlock(t.dialect, custom, "bigint")};
-    plan.rows_can_move = t.catalog.partitioned;
+    plan.rows_can_move = t.catalog.kind == TableKind::partitioned;
     if (plan.rows_can_move && custom.empty())
         plan.unlock_all = t.statement("SELECT 1 FROM pg_advisory_unlock_all()");
     if (counts)

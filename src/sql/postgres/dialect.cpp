@@ -52,8 +52,14 @@ public:
     }
 
     BulkSyntax bulk_syntax() const noexcept override {
-        return {
-            " = ANY(", Parameter::ids, ")", " FOR UPDATE SKIP LOCKED", " OVERRIDING SYSTEM VALUE"};
+        return {" = ANY(", Parameter::ids, ")", " OVERRIDING SYSTEM VALUE"};
+    }
+    std::string_view row_lock(RowChange change) const noexcept override {
+        return change == RowChange::keeps_keys ? " FOR NO KEY UPDATE" : " FOR UPDATE";
+    }
+    // A cast to text would depend on TimeZone and DateStyle, which a handler may change.
+    std::string stable_text(const std::string& column) const override {
+        return "encode(record_send(ROW(" + column + ")), 'hex')";
     }
 
     ListSyntax not_listed() const noexcept override { return {" <> ALL(CAST(", " AS text[]))"}; }
@@ -86,9 +92,13 @@ public:
     Statement catalog_indexes(const Table& table) const override {
         return postgres_indexes(*this, table);
     }
-    std::optional<Statement> catalog_partitioning(const Table& table) const override {
-        return postgres_partitioning({*this, table});
+    Statement catalog_unique_keys(const Table& table) const override {
+        return postgres_unique_keys(*this, table);
     }
+    std::optional<Statement> catalog_kind(const Table& table) const override {
+        return postgres_table_kind(*this, table);
+    }
+    bool checks_ids() const noexcept override { return true; }
     std::vector<std::string> schema_warnings(
         const Table& table, const Catalog& catalog) const override {
         auto warnings = Dialect::schema_warnings(table, catalog);

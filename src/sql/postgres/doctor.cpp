@@ -242,8 +242,9 @@ Probe pg_shared_locks(const TableSql& t) {
     return {
         .problem = {.check = "multixacts", .code = "referencing_foreign_key"},
         .severity = Severity::info,
-        .message = "a foreign key references the table, so each write to its table takes a shared "
-                   "lock on a job, which claims skip and which can create a MultiXact",
+        .message =
+            "a foreign key references the table, so each write to its table takes a key-share "
+            "lock on a job, which delays the job's deletion and can create a MultiXact",
         .facts =
             {{"constraint", "CAST(conname AS text)"},
              {"table", "CAST(CAST(conrelid AS regclass) AS text)"}},
@@ -350,7 +351,7 @@ public:
 
     std::string online(std::string index_ddl, const Catalog& catalog) const override {
         constexpr std::string_view start = "CREATE INDEX ";
-        if (!catalog.partitioned && index_ddl.starts_with(start))
+        if (catalog.kind != TableKind::partitioned && index_ddl.starts_with(start))
             index_ddl.insert(start.size(), "CONCURRENTLY ");
         return index_ddl;
     }

@@ -2,6 +2,7 @@
 #include "sql/postgres/due_rows.hpp"
 
 #include "sql/postgres/lists.hpp"
+#include "sql/postgres/settle_and_renew.hpp"
 #include "sql/predicates.hpp"
 
 namespace rowq::detail::sql {
@@ -23,9 +24,10 @@ Sql select_due_ranges(
     const auto scan = ordered_scan(t);
     std::vector<Sql> parts;
     for (const auto& [condition, time] : ranges) {
-        Sql select = "SELECT " + columns + " FROM " + t.name +
-                     where({condition, scan.filter, is_claimable(t, time)}) + scan.order_by +
-                     " LIMIT " + Parameter::limit + locking;
+        Sql select =
+            "SELECT " + columns + " FROM " + t.name +
+            where({condition, scan.filter, is_claimable(t, time), postgres_is_unguarded(t)}) +
+            scan.order_by + " LIMIT " + Parameter::limit + locking;
         if (ranges.size() == 1) return select;
         parts.push_back(
             "SELECT * FROM (" + select + ") AS rowq_range" + std::to_string(parts.size() + 1));
@@ -81,8 +83,8 @@ Sql select_chosen_rows(const TableSql& t, const Sql& columns, const Sql& locking
            ") WITH ORDINALITY AS rowq_list(rowq_choice, rowq_rank) GROUP BY rowq_choice" +
            " ORDER BY min(rowq_rank)) AS rowq_chosen CROSS JOIN LATERAL (SELECT " + columns +
            " FROM " + t.name + " WHERE " + t.id + " = rowq_choice AND (" +
-           conjunction({in_queue(t), is_claimable(t)}) + ") IS TRUE LIMIT 1" + locking +
-           ") AS rowq_row LIMIT " + Parameter::limit;
+           conjunction({in_queue(t), is_claimable(t), postgres_is_unguarded(t)}) +
+           ") IS TRUE LIMIT 1" + locking + ") AS rowq_row LIMIT " + Parameter::limit;
 }
 
 } // namespace

@@ -55,7 +55,7 @@ std::vector<Statement> postgres_fifo_setup(const TableSql& t) {
     const Sql expired = t.table.all_groups() ? has_expired_lease(t, "ANY(" + locked_groups(t) + ")")
                                              : conjunction({has_expired_lease(t), group_is_locked});
     // Locked rows are skipped, because their holder is settling or renewing them.
-    setup.push_back(postgres_update_unlocked(t, clear_lease(t), expired));
+    setup.push_back(postgres_update_expired(t, clear_lease(t), expired));
     return setup;
 }
 

@@ -1,4 +1,4 @@
-// PostgreSQL: finds lock holders in pg_locks and in a row's xmax, without taking any lock.
+// PostgreSQL: finds lock holders in pg_locks and in a row's xmax.
 #include "sql/job_locks.hpp"
 
 #include "sql/buckets.hpp"
@@ -33,6 +33,7 @@ Sql describe_pg_holders(const Sql& holders) {
 
 // A row's xmax is the transaction that locks or changes it, or a multixact that lists several. SQL
 // cannot tell which, so the query tries both and requires that the holder has also locked the table.
+// A multixact also records each lock's strength. Key-share locks are left out: claims ignore them.
 // The CASE expressions exclude numbers for which the functions would raise an error.
 //
 // A released savepoint leaves its id in xmax but not in pg_locks. Its parent has an older id, so the
@@ -45,7 +46,8 @@ Statement pg_row_holders(const TableSql& t) {
         " LIMIT 1), rowq_lockers AS MATERIALIZED (SELECT locker FROM rowq_row"
         " UNION ALL SELECT m.xid FROM rowq_row JOIN pg_class c ON c.oid = owner,"
         " pg_get_multixact_members(CASE WHEN CAST(locker AS text) <> '0'"
-        " AND mxid_age(locker) BETWEEN 1 AND mxid_age(c.relminmxid) THEN locker END) AS m),"
+        " AND mxid_age(locker) BETWEEN 1 AND mxid_age(c.relminmxid) THEN locker END) AS m"
+        " WHERE m.mode <> 'keysh'),"
         " rowq_open AS MATERIALIZED (SELECT locker FROM (SELECT locker, horizon + (CAST(CAST(locker"
         " AS text) AS bigint) - horizon % 4294967296 + 6442450944) % 4294967296 - 2147483648 AS xid8"
         " FROM rowq_lockers, txid_snapshot_xmax(txid_current_snapshot()) AS horizon) AS rowq_full"
@@ -58,6 +60,17 @@ Statement pg_row_holders(const TableSql& t) {
             " AND age(l.transactionid) >= age(locker) WHERE l.virtualtransaction IN (SELECT"
             " virtualtransaction FROM rowq_locks JOIN rowq_row ON relation = owner"
             " WHERE granted AND mode <> 'AccessShareLock') ORDER BY rank"));
+}
+
+// The first session that waits for a row holds a lock on its position.
+Statement pg_row_waiters(const TableSql& t) {
+    return t.statement(
+        with_lock_snapshot +
+        describe_pg_holders(
+            "SELECT *, true AS certain, 0 AS rank FROM rowq_locks WHERE locktype = 'tuple'"
+            " AND (relation, format('(%s,%s)', page, tuple)) = (SELECT tableoid,"
+            " CAST(ctid AS text) FROM " +
+            t.name + " WHERE " + t.id + " = " + Parameter::id + " LIMIT 1)"));
 }
 
 // pg_locks splits a 64-bit key into classid and objid.
@@ -90,7 +103,10 @@ TableLockQueries postgres_table_lock_queries(const TableSql& t) {
 }
 
 RowLockQueries postgres_row_lock_queries(const TableSql& t) {
-    RowLockQueries queries{std::nullopt, {pg_row_holders(t)}, {}};
+    RowLockQueries queries{std::nullopt, {pg_row_holders(t)}, {}, {pg_row_waiters(t)}};
+    queries.reveal_strengths = t.statement(
+        "SELECT 1 FROM " + t.name + " WHERE " + t.id + " = " + Parameter::id +
+        " FOR KEY SHARE SKIP LOCKED");
     if (t.uses(ClaimStrategy::advisory)) queries.key_holders.push_back(pg_key_holders(t));
     return queries;
 }

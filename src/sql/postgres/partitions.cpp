@@ -4,15 +4,6 @@
 
 namespace rowq::detail::sql {
 
-Statement postgres_partitioning(const TableSql& t) {
-    return t.statement(
-        "SELECT (SELECT count(*) FROM pg_index JOIN pg_attribute ON attrelid = indrelid"
-        " AND attnum = indkey[0] WHERE indrelid = c.oid AND indisunique AND indisvalid"
-        " AND indnkeyatts = 1 AND indpred IS NULL AND attname = " +
-        literal(t.table.column(Role::id)) +
-        ") FROM pg_class c WHERE relkind = 'p' AND c.oid = to_regclass(" + literal(t.name) + ")");
-}
-
 // Avoids pg_partition_tree(), which waits for locks on the partitions.
 std::string postgres_leaves(const Dialect& dialect, const Table& table) {
     return "WITH RECURSIVE rowq_tree(relid) AS (SELECT inhrelid FROM pg_inherits"
@@ -27,7 +18,7 @@ std::string postgres_leaves(const Dialect& dialect, const Table& table) {
 Sql postgres_require_unique_id(const TableSql& t, const Sql& id) {
     if (!t.catalog.ids_may_repeat) return {};
     return "(SELECT CASE WHEN count(*) < 2 THEN true ELSE CAST(concat('rowq: ', count(*),"
-           " ' rows have this id; make ids unique across all partitions') AS boolean) END FROM " +
+           " ' rows have this id; give each row an id of its own') AS boolean) END FROM " +
            t.name + " WHERE " + t.id + " = " + id + ")";
 }
 

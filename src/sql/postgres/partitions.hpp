@@ -1,13 +1,11 @@
 // PostgreSQL: partitioned tables. Their unique constraints must include the partition key, so the
-// database usually cannot ensure that an id belongs to only one row.
+// database usually cannot ensure that an id belongs to only one row. Nor can it for a table with
+// inheritance children.
 #pragma once
 
 #include "sql/table_sql.hpp"
 
 namespace rowq::detail::sql {
-
-// See Dialect::catalog_partitioning().
-[[nodiscard]] Statement postgres_partitioning(const TableSql& t);
 
 // Selects the OIDs of the table's leaf partitions; none if it is not partitioned.
 [[nodiscard]] std::string postgres_leaves(const Dialect& dialect, const Table& table);

@@ -47,7 +47,7 @@ std::vector<std::string> privileges_on_queue(
           Role::locked_by, Role::failed_at, Role::last_error, Role::errors})
         update(role);
     if (!dead_letter.empty()) update(Role::queue);
-    if (!updates) needed.add("UPDATE"); // required by FOR UPDATE
+    if (!updates) needed.add("UPDATE"); // required to lock rows
     const bool moves = !dead_letter.empty() && !table.has(Role::queue);
     if (moves || !table.keeps_done_jobs()) needed.add("DELETE");
     return std::move(needed.rows);

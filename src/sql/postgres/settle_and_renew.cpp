@@ -4,9 +4,17 @@
 #include "sql/predicates.hpp"
 #include "sql/settlement.hpp"
 
+#include <algorithm>
+
 namespace rowq::detail::sql {
 
 namespace {
+
+// The number of the advisory lock that guards a row's lease.
+std::string guard_number(const TableSql& t) {
+    return "hashtextextended('lease ' || CAST(" + t.id + " AS text), CAST(CAST(" + literal(t.name) +
+           " AS regclass) AS bigint))";
+}
 
 // Casts a list parameter to an array of the column's type.
 Sql typed_list(const TableSql& t, Parameter list, Role role) {
@@ -43,7 +51,10 @@ SettlementPlan::ByList settle_by_list(const TableSql& t) {
         ") AS rowq_is FROM rowq_done) SELECT rowq_id, rowq_token FROM rowq_done WHERE NOT (SELECT "
         "rowq_is FROM rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is";
     const Sql listed = t.name + where({t.in_bucket, t.id + " = ANY(" + postgres_id_list(t) + ")"});
-    return {{t.statement(ack, outputs(lease))}, t.select(lease, listed + skip_locked)};
+    const auto effect = t.table.keeps_done_jobs()
+                            ? t.update_of({Role::status, Role::processed_at, Role::locked_until})
+                            : RowChange::removes_key;
+    return {{t.statement(ack, outputs(lease))}, t.select(lease, listed + t.lock_or_skip(effect))};
 }
 
 // If the move would lose data, the statement fails, which rolls back the delete. Plain SQL cannot
@@ -85,10 +96,11 @@ Statement postgres_renew(const TableSql& t) {
     const Sql is_free = t.catalog.ids_may_repeat ? has_listed_lease(t) : has_listed_id(t);
     return t.statement(
         "WITH rowq_free AS MATERIALIZED (" + held +
-            " FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE " + t.name + " SET " +
-            lease + " = " + t.lease_time(Parameter::expiry) + " FROM " +
-            postgres_lookup_list("rowq_free") + " WHERE " + is_free + " RETURNING rowq_id, " +
-            lease + ") TABLE rowq_renewed UNION ALL " + held +
+            t.dialect.row_lock(t.update_of({Role::locked_until})) +
+            " OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE " + t.name + " SET " + lease +
+            " = " + t.lease_time(Parameter::expiry) + " FROM " + postgres_lookup_list("rowq_free") +
+            " WHERE " + is_free + " RETURNING rowq_id, " + lease +
+            ") TABLE rowq_renewed UNION ALL " + held +
             " WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM rowq_renewed))",
         {Output::id, Output::token});
 }
@@ -101,12 +113,35 @@ SettlementPlan postgres_settlement_plan(const TableSql& t) {
     return plan;
 }
 
-Statement postgres_update_unlocked(
-    const TableSql& t, const Sql& assignments, const Sql& condition) {
+Statement postgres_update_expired(const TableSql& t, const Sql& assignments, const Sql& condition) {
     const Sql recheck = t.catalog.ids_may_repeat ? " AND (" + condition + ") IS TRUE" : Sql();
     return t.statement(
         "UPDATE " + t.name + " SET " + assignments + " WHERE " + t.id + " = ANY(ARRAY(SELECT " +
-        t.id + " FROM " + t.name + " WHERE " + condition + skip_locked + "))" + recheck);
+        t.id + " FROM " + t.name + where({condition, postgres_is_unguarded(t)}) +
+        t.lock_or_skip(t.update_of({Role::locked_until, Role::locked_by, Role::status})) + "))" +
+        recheck);
+}
+
+// The test takes the lock in shared mode, so that concurrent claims do not see each other as guards.
+// Freeing it at once keeps a claim of many expired leases from filling the server's lock table.
+Sql postgres_is_unguarded(const TableSql& t) {
+    if (!t.table.guards_leases()) return {};
+    return "CASE WHEN " + t.column(Role::locked_until) +
+           " IS NULL THEN true WHEN pg_try_advisory_lock_shared(" + guard_number(t) +
+           ") THEN pg_advisory_unlock_shared(" + guard_number(t) + ") ELSE false END";
+}
+
+LeasePlan::Guard postgres_lease_guard(const TableSql& t) {
+    const std::string lock =
+        "CASE WHEN pg_try_advisory_lock(" + guard_number(t) + ") THEN " + guard_number(t) + " END";
+    return {
+        .lock = t.select(
+            {{lock, Output::lock}}, t.name + " WHERE " + t.id + " = " + Parameter::id + " LIMIT 1"),
+        .unlock = t.statement("SELECT pg_advisory_unlock(" + Parameter::lock + ")"),
+        .limit_idle_time = t.statement(
+            "SELECT set_config('idle_in_transaction_session_timeout', '" +
+            std::to_string(std::min<std::int64_t>(t.table.lease().count(), INT32_MAX)) +
+            "', true)")};
 }
 
 } // namespace rowq::detail::sql

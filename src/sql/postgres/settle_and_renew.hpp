@@ -17,8 +17,12 @@ namespace rowq::detail::sql {
 [[nodiscard]] Sql postgres_lookup_list(const Sql& rows);
 inline constexpr const char* postgres_is_listed = " BETWEEN rowq_id AND rowq_id";
 
-// Updates the rows that meet `condition` and that no other session has locked.
-[[nodiscard]] Statement postgres_update_unlocked(
+// Updates the expired leases that meet `condition`, unless another session locks or guards them.
+[[nodiscard]] Statement postgres_update_expired(
     const TableSql& t, const Sql& assignments, const Sql& condition);
+
+// The condition that no worker guards the row's lease. Empty unless Table::guards_leases().
+[[nodiscard]] Sql postgres_is_unguarded(const TableSql& t);
+[[nodiscard]] LeasePlan::Guard postgres_lease_guard(const TableSql& t);
 
 } // namespace rowq::detail::sql

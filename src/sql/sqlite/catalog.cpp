@@ -49,4 +49,13 @@ Statement sqlite_indexes(const Dialect& dialect, const Table& table) {
     return text.build(dialect);
 }
 
+Statement sqlite_unique_keys(const Dialect&, const Table& table) {
+    return {
+        "SELECT l.name, x.name FROM " + pragma("pragma_index_list", table) +
+        " l JOIN pragma_index_info(l.name" +
+        (table.schema().empty() ? "" : ", " + literal(table.schema())) +
+        ") x WHERE l.\"unique\" AND NOT l.partial UNION ALL SELECT '(rowid)', name FROM " +
+        pragma("pragma_table_xinfo", table) + " WHERE " + is_rowid(table) + " ORDER BY 1"};
+}
+
 } // namespace rowq::detail::sql

@@ -7,5 +7,6 @@ namespace rowq::detail::sql {
 
 [[nodiscard]] Statement sqlite_columns(const Dialect& dialect, const Table& table);
 [[nodiscard]] Statement sqlite_indexes(const Dialect& dialect, const Table& table);
+[[nodiscard]] Statement sqlite_unique_keys(const Dialect& dialect, const Table& table);
 
 } // namespace rowq::detail::sql

@@ -41,8 +41,9 @@ public:
     }
 
     BulkSyntax bulk_syntax() const noexcept override {
-        return {" IN (SELECT value FROM json_each(", Parameter::ids, "))", "", ""};
+        return {" IN (SELECT value FROM json_each(", Parameter::ids, "))", ""};
     }
+    std::string_view row_lock(RowChange) const noexcept override { return ""; }
 
     bool stores_json_numbers() const noexcept override { return true; }
     bool probes_empty_lists() const noexcept override { return true; }
@@ -75,6 +76,9 @@ public:
     }
     Statement catalog_indexes(const Table& table) const override {
         return sqlite_indexes(*this, table);
+    }
+    Statement catalog_unique_keys(const Table& table) const override {
+        return sqlite_unique_keys(*this, table);
     }
     std::string list_of(std::span<const Id> ids) const override { return sqlite_list(ids); }
     std::string list_of(

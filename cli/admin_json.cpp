@@ -107,15 +107,15 @@ json AdminJson::of(const WorkerInfo& worker) const {
             {"stuck", job.stuck}};
     };
     const auto subscription_json = [&](const WorkerSubscription& one) {
-        json object{{"queue", one.queue},     {"all_queues", one.all_queues},
-                    {"workers", one.workers}, {"busy", one.busy},
-                    {"paused", one.paused},   {"running", json_array(one.running, running_json)}};
-        if (one.fair) object["fair"] = true;
-        put_text(object, "error", one.error);
-        put_text(object, "worker_pool", one.worker_pool);
-        return object;
+        json entry{{"queue", one.queue},     {"all_queues", one.all_queues},
+                   {"workers", one.workers}, {"busy", one.busy},
+                   {"paused", one.paused},   {"running", json_array(one.running, running_json)}};
+        if (one.fair) entry["fair"] = true;
+        put_text(entry, "error", one.error);
+        put_text(entry, "worker_pool", one.worker_pool);
+        return entry;
     };
-    return {
+    json object{
         {"id", worker.id},
         {"name", worker.name},
         {"version", worker.version},
@@ -123,6 +123,8 @@ json AdminJson::of(const WorkerInfo& worker) const {
         {"heartbeat_at", time_text(worker.heartbeat_at)},
         {"stopping", worker.stopping},
         {"subscriptions", json_array(worker.subscriptions, subscription_json)}};
+    put_text(object, "error", worker.error);
+    return object;
 }
 
 json AdminJson::of(const Explanation& explanation) const {

@@ -24,6 +24,7 @@
 #include "duration.hpp"
 #include "global_options.hpp"
 #include "limit_text.hpp"
+#include "post/response_rules.hpp"
 #include "table/description.hpp"
 
 #include <rowq/subscription.hpp>
@@ -344,14 +345,17 @@ void read_pool_share(const Config& config, Entry& entry, WorkOptions& options) {
 }
 
 void read_post(Entry& entry, WorkOptions& options) {
-    options.post = {
-        entry.text("post"), entry.texts("headers"), entry.text("ca_file"),
-        entry.text("secret_file"), entry.text("secret_env")};
+    options.post = {entry.text("post"),       entry.texts("headers"),
+                    entry.text("ca_file"),    entry.text("secret_file"),
+                    entry.text("secret_env"), entry.text("retry_statuses")};
     const auto& post = options.post;
-    if (!post.url && (!post.headers.empty() || post.ca_file || post.secret_file || post.secret_env))
-        entry.reject("headers, ca_file, secret_file and secret_env need post");
+    if (!post.url && (!post.headers.empty() || post.ca_file || post.secret_file ||
+                      post.secret_env || post.retry_statuses))
+        entry.reject("retry_statuses, headers, ca_file, secret_file and secret_env need post");
     if (post.url && (entry.text("exec") || options.batch))
         entry.reject("post sends one request per job, and cannot be combined with exec or batch");
+    if (post.retry_statuses && !post::parse_statuses(*post.retry_statuses))
+        entry.reject("retry_statuses must list statuses from 300 to 599, such as \"409,429,5xx\"");
     if (post.secret_file && post.secret_env)
         entry.reject("set secret_file or secret_env, but not both");
 }

@@ -21,6 +21,7 @@ struct GlobalOptions {
     std::string config;
     std::vector<std::string> on_connect;
     std::optional<std::string> password_command;
+    std::optional<std::string> secret_env; // of `rowq work`; see secret_variables()
     bool json = false;
     bool quiet = false;
     bool verbose = false;

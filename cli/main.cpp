@@ -9,12 +9,15 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <csignal>
 #include <cstdio>
 #include <exception>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace {
 
@@ -52,6 +55,38 @@ void reject_empty_values(std::span<char*> arguments) {
             throw rowq::cli::UsageError(fmt::format(
                 "{} needs a value after the equals sign (see \"rowq --help\")", argument));
     }
+}
+
+void strip_list_guards(CLI::App& app) {
+    for (auto* option : app.get_options()) {
+        if (option->get_expected_max() == 0) continue; // a flag
+        option->transform([](std::string value) {
+            std::erase(value, '\0');
+            return value;
+        });
+    }
+    for (auto* subcommand : app.get_subcommands({})) strip_list_guards(*subcommand);
+}
+
+// CLI11 reads an argument such as "[1,2]" as a list, so a job with that id would stand for two other
+// jobs. A zero byte at its end, which no real argument can have, prevents that.
+void parse_literally(CLI::App& app, std::span<char*> given) {
+    std::vector<std::string> arguments(given.rbegin(), given.rend()); // CLI11 wants them reversed
+    bool guarded = false;
+    for (auto& argument : arguments) {
+        if (!argument.starts_with('[') || !argument.ends_with(']')) continue;
+        argument += '\0';
+        guarded = true;
+    }
+    if (guarded) strip_list_guards(app);
+    app.parse(arguments);
+}
+
+// Whether the command may be repeated without checking what its last run has committed.
+bool is_repeatable(const CLI::App& app) {
+    return std::ranges::any_of(
+        std::array{"adopt", "doctor", "explain", "ls", "show", "stats", "ui", "work", "workers"},
+        [&](const char* name) { return app.got_subcommand(name); });
 }
 
 int run(int argc, char** argv) {
@@ -104,8 +139,11 @@ int run(int argc, char** argv) {
     rowq::cli::add_migrate(app, globals);
     rowq::cli::add_register(app, globals);
     try {
-        app.parse(argc, argv);
+        parse_literally(app, {argv + 1, argv + argc});
         return 0;
+    } catch (const rowq::Error& error) {
+        if (!is_repeatable(app)) throw;
+        return failed(1, error.what());
     } catch (const CLI::Success& help) {
         return app.exit(help);
     } catch (const CLI::RuntimeError& reported) { // the command has printed the reason

@@ -2,6 +2,7 @@
 #include "table_lookup.hpp"
 
 #include "admin/checked_table.hpp"
+#include "base/sanitize_text.hpp"
 #include "config.hpp"
 #include "connection_options.hpp"
 #include "control/registry.hpp"
@@ -74,8 +75,8 @@ detail::Description describe_standard_table(const GlobalOptions& globals, const 
             ErrorCode::schema,
             fmt::format(
                 "{0} was not created by \"rowq init\": it has no column \"retry_after\"; "
-                "pass --config with a file that describes it, which \"rowq adopt {0}\" prints",
-                globals.table));
+                "pass --config with a file that describes it, which \"rowq adopt {1}\" prints",
+                globals.table, detail::shell_operand(globals.table)));
     const bool has_lease = catalog.find("locked_until") != nullptr;
     detail::control::Schema schema(*database, globals.table);
     const auto registered = detail::control::look_up_registration(schema).registration;

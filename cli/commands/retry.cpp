@@ -1,5 +1,6 @@
 // rowq retry: makes delayed jobs due now.
 #include "admin_session.hpp"
+#include "base/sanitize_text.hpp"
 #include "bulk_run.hpp"
 #include "commands/commands.hpp"
 #include "job_selection.hpp"
@@ -18,13 +19,20 @@ struct RetryCommand {
 };
 
 // Says why a job that is not delayed cannot be retried.
-std::string retry_obstacle(const Id& id, const std::optional<JobDetails>& found) {
-    const auto name = to_string(id);
+std::string retry_obstacle(
+    const std::string& table, const Id& id, const std::optional<JobDetails>& found) {
+    const auto name = detail::shell_word(to_string(id));
+    const auto command = [&](std::string_view verb) {
+        return fmt::format(
+            "rowq {}{} {}", verb,
+            table == "rowq_jobs" ? "" : " --table " + detail::shell_word(table),
+            detail::shell_operand(to_string(id)));
+    };
     if (!found) return "there is no job " + name;
     switch (found->job.state) {
     case JobState::due:
-        return fmt::format("job {0} is due already; see \"rowq explain {0}\"", name);
-    case JobState::dead: return fmt::format("job {0} is dead; use \"rowq redrive {0}\"", name);
+        return fmt::format("job {} is due already; see \"{}\"", name, command("explain"));
+    case JobState::dead: return fmt::format("job {} is dead; use \"{}\"", name, command("redrive"));
     case JobState::other: return fmt::format("job {} has a status that rowq does not know", name);
     default: return fmt::format("job {} is {}", name, to_string(found->job.state));
     }
@@ -41,7 +49,7 @@ void run(const GlobalOptions& globals, const RetryCommand& command) {
         const auto found = session.admin.find(id);
         if (found && found->job.state == JobState::delayed) continue;
         if (found && found->job.state == JobState::due) ++due;
-        print_note(globals, retry_obstacle(id, found));
+        print_note(globals, retry_obstacle(globals.table, id, found));
     }
     const auto retried = command.bulk.run(globals, "retried", [&](const BulkOptions& options) {
         return session.admin.retry_now(filter, options);

@@ -30,6 +30,11 @@ std::vector<const CLI::Option*> add_post_options(CLI::App& work, post::Options& 
         ->allow_extra_args(false)
         ->needs(url);
     work.add_option(
+            "--retry-statuses", options.retry_statuses,
+            "The HTTP statuses that retry a job. Default: " +
+                std::string(post::default_retry_statuses))
+        ->needs(url);
+    work.add_option(
             "--ca-file", options.ca_file, "Trust these PEM certificates instead of the system's")
         ->needs(url);
     work.add_option(
@@ -55,7 +60,7 @@ void add_work(CLI::App& app, const GlobalOptions& globals) {
         "Exit status 0 acks the job, 65 drops it and 75 retries it immediately. Any other status, or a\nsignal, retries it with backoff.\n"
         "With --batch, standard input has one JSON object per line, with id, attempt, queue,\n"
         "headers and payload. The exit status applies to the whole batch.\n"
-        "With --post, the payload is the request's body. A 2xx status acks the job; 408, 429, 5xx and\n"
+        "With --post, the payload is the request's body. A 2xx status acks the job; --retry-statuses and\n"
         "network errors retry it; any other status makes it dead.\n"
         "Without --exec or --post, rowq runs all subscriptions in the --config file.\n"
         "Examples:\n  rowq work --exec './resize.sh' --queue images --workers 4 --max-attempts 5\n"
@@ -165,7 +170,9 @@ void add_work(CLI::App& app, const GlobalOptions& globals) {
             if (option->count() > 0 && !command->has_handler)
                 throw UsageError(option->get_name() + " requires --exec or --post");
         }
-        run_work(globals, *command);
+        GlobalOptions with_secret = globals;
+        with_secret.secret_env = command->options.post.secret_env;
+        run_work(with_secret, *command);
     });
 }
 

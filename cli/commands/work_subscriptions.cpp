@@ -1,6 +1,7 @@
 #include "commands/work_subscriptions.hpp"
 
 #include "commands/commands.hpp"
+#include "connection_options.hpp"
 #include "exec/shell_handler.hpp"
 #include "post/post_handler.hpp"
 
@@ -160,7 +161,8 @@ void add_subscription(
                    .row_json = options.row_json,
                    .timeout = options.timeout,
                    .stdout_to_stderr = globals.json,
-                   .captures_stderr = table.records_failures()});
+                   .captures_stderr = table.records_failures(),
+                   .hidden_variables = secret_variables(globals)});
     auto subscription = options.post.url ? subscribe_to_post(broker, work, command, observer)
                                          : subscribe(broker, work, shell);
     subscription.workers(options.workers).drain(command.drain).sql(options.sql);

@@ -53,6 +53,8 @@ void print_workers(const std::vector<WorkerInfo>& workers, Timestamp now) {
     std::vector<std::vector<std::string>> cells;
     std::vector<std::string> failures;
     for (const auto& worker : workers) {
+        if (!worker.error.empty())
+            failures.push_back(fmt::format("{} is skipped: {}", worker.name, worker.error));
         for (const auto& one : worker.subscriptions) {
             const auto stuck = std::ranges::count(one.running, true, &RunningJob::stuck);
             cells.push_back(

@@ -1,5 +1,6 @@
 #include "dashboard/openapi.hpp"
 
+#include "base/json_object.hpp"
 #include "base/value_conversions.hpp"
 #include "dashboard/api_error.hpp"
 #include "dashboard/assets.hpp"
@@ -64,11 +65,11 @@ json OpenApi::read_query(const json& operation, const http::Request& request) co
 }
 
 json OpenApi::read_body(const json& operation, const http::Request& request) const {
-    auto body = json::parse(request.body, nullptr, false);
-    if (body.is_discarded()) throw invalid_request("the body is not valid JSON");
+    auto body = detail::parse_json(request.body);
+    if (!body) throw invalid_request("the body is not valid JSON, or is nested too deeply");
     const auto& content = resolve(operation.at("requestBody")).at("content");
-    validate(body, content.front().at("schema"), "body");
-    return body;
+    validate(*body, content.front().at("schema"), "body");
+    return std::move(*body);
 }
 
 void OpenApi::validate(const json& value, const json& schema, const std::string& name) const {

@@ -8,13 +8,16 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
 #include <csignal>
 #include <stdexcept>
+#include <string_view>
 #include <system_error>
 #include <thread>
+#include <vector>
 
 namespace rowq::cli {
 
@@ -28,7 +31,15 @@ constexpr std::size_t max_password_output = 65'536;
 }
 
 // Starts the command in its own process group. It gets no standard input, which may hold payloads.
-pid_t start_password_command(std::string& command, int output) {
+pid_t start_password_command(
+    std::string& command, std::span<const std::string> hidden_variables, int output) {
+    std::vector<char*> environment;
+    for (char** entry = environ; *entry != nullptr; ++entry) {
+        const std::string_view text(*entry);
+        if (std::ranges::count(hidden_variables, text.substr(0, text.find('='))) == 0)
+            environment.push_back(*entry);
+    }
+    environment.push_back(nullptr);
     posix_spawn_file_actions_t files;
     posix_spawn_file_actions_init(&files);
     posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
@@ -47,7 +58,7 @@ pid_t start_password_command(std::string& command, int output) {
     const std::array<char*, 4> arguments{shell.data(), option.data(), command.data(), nullptr};
     pid_t process = 0;
     const int error =
-        posix_spawn(&process, "/bin/sh", &files, &attributes, arguments.data(), environ);
+        posix_spawn(&process, "/bin/sh", &files, &attributes, arguments.data(), environment.data());
     posix_spawnattr_destroy(&attributes);
     posix_spawn_file_actions_destroy(&files);
     if (error != 0) throw_password_start_error(error);
@@ -83,14 +94,15 @@ int wait_for_password_command(pid_t process, int input, std::string& output) {
 
 } // namespace
 
-std::string run_password_command(std::string command) {
+std::string run_password_command(
+    std::string command, std::span<const std::string> hidden_variables) {
     std::array<int, 2> ends{};
     if (pipe2(ends.data(), O_CLOEXEC) != 0) throw_password_start_error(errno);
     const Descriptor reading(ends[0]), writing(ends[1]);
     fcntl(reading.get(), F_SETFL, O_NONBLOCK);
     std::string output;
     const int status = wait_for_password_command(
-        start_password_command(command, writing.get()), reading.get(), output);
+        start_password_command(command, hidden_variables, writing.get()), reading.get(), output);
     if (WIFSIGNALED(status))
         throw std::runtime_error(
             fmt::format("--password-command was killed by signal {}", WTERMSIG(status)));

@@ -115,8 +115,11 @@ Outcome ShellHandler::run_batch(
 }
 
 Command ShellHandler::command(std::string input, const Delivery& first) const {
-    return {options_.text,    std::move(input),          {{"ROWQ_QUEUE", first.queue()}},
-            options_.timeout, options_.stdout_to_stderr, options_.captures_stderr};
+    Command made{options_.text,    std::move(input),          {{"ROWQ_QUEUE", first.queue()}},
+                 options_.timeout, options_.stdout_to_stderr, options_.captures_stderr};
+    for (const auto& name : options_.hidden_variables)
+        made.environment.emplace_back(name, std::nullopt);
+    return made;
 }
 
 // Terminates the command on timeout, after the grace period, if all its jobs may have lost their
@@ -136,6 +139,11 @@ Outcome ShellHandler::run(const Command& command, std::span<const Delivery> deli
     if (end.terminated && cancelled() != deliveries.end() &&
         cancelled()->stop_token().stop_requested())
         return retry();
+    // Reading the stop tokens likewise saves the attempts of jobs whose leases expired in an outage.
+    if (end.terminated && !end.timed_out &&
+        std::ranges::all_of(deliveries, &Delivery::maybe_lost)) {
+        for (const auto& delivery : deliveries) static_cast<void>(delivery.stop_token());
+    }
     if (ended_by_shutdown(end, deliveries.front()))
         throw std::runtime_error("interrupted by shutdown");
     return outcome_of(end, deliveries);

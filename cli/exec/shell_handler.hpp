@@ -12,6 +12,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace rowq::cli {
 
@@ -28,6 +29,7 @@ public:
         std::optional<std::chrono::milliseconds> timeout;
         bool stdout_to_stderr = false;
         bool captures_stderr = false; // adds the tail of standard error to recorded failures
+        std::vector<std::string> hidden_variables = {}; // commands do not inherit these
     };
 
     ShellHandler(const Watchdog& watchdog, Options options)

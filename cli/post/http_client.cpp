@@ -5,10 +5,13 @@
 
 #include <curl/curl.h>
 #include <fmt/format.h>
+#include <openssl/evp.h>
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <new>
+#include <sstream>
 #include <stdexcept>
 #include <utility>
 
@@ -83,7 +86,55 @@ void check_post_url(const std::string& url) {
             curl_url_strerror(code)));
 }
 
+// Returns an empty string if the URL has no such part.
+std::string part_of_url(const char* url, CURLUPart which, unsigned flags) {
+    const std::unique_ptr<CURLU, void (*)(CURLU*)> parts(curl_url(), curl_url_cleanup);
+    char* found = nullptr;
+    if (curl_url_set(
+            parts.get(), CURLUPART_URL, url, CURLU_GUESS_SCHEME | CURLU_NON_SUPPORT_SCHEME) !=
+            CURLUE_OK ||
+        curl_url_get(parts.get(), which, &found, flags) != CURLUE_OK)
+        return "";
+    const std::unique_ptr<char, void (*)(void*)> owned(found, curl_free);
+    return found;
+}
+
+// Adds the user, the password, and the token of basic authentication that libcurl makes of them.
+void add_login(std::vector<std::string>& credentials, const char* url) {
+    const auto user = part_of_url(url, CURLUPART_USER, CURLU_URLDECODE);
+    const auto password = part_of_url(url, CURLUPART_PASSWORD, CURLU_URLDECODE);
+    if (user.empty() && password.empty()) return;
+    const auto login = user + ":" + password;
+    std::vector<unsigned char> token(login.size() * 2 + 4);
+    const int size = EVP_EncodeBlock(
+        token.data(), reinterpret_cast<const unsigned char*>(login.data()),
+        static_cast<int>(login.size()));
+    credentials.insert(credentials.end(), {user, password});
+    credentials.emplace_back(token.begin(), token.begin() + size);
+}
+
 } // namespace
+
+std::vector<std::string> HttpClient::credentials() const {
+    constexpr std::size_t min_path_token = 12;
+    const char* const url = config_.url.c_str();
+    std::vector<std::string> found;
+    add_login(found, url);
+    for (const char* name :
+         {"http_proxy", "https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY"}) {
+        if (const char* proxy = std::getenv(name)) add_login(found, proxy);
+    }
+    for (const unsigned flags : {0U, unsigned{CURLU_URLDECODE}}) {
+        std::istringstream query(part_of_url(url, CURLUPART_QUERY, flags));
+        for (std::string field; std::getline(query, field, '&');)
+            found.push_back(field.substr(field.find('=') + 1)); // all of it if it has no name
+        std::istringstream path(part_of_url(url, CURLUPART_PATH, flags));
+        for (std::string segment; std::getline(path, segment, '/');) {
+            if (segment.size() >= min_path_token) found.push_back(segment);
+        }
+    }
+    return found;
+}
 
 HttpClient::HttpClient(Config config) : config_(std::move(config)) {
     if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)

@@ -39,6 +39,10 @@ public:
         std::span<const std::string> headers, std::string_view body,
         const std::function<bool()>& should_abort);
 
+    // The credentials in the URL and in libcurl's proxy variables, in each form that may be sent.
+    // These include the query's values and long parts of the path, where webhooks have their tokens.
+    [[nodiscard]] std::vector<std::string> credentials() const;
+
 private:
     using Handle = std::unique_ptr<void, void (*)(void*)>;
 

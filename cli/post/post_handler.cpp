@@ -59,6 +59,15 @@ std::vector<std::string> read_given_headers(const Options& options) {
     return headers;
 }
 
+std::set<long> read_retry_statuses(const Options& options) {
+    auto statuses =
+        parse_statuses(options.retry_statuses.value_or(std::string(default_retry_statuses)));
+    if (!statuses)
+        throw UsageError(
+            "--retry-statuses must list statuses from 300 to 599, such as 409,429,5xx");
+    return std::move(*statuses);
+}
+
 std::optional<Signer> read_signer(const Options& options) {
     if (options.secret_file) return Signer(read_option_file(*options.secret_file, "secret"));
     if (!options.secret_env) return std::nullopt;
@@ -73,7 +82,9 @@ std::optional<Signer> read_signer(const Options& options) {
 
 PostHandler::PostHandler(Config config)
     : config_(std::move(config)),
-      common_headers_(common_headers(read_given_headers(config_.options))),
+      retry_statuses_(read_retry_statuses(config_.options)),
+      given_headers_(read_given_headers(config_.options)),
+      common_headers_(common_headers(given_headers_)),
       signer_(read_signer(config_.options)),
       client_(
           {config_.options.url.value_or(""), config_.options.ca_file,
@@ -112,27 +123,45 @@ std::vector<std::string> PostHandler::headers_of(
     return headers;
 }
 
+// Returns what must not be stored or logged of a request with these headers.
+std::vector<std::string> PostHandler::secrets_of(std::span<const std::string> headers) const {
+    auto secrets = client_.credentials();
+    for (const auto& line : given_headers_) {
+        std::istringstream words(line.substr(line.find(':') + 1));
+        for (std::string word; words >> word;) secrets.push_back(word);
+    }
+    for (const auto& line : headers) {
+        if (const auto signature = field_value(line, "webhook-signature"))
+            secrets.emplace_back(*signature);
+    }
+    return secrets;
+}
+
 // The stop token fires as soon as shutdown begins, but a request may use the grace period.
 Outcome PostHandler::run(std::string_view body, const Delivery& delivery) {
     std::optional<std::chrono::steady_clock::time_point> grace_deadline;
-    const auto reply = client_.post(headers_of(body, delivery), body, [&] {
+    const auto headers = headers_of(body, delivery);
+    const auto reply = client_.post(headers, body, [&] {
         if (delivery.maybe_lost() || delivery.cancelled()) return true;
         const auto now = std::chrono::steady_clock::now();
         if (!grace_deadline && config_.is_stopping()) grace_deadline = now + config_.grace;
         return grace_deadline && now >= *grace_deadline;
     });
-    // Reading the stop token makes a stopping broker release the job without using an attempt.
+    // Reading the stop token makes the broker release the job without using an attempt, if it is
+    // stopping or the lease has expired in an outage.
     if (reply.aborted && delivery.stop_token().stop_requested())
         throw std::runtime_error("the request was aborted");
-    if (reply.status == 0) throw std::runtime_error("no HTTP response: " + reply.error);
+    if (reply.status == 0)
+        throw std::runtime_error(
+            "no HTTP response: " + without_secrets(reply.error, secrets_of(headers)));
 
-    const auto status_class = classify_status(reply.status);
+    const auto status_class = classify_status(reply.status, retry_statuses_);
     if (status_class == StatusClass::delivered) return ack();
     // The body may quote the payload, so it goes into the job's row but not into the log.
     const auto reason = fmt::format("HTTP status {}", reply.status);
     if (!reply.body.empty())
         detail::Access::state(delivery).failure_message =
-            reason + ": " + detail::printable(reply.body);
+            reason + ": " + detail::printable(without_secrets(reply.body, secrets_of(headers)));
     if (status_class == StatusClass::rejected) throw NotDelivered(reason, dead_letter());
     const auto delay = parse_retry_after(reply.retry_after, unix_now());
     throw NotDelivered(reason, delay ? std::optional(retry_after(*delay)) : std::nullopt);

@@ -13,6 +13,8 @@
 #include <exception>
 #include <functional>
 #include <optional>
+#include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -42,8 +44,11 @@ public:
 private:
     [[nodiscard]] std::vector<std::string> headers_of(
         std::string_view body, const Delivery& delivery) const;
+    [[nodiscard]] std::vector<std::string> secrets_of(std::span<const std::string> headers) const;
 
     Config config_;
+    std::set<long> retry_statuses_;
+    std::vector<std::string> given_headers_;
     std::vector<std::string> common_headers_;
     std::optional<Signer> signer_;
     HttpClient client_;

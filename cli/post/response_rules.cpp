@@ -1,17 +1,82 @@
 #include "post/response_rules.hpp"
 
+#include "base/value_conversions.hpp"
+
 #include <curl/curl.h>
 
 #include <algorithm>
 #include <charconv>
 #include <system_error>
+#include <vector>
 
 namespace rowq::cli::post {
 
-StatusClass classify_status(long status) noexcept {
+namespace {
+
+constexpr std::size_t min_secret_part = 4, max_secret_part = 8;
+
+std::set<std::string_view> parts_of_secrets(std::span<const std::string> secrets) {
+    constexpr std::string_view alphanumeric =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
+    std::set<std::string_view> parts;
+    for (std::string_view rest : secrets) {
+        if (!rest.empty()) parts.insert(rest);
+        while (!rest.empty()) {
+            const auto run = rest.substr(0, rest.find_first_not_of(alphanumeric));
+            const auto size = std::clamp(run.size(), min_secret_part, max_secret_part);
+            for (std::size_t at = 0; at + size <= run.size(); ++at)
+                parts.insert(run.substr(at, size));
+            rest.remove_prefix(std::min(run.size() + 1, rest.size()));
+        }
+    }
+    return parts;
+}
+
+} // namespace
+
+std::optional<std::set<long>> parse_statuses(std::string_view list) {
+    std::set<long> statuses;
+    for (std::size_t start = 0; start <= list.size();) {
+        auto entry = list.substr(start, list.find(',', start) - start);
+        start += entry.size() + 1;
+        while (entry.starts_with(' ')) entry.remove_prefix(1);
+        if (entry.size() != 3 || entry[0] < '3' || entry[0] > '5') return std::nullopt;
+        if (entry.ends_with("xx")) {
+            for (long last = 0; last < 100; ++last) statuses.insert((entry[0] - '0') * 100L + last);
+        } else if (const auto status = detail::parse_number<long>(entry)) {
+            statuses.insert(*status);
+        } else {
+            return std::nullopt;
+        }
+    }
+    return statuses;
+}
+
+StatusClass classify_status(long status, const std::set<long>& retried) {
     if (status / 100 == 2) return StatusClass::delivered;
-    if (status == 408 || status == 429 || status / 100 == 5) return StatusClass::try_again;
-    return StatusClass::rejected;
+    return retried.contains(status) ? StatusClass::try_again : StatusClass::rejected;
+}
+
+std::string without_secrets(std::string_view text, std::span<const std::string> secrets) {
+    std::vector<bool> hidden(text.size());
+    const auto hide = [&](std::size_t at, std::size_t size) {
+        std::fill_n(hidden.begin() + static_cast<std::ptrdiff_t>(at), size, true);
+    };
+    for (const auto part : parts_of_secrets(secrets)) {
+        for (auto at = text.find(part); at != std::string_view::npos; at = text.find(part, at + 1))
+            hide(at, part.size());
+        for (auto size = min_secret_part; size < part.size(); ++size) {
+            if (text.ends_with(part.substr(0, size))) hide(text.size() - size, size);
+        }
+    }
+    std::string result;
+    for (std::size_t at = 0; at < text.size(); ++at) {
+        if (!hidden[at])
+            result += text[at];
+        else if (at == 0 || !hidden[at - 1])
+            result += "[hidden]";
+    }
+    return result;
 }
 
 std::optional<std::chrono::seconds> parse_retry_after(

@@ -4,13 +4,25 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <set>
+#include <span>
 #include <string>
+#include <string_view>
 
 namespace rowq::cli::post {
 
 enum class StatusClass : std::uint8_t { delivered, try_again, rejected };
 
-[[nodiscard]] StatusClass classify_status(long status) noexcept;
+// Parses a list such as "409,429,5xx". Empty unless each entry is, or stands for, 300 to 599.
+[[nodiscard]] std::optional<std::set<long>> parse_statuses(std::string_view list);
+
+[[nodiscard]] StatusClass classify_status(long status, const std::set<long>& retried);
+
+// Replaces with "[hidden]" what the text of a response quotes of `secrets`. An endpoint may escape or
+// shorten what it echoes, so this also hides every run of four or more letters and digits of a
+// secret, every eight characters of a longer run, and the start of one at the end of `text`.
+[[nodiscard]] std::string without_secrets(
+    std::string_view text, std::span<const std::string> secrets);
 
 // Converts a Retry-After value, in seconds or as an HTTP date, to a delay of 1 s to 1 h. The bounds
 // keep a server from causing a busy loop or parking a job for good. Empty if it is malformed.

@@ -168,6 +168,8 @@ struct WorkerInfo {
     Timestamp heartbeat_at = {}; ///< when it sent its latest heartbeat
     bool stopping = false;       ///< shutting down: finishes its jobs and claims no more
     std::vector<WorkerSubscription> subscriptions = {}; ///< those to this table
+    /// Why the heartbeat cannot be read, or empty if it can. `subscriptions` is then empty.
+    std::string error = {};
 };
 
 /// A pause that is in effect.

@@ -4,6 +4,7 @@
 
 #include <rowq/codec.hpp>
 #include <rowq/column_codec.hpp>
+#include <rowq/detail/api.hpp>
 #include <rowq/detail/columns.hpp>
 
 #include <nlohmann/json.hpp>
@@ -19,6 +20,10 @@
 namespace rowq {
 
 namespace detail {
+// Throws std::range_error if arrays and objects are nested more than 512 deep. nlohmann-json
+// copies, compares and prints values by recursion, so a deeper value could overflow the stack.
+ROWQ_API void check_json_depth(std::string_view text);
+
 template <class T>
 concept JsonConvertible = std::is_same_v<T, nlohmann::json> ||
     requires(const nlohmann::json& json, const T& value) {
@@ -43,11 +48,13 @@ template <class T>
 ///
 /// decode() throws nlohmann::json::exception for invalid JSON or a type mismatch. For an integer T,
 /// it throws std::range_error if the number is fractional or out of range. Numbers inside structs
-/// and containers are not checked: nlohmann-json truncates them.
+/// and containers are not checked: nlohmann-json truncates them. It also throws std::range_error if
+/// arrays and objects are nested more than 512 deep.
 template <detail::JsonConvertible T>
 struct DefaultCodec<T> {
     /// Parses a payload as JSON, and converts it to T.
     [[nodiscard]] T decode(std::string_view text) const {
+        detail::check_json_depth(text);
         const auto json = nlohmann::json::parse(text);
         if constexpr (std::integral<T> && !std::is_same_v<T, bool>) {
             // nlohmann-json would silently truncate fractions and out-of-range values.

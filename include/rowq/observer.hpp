@@ -51,6 +51,9 @@ struct Event {
         /// A push with unique keys had the PushOutcome named in `text` for `count` jobs. In the
         /// application's transaction, this is reported before the commit.
         unique_push,
+        /// The broker has connected again after an outage, or has moved to another host of its
+        /// connection URL. `text` says which.
+        reconnected,
     };
 
     Kind kind = Kind::opened;           ///< what happened
@@ -96,8 +99,8 @@ enum class LogFormat {
 };
 
 /// Returns the default observer. It logs one line to standard error for `opened`, `warning`,
-/// `lost`, `failed`, `undecodable`, `error`, `paused`, `resumed`, `cancelled`, `timed_out` and
-/// `stuck`, and for `stopped` if deliveries were released.
+/// `lost`, `failed`, `undecodable`, `error`, `paused`, `resumed`, `cancelled`, `timed_out`, `stuck`
+/// and `reconnected`, and for `stopped` if deliveries were released.
 [[nodiscard]] ROWQ_API std::shared_ptr<Observer> log_observer(LogFormat format = LogFormat::text);
 
 } // namespace rowq

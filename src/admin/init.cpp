@@ -1,6 +1,7 @@
 #include "admin/init.hpp"
 
 #include "admin/checked_table.hpp"
+#include "base/sanitize_text.hpp"
 #include "control/migrations.hpp"
 #include "control/registration.hpp"
 #include "control/registry.hpp"
@@ -57,8 +58,8 @@ sql::InitOptions check_created(db::Database& database, const sql::InitOptions& o
             ErrorCode::schema,
             fmt::format(
                 "{0} already exists with a different schema: {1}; choose another table name, or "
-                "describe it with \"rowq adopt {0}\"",
-                options.table, difference));
+                "describe it with \"rowq adopt {2}\"",
+                options.table, difference, shell_operand(options.table)));
     return existing;
 }
 

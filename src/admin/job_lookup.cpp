@@ -1,6 +1,7 @@
 #include "admin/job_lookup.hpp"
 
 #include "admin/unique_key_lookup.hpp"
+#include "base/json_object.hpp"
 #include "base/value_conversions.hpp"
 #include "query/bind.hpp"
 #include "sql/job_queries.hpp"
@@ -16,9 +17,9 @@ namespace {
 // Other programs may have written anything to the column, so this skips what it cannot read.
 std::vector<RecordedFailure> read_failure_history(const Value& column) {
     std::vector<RecordedFailure> failures;
-    const auto history = nlohmann::json::parse(as_text(column).value_or("[]"), nullptr, false);
-    if (!history.is_array()) return failures;
-    for (const auto& entry : history) {
+    const auto history = parse_json(as_text(column).value_or("[]"));
+    if (!history || !history->is_array()) return failures;
+    for (const auto& entry : *history) {
         if (!entry.contains("message")) continue;
         const auto text = [&](const char* key) {
             return entry.contains(key) && entry[key].is_string() ? entry[key].get<std::string>()
@@ -26,8 +27,7 @@ std::vector<RecordedFailure> read_failure_history(const Value& column) {
         };
         failures.push_back(
             {std::nullopt, text("time"), text("worker"), text("message"), text("queue")});
-        if (entry.contains("attempt") && entry["attempt"].is_number_integer())
-            failures.back().attempt = entry["attempt"].get<std::int64_t>();
+        if (entry.contains("attempt")) failures.back().attempt = json_integer(entry["attempt"]);
     }
     return failures;
 }

@@ -2,13 +2,34 @@
 
 #include "base/value_conversions.hpp"
 
+#include <rowq/json.hpp>
+
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <stdexcept>
 
 namespace rowq::detail {
 
 namespace {
+
+constexpr std::size_t max_json_depth = 512;
+constexpr std::size_t max_json_bytes = 8U << 20U;
+
+// For invalid JSON, the result covers at least the part that a parser accepts.
+bool is_nested_too_deeply(std::string_view text) {
+    std::size_t depth = 0;
+    bool in_string = false;
+    for (std::size_t at = 0; at < text.size(); ++at) {
+        const char c = text[at];
+        if (c == '\\') ++at;
+        if (c == '"') in_string = !in_string;
+        if (in_string) continue;
+        if ((c == '{' || c == '[') && ++depth > max_json_depth) return true;
+        if ((c == '}' || c == ']') && depth > 0) --depth;
+    }
+    return false;
+}
 
 std::string_view without_json_space(std::string_view text) {
     constexpr std::string_view space = " \t\r\n";
@@ -39,6 +60,28 @@ std::string unquote_json(std::string_view text) {
 }
 
 } // namespace
+
+void check_json_depth(std::string_view text) {
+    if (is_nested_too_deeply(text))
+        throw std::range_error(
+            "the payload is JSON that is nested more than " + std::to_string(max_json_depth) +
+            " deep: flatten it, or use a codec of your own");
+}
+
+std::optional<nlohmann::json> parse_json(std::string_view text) {
+    if (text.size() > max_json_bytes || is_nested_too_deeply(text)) return std::nullopt;
+    auto value = nlohmann::json::parse(text, nullptr, false);
+    if (value.is_discarded()) return std::nullopt;
+    return std::make_optional(std::move(value));
+}
+
+std::optional<std::int64_t> json_integer(
+    const nlohmann::json& value, std::int64_t min, std::int64_t max) {
+    if (!is_integer_in_range<std::int64_t>(value)) return std::nullopt;
+    const auto number = value.get<std::int64_t>();
+    if (number < min || number > max) return std::nullopt;
+    return number;
+}
 
 // nlohmann-json would skip a byte order mark and stop at a NUL byte.
 bool is_valid_json(std::string_view text) {

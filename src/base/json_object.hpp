@@ -1,9 +1,12 @@
-// Splits and joins JSON objects without interpreting their values, so that numbers keep all their
-// digits and deep nesting needs no recursion.
+// Reads untrusted JSON. Objects are split and joined without interpreting their values, so that
+// numbers keep all their digits and deep nesting needs no recursion. Only parse_json() builds a tree.
 #pragma once
 
 #include <rowq/value.hpp>
 
+#include <nlohmann/json_fwd.hpp>
+
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,6 +19,15 @@ struct JsonMember {
     std::string json; // the value as JSON text
 };
 using JsonMembers = std::vector<JsonMember>;
+
+// Returns empty if the text is not JSON, is nested more than 512 deep, or exceeds 8 MiB. Use it for
+// every stored or received value, because nlohmann-json copies, compares and prints by recursion.
+[[nodiscard]] std::optional<nlohmann::json> parse_json(std::string_view text);
+
+// Returns empty unless the value is an integer from `min` to `max`. nlohmann-json would convert any
+// number, even one that does not fit.
+[[nodiscard]] std::optional<std::int64_t> json_integer(
+    const nlohmann::json& value, std::int64_t min = INT64_MIN, std::int64_t max = INT64_MAX);
 
 [[nodiscard]] bool is_valid_json(std::string_view text);
 

@@ -2,6 +2,8 @@
 
 #include "base/value_conversions.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <bit>
 
@@ -38,6 +40,34 @@ std::string shortened(std::string_view text, std::size_t max_bytes) {
     while (!start.empty() && (static_cast<unsigned char>(text[start.size()]) & 0xC0U) == 0x80U)
         start.pop_back();
     return start + "...";
+}
+
+// A shell without $'...' reads that form as a harmless word too, because it has no quote inside.
+std::string shell_word(std::string_view text) {
+    constexpr std::string_view plain =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.,:/@+";
+    constexpr auto none = std::string_view::npos;
+    if (!text.empty() && text.find_first_not_of(plain) == none) return std::string(text);
+    // 0xE2 starts the characters that are invisible or change the direction of text.
+    if (text.find_first_of("`\"\\\t\n\xE2") == none && text.find("  ") == none &&
+        printable(text) == text) {
+        std::string word = "'";
+        for (const char c : text) word += c == '\'' ? "'\\''" : std::string(1, c);
+        return word + "'";
+    }
+    std::string word = "$'";
+    for (const char c : text) {
+        if (plain.find(c) != none)
+            word += c;
+        else
+            word += fmt::format("\\{:03o}", static_cast<unsigned char>(c));
+    }
+    return word + "'";
+}
+
+// CLI11 takes "++" for the end of a subcommand.
+std::string shell_operand(std::string_view text) {
+    return (text.starts_with('-') || text.starts_with('+') ? "-- " : "") + shell_word(text);
 }
 
 } // namespace rowq::detail

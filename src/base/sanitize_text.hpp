@@ -1,5 +1,5 @@
 // Sanitizes external text for log and error messages.
-// The shared library exports these functions for rowq::metrics.
+// The shared library exports some of these functions for rowq::metrics.
 #pragma once
 
 #include <rowq/detail/api.hpp>
@@ -23,5 +23,13 @@ namespace rowq::detail {
 // Truncates to at most `max_bytes` bytes at a UTF-8 character boundary, and appends "..." if
 // anything was cut.
 [[nodiscard]] ROWQ_API std::string shortened(std::string_view text, std::size_t max_bytes);
+
+// Quotes any text as one word of a command that an operator may paste into a shell. The result has
+// no backtick or double quote, which delimit commands in messages, and nothing that a terminal or a
+// browser would show differently.
+[[nodiscard]] std::string shell_word(std::string_view text);
+
+// Like shell_word(), for the last argument of a command, which must not pass for an option.
+[[nodiscard]] std::string shell_operand(std::string_view text);
 
 } // namespace rowq::detail

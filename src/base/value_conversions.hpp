@@ -3,8 +3,10 @@
 
 #include <rowq/value.hpp>
 
+#include <algorithm>
 #include <array>
 #include <charconv>
+#include <chrono>
 #include <cstddef>
 #include <optional>
 #include <string>
@@ -50,6 +52,17 @@ template <class Number>
 [[nodiscard]] std::optional<double> as_double(const Value& value);
 // Returns text and bytes unchanged, and numbers in decimal.
 [[nodiscard]] std::optional<std::string> as_text(const Value& value);
+
+// The end of the year 9999. No calculation with times or durations up to this overflows.
+inline constexpr std::int64_t max_stored_milliseconds = 253'402'300'799'000;
+
+// Reads a time that a control table stores as a count of `Unit` since 1970. Any value can be stored
+// there, so this clamps to the years 1970 to 9999, and takes what is not an integer as 1970.
+template <class Unit>
+[[nodiscard]] Timestamp clamped_time(const Value& value) {
+    constexpr Unit max = std::chrono::milliseconds(max_stored_milliseconds);
+    return Timestamp(std::clamp(Unit(as_integer(value).value_or(0)), Unit(0), max));
+}
 
 // A valid job id is an integer or UTF-8 text without NUL bytes. Environment variables and some JSON
 // parsers would truncate an id at a NUL.

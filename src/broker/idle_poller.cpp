@@ -4,6 +4,9 @@
 #include "base/value_conversions.hpp"
 #include "broker/failover_probe.hpp"
 #include "claim/schema_tracker.hpp"
+#include "db/pool.hpp"
+
+#include <fmt/format.h>
 
 #include <array>
 #include <chrono>
@@ -41,11 +44,26 @@ void refresh_statistics(db::Database& database, const Consumers& consumers) {
         }
 }
 
+void report_recovery(db::Database& database, Observer& observer) {
+    if (database.pool() == nullptr) return;
+    const auto [outage, new_host] = database.pool()->take_recovery();
+    const auto report = [&](const std::string& text) {
+        observer.on({.kind = Event::Kind::reconnected, .text = text});
+    };
+    if (new_host) report(fmt::format("moved to host {} of {}", *new_host + 1, database.name()));
+    if (outage)
+        report(fmt::format(
+            "connected to {} again, after {:.1f} s of failed attempts", database.name(),
+            std::chrono::duration<double>(*outage).count()));
+}
+
 } // namespace
 
 IdlePoller::IdlePoller(
-    db::Database& database, const Consumers& consumers, std::unique_ptr<db::CommitWatcher> changes)
+    db::Database& database, Observer& observer, const Consumers& consumers,
+    std::unique_ptr<db::CommitWatcher> changes)
     : database_(database),
+      observer_(observer),
       consumers_(consumers),
       changes_(std::move(changes)),
       thread_([this](const std::stop_token& stop) { run(stop); }) {}
@@ -65,6 +83,7 @@ void IdlePoller::run(const std::stop_token& stop) {
             if (failover.poll(now)) {
                 for (const auto& consumer : consumers_) consumer->wake();
             }
+            report_recovery(database_, observer_);
             poll_tables(false);
             if (++ticks % 4 == 0) refresh_statistics(database_, consumers_);
             next_tick = now + tick;

@@ -15,13 +15,14 @@ namespace rowq::detail::broker {
 using Consumers = std::vector<std::unique_ptr<consume::Consumer>>;
 
 // One thread sends one statement per table for all of its queues, so a thousand idle subscriptions
-// cost little more than one. It also has consumers release prefetched jobs that have gone stale.
+// cost little more than one. It also has consumers release prefetched jobs that have gone stale,
+// and reports when the pool has reconnected.
 class IdlePoller {
 public:
     // `consumers` must outlive this object and not change. `changes` signals writes by other
     // processes, and may be null.
     IdlePoller(
-        db::Database& database, const Consumers& consumers,
+        db::Database& database, Observer& observer, const Consumers& consumers,
         std::unique_ptr<db::CommitWatcher> changes);
 
 private:
@@ -35,6 +36,7 @@ private:
     void poll_table(const std::vector<Request>& requests);
 
     db::Database& database_;
+    Observer& observer_;
     const Consumers& consumers_;
     std::unique_ptr<db::CommitWatcher> changes_;
     EventFd stopped_;

@@ -65,6 +65,7 @@ std::string describe_event(const Event& event) {
     case Event::Kind::resumed:
     case Event::Kind::cancelled:
     case Event::Kind::timed_out:
+    case Event::Kind::reconnected:
     case Event::Kind::stuck: return std::string(event.text);
     default: return describe_routine_event(event);
     }
@@ -114,6 +115,7 @@ LogLevel log_level_of(const Event& event) noexcept {
     case Event::Kind::opened:
     case Event::Kind::paused:
     case Event::Kind::resumed:
+    case Event::Kind::reconnected:
     case Event::Kind::cancelled: return LogLevel::info;
     case Event::Kind::stopped: return event.count > 0 ? LogLevel::warning : LogLevel::debug;
     default: return LogLevel::debug;

@@ -10,9 +10,10 @@ namespace rowq {
 
 std::string_view to_string(Event::Kind kind) noexcept {
     static constexpr std::array names{
-        "opened", "warning",     "claimed",   "started",   "settled",  "renewed",  "lost",
-        "failed", "undecodable", "error",     "idle",      "released", "stopping", "stopped",
-        "paused", "resumed",     "cancelled", "timed_out", "stuck",    "pruned",   "unique_push"};
+        "opened",   "warning", "claimed",     "started",    "settled",   "renewed",
+        "lost",     "failed",  "undecodable", "error",      "idle",      "released",
+        "stopping", "stopped", "paused",      "resumed",    "cancelled", "timed_out",
+        "stuck",    "pruned",  "unique_push", "reconnected"};
     return names[static_cast<std::size_t>(kind)];
 }
 

@@ -75,7 +75,7 @@ void WakeRouter::fall_back_to_polling(std::string_view warning) const {
 }
 
 void WakeRouter::start_polling() {
-    poller_ = std::make_unique<IdlePoller>(database_, consumers_, std::move(changes_));
+    poller_ = std::make_unique<IdlePoller>(database_, observer_, consumers_, std::move(changes_));
 }
 
 void WakeRouter::stop() {

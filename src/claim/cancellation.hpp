@@ -44,12 +44,15 @@ public:
         request_stop();
     }
     // Records that the lease has expired without an answer to its renewal, and requests a stop.
-    void raise_expired() {
+    void raise_expired(bool in_outage) {
+        expired_in_outage = in_outage;
         expired = true;
         request_stop();
     }
     std::atomic<bool> lost{false};
     std::atomic<bool> expired{false};
+    // The lease expired because the database was unreachable, which is not the job's fault.
+    std::atomic<bool> expired_in_outage{false};
 
 private:
     std::mutex mutex_;

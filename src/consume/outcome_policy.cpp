@@ -137,11 +137,12 @@ Decision OutcomePolicy::without_running(const Job& job, Outcome outcome) {
     return {outcome, Reason::postponed, queue_.due_time(outcome.delay())};
 }
 
-// Whether shutdown has begun or the job was cancelled, and the handler has obtained its stop token.
-// If such a handler gives up, the job is not at fault, so it is released without using an attempt.
+// Whether shutdown has begun, the job was cancelled or its lease expired in an outage, and the handler
+// has obtained its stop token. If such a handler gives up, the job is not at fault, so it is released
+// without using an attempt.
 bool OutcomePolicy::is_interrupted(const Job& job) const {
-    return (shutdown_.stop_requested() || job.cancelled()) && !job.timed_out() &&
-           job.signal().observed();
+    return (shutdown_.stop_requested() || job.cancelled() || job.signal().expired_in_outage) &&
+           !job.timed_out() && job.signal().observed();
 }
 
 void OutcomePolicy::after_run(std::span<Execution> executions) {

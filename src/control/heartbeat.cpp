@@ -1,8 +1,12 @@
 #include "control/heartbeat.hpp"
 
+#include "base/json_object.hpp"
+
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <exception>
+#include <type_traits>
 
 namespace rowq::detail::control {
 
@@ -14,8 +18,23 @@ json id_to_json(const Id& id) {
     return std::visit([](const auto& key) { return json(key); }, id);
 }
 
+struct MalformedStatus : std::exception {};
+
+std::int64_t required_integer(
+    const json& value, std::int64_t min = INT64_MIN, std::int64_t max = INT64_MAX) {
+    const auto number = json_integer(value, min, max);
+    if (!number) throw MalformedStatus();
+    return *number;
+}
+
+// A missing array counts as empty.
+const json::array_t& array_member(const json& object, const char* key) {
+    static const json::array_t none;
+    return object.contains(key) ? object[key].get_ref<const json::array_t&>() : none;
+}
+
 Id id_from_json(const json& id) {
-    return id.is_string() ? Id(id.get<std::string>()) : Id(id.get<std::int64_t>());
+    return id.is_string() ? Id(id.get<std::string>()) : Id(required_integer(id));
 }
 
 std::int64_t age_in_ms(Timestamp time, Timestamp now) {
@@ -24,7 +43,7 @@ std::int64_t age_in_ms(Timestamp time, Timestamp now) {
 
 Timestamp time_of_age(const json& object, Timestamp now) {
     constexpr std::int64_t century_in_ms = 3'155'760'000'000;
-    const auto age = object.value("age_ms", std::int64_t{0});
+    const auto age = object.contains("age_ms") ? required_integer(object["age_ms"]) : 0;
     return now - std::chrono::milliseconds(std::clamp<std::int64_t>(age, 0, century_in_ms));
 }
 
@@ -59,7 +78,12 @@ json subscription_to_json(const WorkerSubscription& one, Timestamp now) {
 
 WorkerSubscription subscription_from_json(const json& object, Timestamp now) {
     WorkerSubscription one;
-    const auto get = [&](const char* key, auto& value) { value = object.value(key, value); };
+    const auto get = [&]<class T>(const char* key, T& value) {
+        if constexpr (!std::is_same_v<T, std::size_t>)
+            value = object.value(key, value);
+        else if (object.contains(key))
+            value = static_cast<T>(required_integer(object[key], 0, INT32_MAX));
+    };
     get("queue", one.queue);
     get("all_queues", one.all_queues);
     get("workers", one.workers);
@@ -73,9 +97,9 @@ WorkerSubscription subscription_from_json(const json& object, Timestamp now) {
     get("dead_letter", one.dead_letter);
     get("filter", one.filter);
     get("error", one.error);
-    for (const auto& id : object.value("undecodable", json::array()))
+    for (const auto& id : array_member(object, "undecodable"))
         one.undecodable.push_back(id_from_json(id));
-    for (const auto& job : object.value("running", json::array()))
+    for (const auto& job : array_member(object, "running"))
         one.running.push_back(
             {id_from_json(job.at("id")), job.value("queue", one.queue), time_of_age(job, now),
              job.value("stuck", false)});
@@ -93,15 +117,24 @@ std::string encode_status(const WorkerInfo& worker) {
     return status.dump(-1, ' ', true, json::error_handler_t::replace);
 }
 
-void decode_status(std::string_view status, WorkerInfo& worker) try {
+void decode_status(std::string_view status, WorkerInfo& worker) {
+    const auto reject = [&] {
+        worker.subscriptions.clear();
+        worker.error = "its status in rowq_workers is malformed, too large or nested too deeply";
+    };
     worker.started_at = worker.heartbeat_at;
-    const auto object = json::parse(status);
-    worker.started_at = time_of_age(object, worker.heartbeat_at);
-    worker.stopping = object.value("stopping", false);
-    for (const auto& one : object.value("subscriptions", json::array()))
-        worker.subscriptions.push_back(subscription_from_json(one, worker.heartbeat_at));
-} catch (const json::exception&) {
-    return;
+    const auto object = parse_json(status);
+    if (!object) return reject();
+    try {
+        worker.started_at = time_of_age(*object, worker.heartbeat_at);
+        worker.stopping = object->value("stopping", false);
+        for (const auto& one : array_member(*object, "subscriptions"))
+            worker.subscriptions.push_back(subscription_from_json(one, worker.heartbeat_at));
+    } catch (const json::exception&) {
+        reject();
+    } catch (const MalformedStatus&) {
+        reject();
+    }
 }
 
 } // namespace rowq::detail::control

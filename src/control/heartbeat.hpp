@@ -14,8 +14,8 @@ namespace rowq::detail::control {
 // to `worker.heartbeat_at`, so they may come from any one clock.
 [[nodiscard]] std::string encode_status(const WorkerInfo& worker);
 
-// The reverse of encode_status(), given `worker.heartbeat_at`. Ignores what it cannot read, because
-// another version of rowq may have written it.
+// The reverse of encode_status(), given `worker.heartbeat_at`. Ignores unknown fields, because
+// another version of rowq may have written them. Sets `worker.error` if the status is malformed.
 void decode_status(std::string_view status, WorkerInfo& worker);
 
 } // namespace rowq::detail::control

@@ -14,19 +14,31 @@ namespace rowq::detail::control {
 namespace {
 
 Limit decode_limit(const db::Result& rows, std::size_t row) {
-    const auto number = [&](std::size_t column, std::int64_t max) {
-        auto value = as_integer(rows.at(row, column));
-        if (value) value = std::clamp<std::int64_t>(*value, 1, max);
-        return value;
+    const auto number = [&](std::size_t column, std::int64_t max,
+                            std::int64_t strictest) -> std::optional<std::int64_t> {
+        const Value& value = rows.at(row, column);
+        if (std::holds_alternative<Null>(value)) return std::nullopt;
+        return std::clamp<std::int64_t>(as_integer(value).value_or(strictest), 1, max);
     };
     Limit limit{
         as_text(rows.at(row, 0)).value_or(""), as_integer(rows.at(row, 1)).value_or(0) != 0,
-        number(2, max_limit)};
-    const auto jobs = number(3, max_limit);
-    const auto period = number(4, max_rate_period.count());
-    if (jobs && period)
-        limit.rate = Rate{*jobs, std::chrono::milliseconds(*period), number(5, max_limit)};
+        number(2, max_limit, 1)};
+    const std::int64_t longest = max_rate_period.count();
+    const std::chrono::milliseconds period(number(4, longest, longest).value_or(longest));
+    if (const auto jobs = number(3, max_limit, 1))
+        limit.rate = Rate{*jobs, period, number(5, max_limit, 1)};
     return limit;
+}
+
+// Makes `limit` at least as strict as `other`.
+void tighten(Limit& limit, const Limit& other) {
+    if (other.concurrency)
+        limit.concurrency = std::min(*other.concurrency, limit.concurrency.value_or(max_limit));
+    if (!other.rate) return;
+    const Rate rate = limit.rate.value_or(*other.rate);
+    limit.rate = Rate{
+        std::min(rate.jobs, other.rate->jobs), std::max(rate.period, other.rate->period),
+        std::min(rate.effective_burst(), other.rate->effective_burst())};
 }
 
 std::string declaration_of(const Limit& limit) {
@@ -48,7 +60,16 @@ std::vector<Limit> decode_limits(const db::Result& rows) {
     std::sort(limits.begin(), limits.end(), [](const Limit& a, const Limit& b) {
         return std::tie(a.queue, a.per_key) < std::tie(b.queue, b.per_key);
     });
-    return limits;
+    // Rows describe the same limit only if one has an invalid `per_key`.
+    std::vector<Limit> merged;
+    for (auto& limit : limits) {
+        if (!merged.empty() && merged.back().queue == limit.queue &&
+            merged.back().per_key == limit.per_key)
+            tighten(merged.back(), limit);
+        else
+            merged.push_back(std::move(limit));
+    }
+    return merged;
 }
 
 LimitStore::LimitStore(db::Database& database, std::string_view job_table, db::Limits limits)

@@ -13,7 +13,8 @@
 namespace rowq::detail::control {
 
 // Decodes the result of LimitSql::select_limits, in the order of queue and `per_key`. Values that
-// are out of range, as after an edit with SQL, become the nearest valid ones.
+// are out of range, as after an edit with SQL, become the nearest valid ones. Those that are not
+// integers become the strictest valid ones, so that a damaged row never lifts a limit.
 [[nodiscard]] std::vector<Limit> decode_limits(const db::Result& rows);
 
 // Not thread safe. All methods throw Error if the database fails or refuses.

@@ -1,10 +1,11 @@
 #include "control/registration.hpp"
 
+#include "base/sanitize_text.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 
 namespace rowq::detail::control {
 
@@ -12,19 +13,6 @@ namespace {
 
 // Indexed by ClaimStrategy.
 constexpr std::array<std::string_view, 3> claim_names{"row-lock", "lease", "advisory"};
-
-std::string shell_word(std::string_view text) {
-    const auto is_plain = [](char c) {
-        return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_' || c == '.';
-    };
-    if (std::ranges::all_of(text, is_plain)) return std::string(text);
-    std::string word = "'";
-    for (const char c : text) {
-        if (c == '\'') word += "'\\'";
-        word += c;
-    }
-    return word + "'";
-}
 
 } // namespace
 

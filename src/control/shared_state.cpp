@@ -28,7 +28,7 @@ std::int64_t integer_at(const db::Result& result, std::size_t row, std::size_t c
 }
 
 Timestamp time_at(const db::Result& result, std::size_t row, std::size_t column) {
-    return Timestamp(std::chrono::milliseconds(integer_at(result, row, column)));
+    return clamped_time<std::chrono::milliseconds>(result.at(row, column));
 }
 
 // Fits a queue's name into the key of the counters.
@@ -152,7 +152,10 @@ std::map<Timestamp, Counters> SharedState::counters(
               : db::make_call(sql_.select_table_counters, {start}));
     std::map<Timestamp, Counters> minutes;
     for (std::size_t i = 0; i < rows.rows(); ++i) {
-        const auto at = [&](std::size_t column) { return integer_at(rows, i, column); };
+        const auto at = [&](std::size_t column) {
+            return std::clamp<std::int64_t>(
+                integer_at(rows, i, column), 0, max_stored_milliseconds);
+        };
         minutes[time_at(rows, i, 0)] = {at(1), at(2), at(3), at(4), at(5), at(6), at(7)};
     }
     return minutes;

@@ -25,9 +25,7 @@ std::uint64_t fingerprint_half(const Value& value) {
 
 Value stored_time(Timestamp time) { return std::int64_t{time.time_since_epoch().count()}; }
 
-Timestamp loaded_time(const Value& value) {
-    return Timestamp(Timestamp::duration(as_integer(value).value_or(0)));
-}
+Timestamp loaded_time(const Value& value) { return clamped_time<Timestamp::duration>(value); }
 
 } // namespace
 

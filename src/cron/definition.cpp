@@ -1,5 +1,6 @@
 #include "cron/definition.hpp"
 
+#include "base/json_object.hpp"
 #include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
 #include "cron/timing.hpp"
@@ -33,7 +34,7 @@ bool has_valid_max_missed(const Schedule& schedule) {
     return schedule.max_missed >= 1 && schedule.max_missed <= max_missed_limit;
 }
 
-// Returns false for an unknown key or policy.
+// Returns false for an unknown key or policy, or a number that is out of range.
 bool read_definition_field(
     Schedule& schedule, const std::string& key, const nlohmann::json& value) {
     const auto assign = [](auto& field, const auto& parsed) {
@@ -43,36 +44,41 @@ bool read_definition_field(
     if (key == "missed")
         return assign(schedule.missed, parse_missed_runs(value.get<std::string>()));
     if (key == "overlap") return assign(schedule.overlap, parse_overlap(value.get<std::string>()));
+    if (key == "max_missed") {
+        schedule.max_missed =
+            static_cast<int>(json_integer(value, 1, max_missed_limit).value_or(0));
+        return has_valid_max_missed(schedule);
+    }
+    if (key == "priority") return (schedule.priority = json_integer(value)).has_value();
+    if (key == "every_ms") {
+        const auto count = json_integer(value, 1, max_stored_milliseconds);
+        if (count) schedule.every = std::chrono::milliseconds(*count);
+        return count.has_value();
+    }
     if (key == "cron")
         value.get_to(schedule.cron);
     else if (key == "time_zone")
         value.get_to(schedule.time_zone);
-    else if (key == "every_ms")
-        schedule.every = std::chrono::milliseconds(value.get<std::int64_t>());
     else if (key == "queue")
         value.get_to(schedule.queue);
-    else if (key == "priority")
-        schedule.priority = value.get<std::int64_t>();
     else if (key == "headers")
         value.get_to(schedule.headers);
     else if (key == "partition_key")
         schedule.partition_key = value.get<std::string>();
     else if (key == "columns")
         value.get_to(schedule.columns);
-    else if (key == "max_missed")
-        value.get_to(schedule.max_missed);
     else
         return false;
     return true;
 }
 
 std::optional<Schedule> try_decode_definition(std::string_view text) try {
-    const auto object = nlohmann::json::parse(text);
+    const auto object = parse_json(text);
+    if (!object || !object->is_object()) return std::nullopt;
     Schedule schedule;
-    for (auto field = object.begin(); field != object.end(); ++field) {
+    for (auto field = object->begin(); field != object->end(); ++field) {
         if (!read_definition_field(schedule, field.key(), field.value())) return std::nullopt;
     }
-    if (!has_valid_max_missed(schedule)) return std::nullopt;
     return schedule;
 } catch (const nlohmann::json::exception&) {
     return std::nullopt;

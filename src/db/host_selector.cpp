@@ -109,7 +109,7 @@ void HostSelector::record(std::size_t host, std::optional<Error> failure) {
     const auto change = choice_.finish_check(host, status, Time::clock::now());
     changed_.notify_all();
     if (change == HostChoice::Change::none) return;
-    callbacks_.moved();
+    callbacks_.moved(choice_.confirmed(Time::min()).value_or(host));
     if (change == HostChoice::Change::abandoned) sockets_->shut_down();
     sockets_ = std::make_shared<SocketGroup>();
 }

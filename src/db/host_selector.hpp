@@ -42,7 +42,8 @@ public:
     using Time = HostChoice::Time;
     struct Callbacks {
         std::function<std::unique_ptr<HostCheck>(const HostRoute&)> connect; // throws `connect`
-        std::function<void()> moved; // earlier connections lead to the wrong host; must not block
+        // Gets the new host, because earlier connections lead to the wrong one. Must not block.
+        std::function<void(std::size_t)> moved;
     };
 
     // `name` identifies the database in errors.

@@ -88,12 +88,24 @@ std::unique_ptr<Connection> Pool::pop_idle() {
     return connection;
 }
 
+void Pool::report_move(std::size_t host) noexcept {
+    report_read_only();
+    const std::lock_guard lock(mutex_);
+    recovery_.new_host = host;
+}
+
+Pool::Recovery Pool::take_recovery() {
+    const std::lock_guard lock(mutex_);
+    return std::exchange(recovery_, {});
+}
+
 void Pool::back_off(const Error& error) {
     const std::lock_guard lock(mutex_);
     last_error_ = error;
     const auto now = std::chrono::steady_clock::now();
     // Concurrent failures during one outage increase the backoff only once.
     if (failures_ > 0 && now < next_attempt_) return;
+    if (failures_ == 0) failing_since_ = now;
     Backoff backoff = reconnect_;
     const int attempt = ++failures_;
     if (error.cause() == ErrorCause::read_only) {
@@ -117,6 +129,7 @@ std::unique_ptr<Connection> Pool::open_connection() {
         connection->opened_at_ = now;
         connection->keep_until_ = failing_over ? now + read_only_reconnect_interval : now;
         const std::lock_guard lock(mutex_);
+        if (failures_ > 0) recovery_.outage = Time::clock::now() - failing_since_;
         failures_ = 0;
         return connection;
     } catch (const Error& error) {

@@ -88,6 +88,17 @@ public:
     // When the server was last found to be read-only; time_point::min() if never.
     [[nodiscard]] Time last_read_only() const noexcept { return last_read_only_; }
 
+    // Like report_read_only(), when new connections go to the URL's host with this index from now on.
+    void report_move(std::size_t host) noexcept;
+
+    // What has happened since the last call, for the log.
+    struct Recovery {
+        // The time from the first of some failed connection attempts to the next successful one.
+        std::optional<Time::duration> outage;
+        std::optional<std::size_t> new_host;
+    };
+    [[nodiscard]] Recovery take_recovery();
+
     // Counts the connections that were found broken or were replaced after a failover.
     [[nodiscard]] std::uint64_t lost() const noexcept { return lost_; }
 
@@ -126,7 +137,9 @@ private:
     bool closed_ = false;
     std::vector<std::unique_ptr<Connection>> idle_; // most recently used is reused first
     std::list<Waiter*> waiters_;
-    int failures_ = 0; // consecutive failed connection attempts
+    int failures_ = 0;   // consecutive failed connection attempts
+    Time failing_since_; // if failures_ > 0
+    Recovery recovery_;
     Time next_attempt_;
     std::optional<Error> last_error_;
 };

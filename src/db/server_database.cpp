@@ -49,6 +49,16 @@ Server ServerDatabase::server() {
     return server_.value();
 }
 
+// A read changes nothing, so its outcome is never in doubt.
+Results ServerDatabase::read(std::span<const Call> calls, Limits limits) try {
+    return write(calls, limits);
+} catch (const Error& error) {
+    if (!error.outcome_unknown()) throw;
+    auto details = error.details();
+    details.outcome_unknown = false;
+    throw Error(error.code(), error.text(), std::move(details));
+}
+
 Results ServerDatabase::transact(const Work& work, Limits limits) {
     for (bool again = false;; again = true) {
         try {

@@ -20,9 +20,7 @@ public:
     explicit ServerDatabase(const Options& options);
 
     [[nodiscard]] Server server() override;
-    Results read(std::span<const Call> calls, Limits limits) override {
-        return write(calls, limits);
-    }
+    Results read(std::span<const Call> calls, Limits limits) override;
     Results transact(const Work& work, Limits limits) override;
     [[nodiscard]] std::unique_ptr<PooledTransaction> open_transaction(Limits limits) override;
     void prepare(std::span<const Query> queries) override;

@@ -49,8 +49,9 @@ ScheduleSql::ScheduleSql(const ControlSql& control) {
     select_page = db::Query(rows + own + " AND name > " + p(1) + " ORDER BY name LIMIT " + p(2));
     select_by_job = db::Query(rows + own + " AND last_job = " + p(1));
     select_stats = db::Query(fmt::format(
-        "SELECT count(*), count(next_ms), count(error), {} - min(next_ms) FROM {}{}", now, table,
-        own));
+        "SELECT count(*), count(next_ms), count(error),"
+        " {} - min(CASE WHEN next_ms < 0 THEN 0 ELSE next_ms END) FROM {}{}",
+        now, table, own));
 
     // The first revision is the time in microseconds, so that a schedule which is removed and added
     // again does not repeat an earlier one.

@@ -23,6 +23,7 @@ public:
             fmt::arg("table", control_.job_table_key()),
             fmt::arg("now", control_.epoch_milliseconds()),
             fmt::arg("greatest", control_.pick("GREATEST", "GREATEST", "max")),
+            fmt::arg("sum", control_.pick("sum", "sum", "total")), // SQLite's sum() can overflow
             fmt::arg("lifetime", milliseconds(heartbeat_lifetime).count()),
             fmt::arg("retention", milliseconds(counter_retention).count())));
     }
@@ -33,8 +34,9 @@ private:
 
 std::string counter_sums(std::string_view condition) {
     return fmt::format(
-        "SELECT minute_ms, sum(started), sum(succeeded), sum(retried), sum(dead), sum(waits),"
-        " sum(total_wait_ms), max(max_wait_ms) FROM {{counters}} WHERE table_name = {{table}} AND {}"
+        "SELECT minute_ms, {{sum}}(started), {{sum}}(succeeded), {{sum}}(retried), {{sum}}(dead),"
+        " {{sum}}(waits), {{sum}}(total_wait_ms), max(max_wait_ms) FROM {{counters}}"
+        " WHERE table_name = {{table}} AND {}"
         " GROUP BY minute_ms",
         condition);
 }

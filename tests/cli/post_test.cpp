@@ -3,6 +3,7 @@
 #include "global_options.hpp"
 #include "http/server.hpp"
 #include "post/header_fields.hpp"
+#include "post/options.hpp"
 #include "post/response_rules.hpp"
 #include "post/signing.hpp"
 #include "support/gate.hpp"
@@ -18,12 +19,15 @@ constexpr const char* webhook_secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 
 TEST(PostRules, classify_statuses) {
     using cli::post::StatusClass;
+    const auto retried = cli::post::parse_statuses(cli::post::default_retry_statuses).value();
     for (const long status : {200, 204, 299})
-        EXPECT_EQ(cli::post::classify_status(status), StatusClass::delivered);
-    for (const long status : {408, 429, 500, 599})
-        EXPECT_EQ(cli::post::classify_status(status), StatusClass::try_again);
-    for (const long status : {300, 307, 400, 401, 404, 409, 499, 600})
-        EXPECT_EQ(cli::post::classify_status(status), StatusClass::rejected);
+        EXPECT_EQ(cli::post::classify_status(status, retried), StatusClass::delivered);
+    for (const long status : {408, 409, 429, 500, 599})
+        EXPECT_EQ(cli::post::classify_status(status, retried), StatusClass::try_again);
+    for (const long status : {300, 307, 400, 401, 404, 499, 600})
+        EXPECT_EQ(cli::post::classify_status(status, retried), StatusClass::rejected);
+    for (const char* list : {"", "200", "2xx", "600", "409,", "4x9", "4090", "-40"})
+        EXPECT_FALSE(cli::post::parse_statuses(list)) << list;
 }
 
 TEST(PostRules, parse_and_bound_retry_after) {
@@ -108,6 +112,17 @@ protected:
     Gate answer;
 
 private:
+    // Escapes slashes, as some JSON encoders do.
+    static std::string echo_of(const cli::http::Request& request) {
+        std::string text =
+            "bad request " + request.path + " " + request.parameter("key").value_or("");
+        for (const char* name : {"authorization", "x-token", "webhook-signature"})
+            text += " " + request.header(name).value_or("");
+        for (auto at = text.find('/'); at != std::string::npos; at = text.find('/', at + 2))
+            text.insert(at, "\\");
+        return text;
+    }
+
     cli::http::Response respond(const cli::http::Request& request) {
         {
             const std::lock_guard lock(mutex_);
@@ -116,6 +131,8 @@ private:
         if (request.body == "slow") answer.wait();
         if (request.body == "flaky" && request.header("rowq-attempt") == "1")
             return {.status = 503};
+        if (request.body == "busy" && request.header("rowq-attempt") == "1") return {.status = 409};
+        if (request.body == "echo") return {.status = 400, .body = echo_of(request)};
         if (request.body == "later") return {.status = 429, .headers = {{"Retry-After", "3000"}}};
         if (request.body == "moved") return {.status = 307, .headers = {{"Location", "/other"}}};
         if (request.body == "wrong")
@@ -316,6 +333,37 @@ TEST_P(PostingOnce, refuses_what_cannot_work) {
     folder.write("both.toml", "[[subscription]]\nexec = 'true'\npost = 'http://host'\n");
     refused("rowq work --config both.toml", "both.toml:1:1: post sends one request per job");
     EXPECT_TRUE(requests().empty());
+}
+
+TEST_P(PostingOnce, retries_a_conflict_or_the_chosen_statuses) {
+    push("busy");
+    EXPECT_TRUE(has(run(post("--drain")).err, "1 done, 0 dropped, 1 retried, 0 dead"));
+    push("busy");
+    push("wrong");
+    const auto chosen = run(post("--drain --max-attempts 2 --retry-statuses 422,5xx"));
+    EXPECT_TRUE(has(chosen.err, "0 done, 0 dropped, 1 retried, 2 dead")) << chosen.err;
+    push("flaky");
+    folder.write(
+        "rowq.toml",
+        "[[subscription]]\ntable = 'rowq_jobs'\nretry_statuses = '429'\npost = '" + url() + "'\n");
+    const auto configured = run("no_proxy='*' rowq work --drain --config rowq.toml");
+    EXPECT_TRUE(has(configured.err, "0 retried, 1 dead")) << configured.err;
+    EXPECT_EQ(run(post("--drain --retry-statuses 200")).status, 2);
+}
+
+TEST_P(PostingOnce, stores_no_credential_that_the_endpoint_echoes) {
+    push("echo");
+    folder.write("secret", webhook_secret);
+    const auto ended = run(post(
+        "--drain --secret-file secret --header 'X-Token: Bearer first/second'",
+        "http://ada:hunter2@" + url().substr(7) + "/T0KENinTHEpath?key=in%20query"));
+    const auto stored = errors_of("echo");
+    EXPECT_TRUE(has(stored, "HTTP status 400: bad request")) << stored;
+    const auto signature = requests().at(0).header("webhook-signature").value();
+    for (const std::string& secret : std::vector<std::string>{
+             "first", "second", "YWRhOmh1", "T0KEN", "query", signature.substr(3, 12),
+             signature.substr(30, 12)})
+        EXPECT_FALSE(has(stored + ended.err, secret)) << secret << " in " << stored;
 }
 
 }} // namespace rowq::test

@@ -297,4 +297,15 @@ TEST_P(UiAccess, serves_below_a_path_prefix) {
     EXPECT_EQ(send(script, "If-None-Match: " + send(script).header("ETag") + "\r\n").status, 304);
 }
 
+TEST_P(UiAccess, survives_deep_json_and_extreme_counters) {
+    for (const std::string queue : {"a", "b"})
+        session().run(
+            "INSERT INTO rowq_counters VALUES ('rowq_jobs', strftime('%s') / 60 * 60000, '" +
+            queue +
+            "', 9223372036854775807, 0, 0, 0, -1, -9223372036854775807, 9223372036854775807)");
+    serve();
+    get("/activity");
+    post("/pause", std::string(100'000, '[') + std::string(100'000, ']'), 400);
+}
+
 }} // namespace rowq::test

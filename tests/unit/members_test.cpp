@@ -100,4 +100,17 @@ TEST(Handlers, may_be_move_only) {
     EXPECT_TRUE(detail::make_handler(jobs, std::move(many), nullptr).call_batch);
 }
 
+TEST(JsonCodec, rejects_nesting_that_could_overflow_the_stack) {
+    const auto decode = [](const std::string& text) {
+        return DefaultCodec<nlohmann::json>().decode(text);
+    };
+    const auto nested = [](std::size_t depth) {
+        return std::string(depth, '[') + std::string(depth, ']');
+    };
+    EXPECT_NO_THROW(decode(nested(512)));
+    EXPECT_NO_THROW(decode(R"("\")" + nested(600) + '"'));
+    EXPECT_THROW(decode(R"(["\\",)" + nested(512) + "]"), std::range_error);
+    EXPECT_THROW(decode(nested(300'000)), std::range_error);
+}
+
 }} // namespace rowq::test

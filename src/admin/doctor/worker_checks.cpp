@@ -1,5 +1,6 @@
 // Checks the control tables, and what they say about queues and workers.
 #include "admin/doctor/checks.hpp"
+#include "base/sanitize_text.hpp"
 #include "control/registration.hpp"
 #include "control/registration_check.hpp"
 #include "control/schema.hpp"
@@ -10,7 +11,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 #include <stdexcept>
 
 namespace rowq::detail::admin {
@@ -26,15 +26,10 @@ Evidence about_queue(const std::string& queue, Evidence facts) {
     return facts;
 }
 
-// Quotes a queue name or id for a shell, because operators paste the commands.
-std::string shell_word(const std::string& text) {
-    const auto plain = [](char c) {
-        return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_' || c == '.' || c == '-';
-    };
-    if (!text.empty() && std::ranges::all_of(text, plain)) return text;
-    std::string word = "'";
-    for (const char c : text) word += c == '\'' ? "'\\''" : std::string(1, c);
-    return word + "'";
+// Without this option, a pasted command would change a job or queue of the default table.
+std::string table_option(const Examination& exam) {
+    const auto& table = exam.described().table.name();
+    return table == "rowq_jobs" ? "" : " --table " + shell_word(table);
 }
 
 std::string queue_option(const std::string& queue) {
@@ -99,7 +94,9 @@ std::size_t report_dead_heads(Examination& exam, const Table& table, const std::
         exam.add(
             {"blocked_fifo_group", Severity::warning,
              "a dead job blocks its strict FIFO group, so the later jobs do not run", evidence,
-             fmt::format("rowq redrive {0}, or rowq delete {0}", shell_word(id))});
+             fmt::format(
+                 "rowq redrive{0} {1}, or rowq delete{0} {1}", table_option(exam),
+                 shell_operand(id))});
     }
     return heads.size();
 }
@@ -155,7 +152,15 @@ void check_registration(Examination& exam) {
 
 void check_workers(Examination& exam) {
     const auto& live = require_live_state(exam);
+    int unreadable = 0;
     for (const auto& worker : live.workers) {
+        if (!worker.error.empty() && ++unreadable <= sql::threshold::findings)
+            exam.add(
+                {"unreadable_heartbeat",
+                 Severity::warning,
+                 "a heartbeat cannot be read, so its process does not count as a worker",
+                 {{"worker", worker.name}, {"id", worker.id}, {"error", worker.error}},
+                 "delete the row from rowq_workers, and check who may write to that table"});
         for (const auto& subscription : worker.subscriptions)
             check_subscription(exam, worker, subscription);
     }
@@ -176,7 +181,8 @@ void check_workers(Examination& exam) {
         exam.add(
             {"no_worker", Severity::warning, "a queue has due jobs but no live worker", evidence,
              fmt::format(
-                 "start one, as with: rowq work{} --exec COMMAND", queue_option(queue.queue))});
+                 "start one, as with: rowq work{}{} --exec COMMAND", queue_option(queue.queue),
+                 table_option(exam))});
     }
 }
 
@@ -194,7 +200,7 @@ void check_pauses(Examination& exam) {
                  "{} is paused{}", pause.queue ? "a queue" : "the table",
                  delays_jobs ? " and has due jobs" : ""),
              about_queue(name, {{"paused for", age_text(exam.target().now - pause.since)}}),
-             "rowq resume" + queue_option(name)});
+             "rowq resume" + queue_option(name) + table_option(exam)});
     }
 }
 

@@ -25,7 +25,9 @@ public:
             check();
         } catch (const Error& error) {
             if (error.code() == ErrorCode::closed) throw;
-            add(std::string("Could not ").append(goal).append(": ").append(error.what()));
+            std::string reason = error.what(); // may quote stored text; backticks mark commands
+            std::ranges::replace(reason, '`', '\'');
+            add(std::string("Could not ").append(goal).append(": ").append(reason));
         }
     }
 

@@ -30,17 +30,6 @@ std::string time_in_seconds(Timestamp time) {
     return text.substr(0, text.find('.')) + "Z";
 }
 
-// Operators paste fixes into a shell, and ids and queue names are untrusted.
-std::string shell_word(std::string_view text) {
-    constexpr std::string_view plain =
-        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.,:/@+";
-    if (!text.empty() && text.find_first_not_of(plain) == std::string_view::npos)
-        return std::string(text);
-    std::string quoted = "'";
-    for (const char c : text) quoted += c == '\'' ? "'\\''" : std::string(1, c);
-    return quoted + "'";
-}
-
 // Leaves out the facts that have no value.
 Evidence known_facts(Evidence facts) {
     std::erase_if(facts, [](const auto& fact) { return fact.second.empty(); });
@@ -94,6 +83,8 @@ Evidence holder_evidence(const HeldLock& lock, Evidence facts = {}) {
 std::string or_terminate(const HeldLock& lock, const std::string& advice) {
     if (lock.holders.empty() || lock.holders.front().terminate.empty()) return advice + ".";
     const auto& holder = lock.holders.front();
+    // The name of a prepared transaction could end the command early, and start another.
+    if (holder.terminate.find('`') != std::string::npos) return advice + ".";
     return fmt::format(
         "{}, or {}end it with `{}`.", advice, holder.certain ? "" : "verify the holder and ",
         holder.terminate);
@@ -220,9 +211,9 @@ void ReasonList::add_missing() {
             if (!moves_to_table || one.dead_letter.empty() || !facts_.dead_letter.empty()) continue;
             reason.fix = fmt::format(
                 "Look in the dead-letter table with {}.",
-                command(fmt::format(
-                    "explain {} --dead-letter {}", shell_word(rowq::to_string(facts_.id)),
-                    shell_word(one.dead_letter))));
+                command(
+                    fmt::format("explain --dead-letter {}", shell_word(one.dead_letter)),
+                    facts_.id));
         }
     }
     reasons_.push_back(std::move(reason));
@@ -247,11 +238,11 @@ bool ReasonList::add_finished() {
 void ReasonList::add_dead(bool moved) {
     const auto& dead_letter = job().queue.empty() ? facts_.dead_letter : job().queue;
     const auto* last = job().errors.empty() ? nullptr : &job().errors.back();
-    auto arguments = "redrive " + shell_word(rowq::to_string(facts_.id));
+    std::string arguments = "redrive";
     if (moved) arguments += " --dead-letter " + shell_word(dead_letter);
     if (moved && !job().queue.empty() && (last == nullptr || last->queue.empty()))
         arguments += " --to QUEUE";
-    const auto redrive = command(arguments);
+    const auto redrive = command(arguments, facts_.id);
     if (job().last_error == cancelled_message)
         return reasons_.push_back(
             {"cancelled", "An operator cancelled the job.",
@@ -756,7 +747,12 @@ std::string ReasonList::command(std::string_view arguments) const {
 }
 
 std::string ReasonList::command(std::string_view verb, const Id& id) const {
-    return command(fmt::format("{} {}", verb, shell_word(rowq::to_string(id))));
+    const auto text = rowq::to_string(id);
+    const auto operand = shell_operand(text);
+    // An id that needs "--" must follow the options in `verb`.
+    const auto at =
+        operand.starts_with("-- ") ? verb.size() : std::min(verb.find(' '), verb.size());
+    return command(fmt::format("{} {}{}", verb.substr(0, at), operand, verb.substr(at)));
 }
 
 } // namespace

@@ -97,6 +97,9 @@ public:
         std::pmr::unsynchronized_pool_resource entries_;
         LeaseTable lease_table_;
         bool abandoned_ = false;
+        // Whether the database answered the last round, but left a lease unrenewed. A handler can
+        // cause that by locking its row, so an expiry then uses an attempt.
+        bool renewal_refused_ = false;
 
         // When each Task is scheduled in the renewer; max() if it is not. Written under
         // the renewer's mutex.

@@ -131,10 +131,11 @@ void LeaseRenewer::LeaseSet::report_expiries() {
         return renewer_.schedule(
             *this, Task::report_expiries, queue_.clock.now() + queue_.lease / 8);
     const auto ended = lease_table_.ended(queue_.clock.now());
+    const bool in_outage = !renewal_refused_;
     schedule_tasks();
     lock.unlock();
     for (const auto& [id, signal] : ended) {
-        signal->raise_expired();
+        signal->raise_expired(in_outage);
         callbacks_.ended(id);
     }
 }
@@ -361,6 +362,7 @@ void LeaseRenewer::LeaseSet::apply_results(
             ++renewed;
         }
     }
+    renewal_refused_ = renewed + lost.size() < round.size();
     end_round();
     lock.unlock();
     if (renewed > 0) callbacks_.renewed(renewed);
@@ -374,6 +376,8 @@ void LeaseRenewer::LeaseSet::failed(
     Lock& lock, const Round& round, const Error& error, Timestamp expiry) {
     const auto unconfirmed = error.outcome_unknown() ? std::optional(expiry) : std::nullopt;
     for (const auto& renewal : round) lease_table_.failed(renewal.number, unconfirmed);
+    renewal_refused_ = !error.connection_lost() && error.code() != ErrorCode::connect &&
+                       error.cause() != ErrorCause::read_only;
     end_round();
     lock.unlock();
     if (error.cause() == ErrorCause::lock_not_available || error.cause() == ErrorCause::conflict)

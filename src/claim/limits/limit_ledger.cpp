@@ -23,9 +23,7 @@ std::int64_t random_holder() {
 
 Value stored_time(Timestamp time) { return std::int64_t{time.time_since_epoch().count()}; }
 
-Timestamp loaded_time(const Value& value) {
-    return Timestamp(Timestamp::duration(as_integer(value).value_or(0)));
-}
+Timestamp loaded_time(const Value& value) { return clamped_time<Timestamp::duration>(value); }
 
 } // namespace
 

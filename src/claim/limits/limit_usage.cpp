@@ -53,7 +53,7 @@ std::vector<SlotShare> decode_shares(std::string_view text) {
         const auto locked = next();
         if (holder && slots && *slots > 0 && expires && locked)
             shares.push_back(
-                {*holder, std::min(*slots, max_limit), Timestamp(Timestamp::duration(*expires)),
+                {*holder, std::min(*slots, max_limit), clamped_time<Timestamp::duration>(*expires),
                  *locked != 0});
     }
     return shares;

@@ -378,6 +378,7 @@ std::exception_ptr Settler::resolve_unchanged(const Item& item, db::Results foun
 
 // Retries or reports a failed settlement. An unreachable database is retried until the lease
 // expires. A locked row is retried indefinitely, because no other worker can claim it meanwhile.
+// So is the release of a job whose lease expired in an outage, because it refunds the attempt.
 void Settler::retry_or_fail(Item& item, const Error& error, Round& round) {
     const auto& queue = item.source->queue_;
     const auto end = *std::max_element(item.tokens.begin(), item.tokens.end());
@@ -388,7 +389,10 @@ void Settler::retry_or_fail(Item& item, const Error& error, Round& round) {
     const bool token_may_be_reused = item.outcome_unknown && kind != Outcome::Kind::ack &&
                                      kind != Outcome::Kind::drop &&
                                      queue.table.time(Role::locked_until).step >= 1s;
-    if ((!locked && (!is_unreachable(error) || queue.clock.now() >= end)) || token_may_be_reused ||
+    const bool refunds = kind == Outcome::Kind::retry && item.settlement.unstarted &&
+                         item.held->signal->expired_in_outage;
+    const bool is_late = queue.clock.now() >= end && !refunds;
+    if ((!locked && (!is_unreachable(error) || is_late)) || token_may_be_reused ||
         item.source->abandoned_) {
         auto details = error.details();
         details.outcome_unknown = item.outcome_unknown; // includes earlier tries

@@ -4,6 +4,7 @@
 #include "db/mysql/error.hpp"
 #include "db/mysql/tls.hpp"
 
+#include <arpa/inet.h>
 #include <errmsg.h>
 #include <fcntl.h>
 #include <netinet/in.h>
@@ -89,6 +90,29 @@ private:
     MYSQL* connection_;
 };
 
+bool is_loopback_address(const std::string& host) {
+    in_addr address{};
+    return host == "::1" || (inet_pton(AF_INET, host.c_str(), &address) == 1 &&
+                             ntohl(address.s_addr) >> 24U == IN_LOOPBACKNET);
+}
+
+// The server chooses the authentication plugin, in its greeting or later, so an impostor can ask for
+// one that reveals the password. mysql_clear_password and dialog send it as it is. The two SHA-256
+// plugins do so over TLS, and otherwise encrypt it with any key that the server offers. They are
+// MySQL's default, so they stay allowed where the connection does not leave this host.
+void restrict_authentication(MYSQL* connection, const MysqlUrl& url, bool has_password) {
+    if (url.allow_cleartext_password || url.tls == MysqlTls::verified || url.uses_socket()) return;
+    std::string allowed = "mysql_native_password,client_ed25519,parsec,auth_gssapi_client";
+    if (!has_password || is_loopback_address(url.host))
+        allowed += ",caching_sha2_password,sha256_password";
+    else // the greeting names the server's default plugin, which need not be the user's
+        mysql_options(connection, MYSQL_DEFAULT_AUTH, "mysql_native_password");
+    if (mysql_optionsv(connection, MARIADB_OPT_RESTRICTED_AUTH, allowed.c_str()) != 0)
+        throw Error(
+            ErrorCode::connect,
+            "libmariadb cannot restrict authentication plugins: install version 3.3 or later");
+}
+
 bool set_up(MYSQL* connection) {
     const std::string text = mysql_session_setup(connection);
     int status = mysql_real_query(connection, text.data(), text.size());
@@ -121,6 +145,7 @@ MysqlHandle connect_mysql(
     const auto limit = static_cast<unsigned>(seconds.count());
     mysql_options(handle.get(), MYSQL_OPT_CONNECT_TIMEOUT, &limit);
     mysql_options(handle.get(), MYSQL_SET_CHARSET_NAME, "utf8mb4");
+    restrict_authentication(handle.get(), url, !password.empty());
     const MysqlTlsSetup tls(handle.get(), url);
     std::optional<EarlySocketRegistration> registration(std::in_place, handle.get(), sockets);
     const auto or_null = [](const std::string& text) {

@@ -62,7 +62,7 @@ void MysqlServerDatabase::select_hosts() {
     };
     selector_.emplace(
         url_.name(), url_.hosts.size(), connect_timeout_,
-        HostSelector::Callbacks{check, [this] { pool()->report_read_only(); }});
+        HostSelector::Callbacks{check, [this](std::size_t host) { pool()->report_move(host); }});
 }
 
 MysqlHandle MysqlServerDatabase::connect_to(const HostRoute& route) {

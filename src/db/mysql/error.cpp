@@ -186,8 +186,13 @@ Error connect_error(std::string_view name, const MysqlFailure& failure, std::str
     const bool bad_tls =
         failure.number == CR_SSL_CONNECTION_ERROR && !is_interrupted_handshake(failure);
     if (bad_tls) why = ": TLS setup failed; check ssl_mode and ssl_ca in the URL";
+    const bool unsafe_plugin = failure.number == CR_PLUGIN_NOT_ALLOWED;
+    if (unsafe_plugin)
+        why = ": the server asks for an authentication plugin that would reveal the password, and "
+              "its identity is not verified; set ssl_mode=verified in the URL, use a Unix socket, "
+              "or accept the risk with allow_cleartext_password=true";
     details.retryable = details.cause != ErrorCause::permission_denied &&
-                        failure.number != ER_BAD_DB_ERROR && !bad_tls;
+                        failure.number != ER_BAD_DB_ERROR && !bad_tls && !unsafe_plugin;
     return {
         ErrorCode::connect, fmt::format("cannot connect to {}{}", name, why), std::move(details)};
 }

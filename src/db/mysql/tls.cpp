@@ -35,8 +35,7 @@ void after_mysql_io(int is_write, MYSQL* connection, const unsigned char*, std::
 MysqlTlsSetup::MysqlTlsSetup(MYSQL* connection, const MysqlUrl& url) {
     // Registering is not thread safe, so do it before the first connection, even one without TLS.
     [[maybe_unused]] static const int registered = ma_pvio_register_callback(1, after_mysql_io);
-    const bool local = !url.socket.empty() || url.host.empty() || url.host == "localhost";
-    if (url.tls == MysqlTls::off || (url.tls == MysqlTls::preferred && local)) return;
+    if (url.tls == MysqlTls::off || (url.tls == MysqlTls::preferred && url.uses_socket())) return;
     if (!url.ca_file.empty()) mysql_options(connection, MYSQL_OPT_SSL_CA, url.ca_file.c_str());
     const my_bool use_tls = 1;
     mysql_options(connection, MYSQL_OPT_SSL_ENFORCE, &use_tls);

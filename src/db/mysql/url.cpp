@@ -52,12 +52,13 @@ void MysqlUrl::set(std::string_view key, const std::string& value) {
         if (mode == modes.end())
             reject("ssl_mode must be disabled, preferred, required or verified");
         tls = static_cast<MysqlTls>(mode - modes.begin());
-    } else if (key == "single_writer") {
-        if (value != "true" && value != "false") reject("single_writer must be true or false");
-        single_writer = value == "true";
+    } else if (key == "single_writer" || key == "allow_cleartext_password") {
+        if (value != "true" && value != "false")
+            reject(fmt::format("{} must be true or false", key));
+        (key == "single_writer" ? single_writer : allow_cleartext_password) = value == "true";
     } else {
-        reject("it has an option other than socket, ssl_mode, ssl_ca, connect_timeout and "
-               "single_writer");
+        reject("it has an option other than socket, ssl_mode, ssl_ca, connect_timeout, "
+               "single_writer and allow_cleartext_password");
     }
 }
 

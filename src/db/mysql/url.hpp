@@ -29,6 +29,7 @@ enum class MysqlTls : std::uint8_t {
 //   ssl_ca=PATH            CA certificates to trust instead of the system's
 //   connect_timeout=N      in seconds
 //   single_writer=BOOL     true declares that all writes go to one node of a cluster
+//   allow_cleartext_password=BOOL  true reveals the password even to an unverified server
 class MysqlUrl : public ServerUrl {
 public:
     // Throws `connect` if the URL is invalid.
@@ -42,6 +43,11 @@ public:
     // A copy whose `host` and `port` are those of `hosts[index]`.
     [[nodiscard]] MysqlUrl at_host(std::size_t index) const;
 
+    // Whether the client library reaches `host` through a Unix socket.
+    [[nodiscard]] bool uses_socket() const {
+        return !socket.empty() || host.empty() || host == "localhost";
+    }
+
     Kind kind = Kind::mysql;
     std::vector<Host> hosts; // never empty
     std::string host;        // the first one
@@ -54,6 +60,7 @@ public:
     std::string ca_file;
     std::optional<std::chrono::seconds> connect_timeout;
     bool single_writer = false;
+    bool allow_cleartext_password = false;
 
 private:
     void select_host(std::size_t index);

@@ -71,7 +71,7 @@ void PostgresServerDatabase::select_hosts() {
     };
     shared_.selector = &selector_.emplace(
         shared_.url.name(), shared_.url.attempts().size(), connect_timeout_,
-        HostSelector::Callbacks{check, [this] { pool()->report_read_only(); }});
+        HostSelector::Callbacks{check, [this](std::size_t host) { pool()->report_move(host); }});
 }
 
 ConnectedSession PostgresServerDatabase::connect() {

@@ -17,13 +17,13 @@ export async function load({ get, query }) {
         // The rest of the page is still useful if only the explanation fails.
         get('job/explanation', parameters).catch((error) => ({
             reasons: [],
-            notes: [`There is no explanation: ${error.message}`],
+            notes: [`There is no explanation: ${error.message.replaceAll('`', "'")}`],
         })),
     ]);
     return { job, explanation };
 }
 
-// Fixes and notes put commands in backticks.
+// Fixes and notes put commands in backticks. Stored text in them never has a backtick.
 const withCode = (text) => text.split('`').map((part, at) => (at % 2 ? h('code', part) : part));
 
 function explanationCard(job, { reasons, notes }) {

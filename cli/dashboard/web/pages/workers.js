@@ -1,6 +1,7 @@
 // The live worker processes and their subscriptions.
 import {
-    badge, emptyState, jobLink, needsControlTables, none, pageHeader, queueLink, table, time,
+    badge, emptyState, jobLink, needsControlTables, none, notice, pageHeader, queueLink, table,
+    time,
 } from '../components.js';
 import { h } from '../dom.js';
 import { duration, number, secondsSince } from '../format.js';
@@ -70,8 +71,11 @@ function workerTable(workers, info) {
 
 export function render({ workers }, { info }) {
     if (!workers) return [pageHeader('Workers'), needsControlTables('Heartbeats')];
+    const skipped = workers.filter(({ error }) => error);
     return [
         pageHeader('Workers'),
+        skipped.length > 0 && notice('warning', h('span',
+            skipped.map(({ name, error }) => `${name} is skipped: ${error}. `))),
         workers.length > 0
             ? workerTable(workers, info)
             : emptyState('No live worker', 'No process has sent a heartbeat in the last 15 s. ',

@@ -86,19 +86,22 @@ TEST_P(CliOutages, a_broken_read_is_not_reported_as_a_possible_commit) {
     RelayTo relay(*database);
     const auto db = " --db '" + relay.url() + "'";
     ASSERT_EQ(run("rowq init" + db).status, 0);
+    auto& locker = database->session();
+    locker.run(
+        "ALTER TABLE rowq_tables RENAME TO stored; CREATE VIEW rowq_tables AS SELECT stored.*"
+        " FROM stored WHERE CAST(pg_advisory_xact_lock_shared(1) AS text) = ''");
+    const auto waiters = [&] {
+        return locker.number(
+            "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database()"
+            " AND wait_event = 'advisory'");
+    };
     for (const auto& command : {work("--drain --exec true"), std::string("rowq push x")}) {
-        const auto locker = database->connect();
-        locker->run("BEGIN; LOCK TABLE rowq_tables");
-        const auto waiters = [&] {
-            return locker->number(
-                "SELECT count(*) FROM pg_locks WHERE NOT granted AND relation ="
-                " 'rowq_tables'::regclass AND database ="
-                " (SELECT oid FROM pg_database WHERE datname = current_database())");
-        };
+        ASSERT_TRUE(eventually([&] { return waiters() == 0; }));
+        locker.run("SELECT pg_advisory_lock(1)");
         const auto program = start(command + db);
         ASSERT_TRUE(eventually([&] { return waiters() > 0; }));
         relay.cut();
-        locker->run("ROLLBACK");
+        locker.run("SELECT pg_advisory_unlock(1)");
         const auto ended = program->wait();
         EXPECT_EQ(ended.status, 1) << ended.err;
         EXPECT_EQ(ended.err.find("may have been committed"), std::string::npos) << ended.err;

@@ -187,6 +187,7 @@ Error connect_error(std::string_view name, const MysqlFailure& failure, std::str
         failure.number == CR_SSL_CONNECTION_ERROR && !is_interrupted_handshake(failure);
     if (bad_tls) why = ": TLS setup failed; check ssl_mode and ssl_ca in the URL";
     const bool unsafe_plugin = failure.number == CR_PLUGIN_NOT_ALLOWED;
+    if (unsafe_plugin) details.server_text.clear(); // the library may name the wrong plugin
     if (unsafe_plugin)
         why = ": the server asks for an authentication plugin that would reveal the password, and "
               "its identity is not verified; set ssl_mode=verified in the URL, use a Unix socket, "

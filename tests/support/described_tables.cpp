@@ -235,7 +235,7 @@ std::string_view to_string(detail::sql::Parameter parameter) noexcept {
 }
 
 std::string_view to_string(detail::sql::Output output) noexcept {
-    static constexpr std::array<std::string_view, 20> names{
+    static constexpr std::array<std::string_view, 21> names{
         "id",       "attempt",    "token",      "stamp",       "headers", "payload",
         "data",     "lock",       "key",        "seen",        "queue",   "partition key",
         "bucket",   "awaited",    "priority",   "retry_after", "version", "crashed attempt",

@@ -50,9 +50,9 @@ void run(const GlobalOptions& globals, const InitCommand& command) {
     if (command.ddl.print) {
         print_ddl(globals, detail::admin::init_sql(*database, options));
     } else {
-        detail::admin::init(*database, options, command.ddl.lock_timeout);
+        const bool is_new = detail::admin::init(*database, options, command.ddl.lock_timeout);
         const auto result =
-            detail::admin::finish_init(*database, options, command.ddl.lock_timeout);
+            detail::admin::finish_init(*database, options, is_new, command.ddl.lock_timeout);
         if (!result.warning.empty())
             print_error(fmt::format("rowq: warning: {}\n", detail::on_one_line(result.warning)));
         if (globals.json)

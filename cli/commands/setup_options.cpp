@@ -11,7 +11,8 @@ void ClaimOptions::add_to(CLI::App& command, const std::string& claim_help) {
     command.add_option("--claim", claim_, claim_help)
         ->check(CLI::IsMember({"lease", "row-lock", "advisory"}));
     command.add_option(
-        "--key", lock_key_, "Advisory lock key, e.g. \"account-{queue}\". Default: {id}");
+        "--key", lock_key_,
+        "Advisory lock key, e.g. \"account-{queue}\". Default: one key per job");
     command.add_flag(
         "--fifo", fifo_, "Make all workers run each queue's jobs one at a time, in order");
     command
@@ -25,10 +26,10 @@ detail::sql::InitOptions ClaimOptions::for_table(const std::string& table) const
     detail::sql::InitOptions options;
     options.table = table;
     options.strategy = detail::control::parse_claim(claim_.value_or("")).value_or(options.strategy);
-    options.lock_key = lock_key_.value_or("{id}");
+    options.lock_key = lock_key_.value_or("");
     if (fifo_ || fifo_order_) options.fifo_order = parse_fifo_order(fifo_order_.value_or("strict"));
     const bool advisory = options.strategy == ClaimStrategy::advisory;
-    if (options.lock_key.empty()) throw UsageError("--key: the key is empty");
+    if (lock_key_ == "") throw UsageError("--key: the key is empty");
     if (lock_key_ && !advisory)
         throw UsageError("--key: only the advisory strategy has a lock key; add --claim advisory");
     if (options.fifo_order && advisory)

@@ -14,6 +14,7 @@ public:
     void add_to(CLI::App& command, const std::string& claim_help);
 
     [[nodiscard]] bool has_claim() const noexcept { return claim_.has_value(); }
+    [[nodiscard]] bool needs_default_key() const { return claim_ == "advisory" && !lock_key_; }
     [[nodiscard]] bool empty() const noexcept {
         return !claim_ && !lock_key_ && !fifo_ && !fifo_order_;
     }

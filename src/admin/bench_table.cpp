@@ -166,7 +166,7 @@ void BenchTable::State::remove() const {
 
 BenchTable::BenchTable(std::string_view url, ClaimStrategy claim, const BrokerOptions& options) {
     const auto name = detail::admin::new_bench_name();
-    // Lock keys are database-wide, so the default {id} would block other tables' jobs.
+    // Lock keys are database-wide, so the plain key {id} would block other tables' jobs.
     const detail::sql::InitOptions layout{
         .table = name, .strategy = claim, .lock_key = name + "-{id}"};
     const auto kind = detail::admin::BenchConnection(url, options).kind();

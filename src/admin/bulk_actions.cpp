@@ -1,5 +1,6 @@
 #include "admin/bulk_actions.hpp"
 
+#include "preflight/topology.hpp"
 #include "query/failure_record.hpp"
 #include "sql/failure_columns.hpp"
 
@@ -61,6 +62,13 @@ std::int64_t BulkActions::redrive(const std::optional<std::string>& to) try {
         throw tables_.invalid("the table has no queue column: name no destination queue");
     if (to && (to->empty() || *to == home.dead_letter_queue))
         throw tables_.invalid("the destination must be a queue other than the dead-letter queue");
+    if (to) {
+        const auto problem = preflight::problem_with_destination(
+            tables_.target().database, home.t, home.dead_letter_queue, *to);
+        if (!problem.empty())
+            throw tables_.invalid(fmt::format(
+                "\"{}\" cannot be the destination, because {}: name another queue", *to, problem));
+    }
     if (!to && !home.dead_letter_queue.empty() && !home.t.has(Role::errors))
         throw tables_.invalid(
             "the table has no errors column that records where a dead letter came from: "

@@ -64,7 +64,7 @@ sql::InitOptions check_created(db::Database& database, const sql::InitOptions& o
 
 } // namespace
 
-void init(
+bool init(
     db::Database& database, const sql::InitOptions& options,
     std::chrono::milliseconds lock_timeout) {
     const auto& dialect = sql::dialect_for(database.kind());
@@ -76,6 +76,7 @@ void init(
     if (!catalog.columns.empty()) check_created(database, options); // before adding any index
     for (const auto& statement : dialect.init_ddl(adapted)) schema.write(statement);
     if (table.fifo() || table.keyed()) add_missing_indexes(schema, dialect, table);
+    return catalog.columns.empty();
 }
 
 bool is_initialized(
@@ -87,20 +88,32 @@ bool is_initialized(
     if (catalog.columns.empty()) return false;
     const Table table =
         sql::indexed_init_table(dialect, sql::with_existing_columns(options, catalog));
-    return control::look_up_registration(schema).registration == control::registration_of(table) &&
+    const auto registered = control::look_up_registration(schema).registration;
+    return registered ==
+               control::registration_of(control::with_registered_key(table, registered)) &&
            sql::index_advice(dialect, table, catalog).empty();
 }
 
 // Control tables are optional, so a user who may create only the job table gets a warning. That is
 // not enough for FIFO order, which the CLI learns from the registration.
 InitResult finish_init(
-    db::Database& database, const sql::InitOptions& options,
+    db::Database& database, const sql::InitOptions& options, bool is_new,
     std::chrono::milliseconds lock_timeout) {
     InitResult result{.existing = check_created(database, options)};
     try {
         control::Schema schema(database, options.table, lock_timeout);
         control::migrate(schema);
-        control::register_table(schema, Table(sql::init_description(options)));
+        Table table(sql::init_description(options));
+        const bool chooses_key =
+            options.strategy == ClaimStrategy::advisory && options.lock_key.empty();
+        if (chooses_key) table.set_lock_key(control::default_lock_key(schema, is_new));
+        try {
+            control::register_table(schema, table);
+        } catch (const Error& error) {
+            // A concurrent call may have registered the other default key.
+            if (!chooses_key || error.code() != ErrorCode::invalid_config) throw;
+            control::register_table(schema, Table(sql::init_description(options)));
+        }
     } catch (const Error& error) {
         if (error.cause() != ErrorCause::permission_denied || options.fifo_order) throw;
         result.warning = fmt::format(
@@ -114,6 +127,8 @@ std::vector<std::string> init_sql(db::Database& database, const sql::InitOptions
     const auto settings = control::registration_of(Table(sql::init_description(options)));
     auto statements = control::migration_sql(schema);
     statements.push_back(schema.statements().delete_registration_if_dropped());
+    if (options.strategy == ClaimStrategy::advisory && options.lock_key.empty())
+        statements.push_back(schema.statements().insert_own_lock_key_if_new());
     for (auto& statement : sql::dialect_for(database.kind()).init_ddl(options))
         statements.push_back(std::move(statement));
     statements.push_back(schema.statements().insert_registration(settings, false));

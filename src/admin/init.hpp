@@ -10,8 +10,8 @@ namespace rowq::detail::admin {
 
 // Creates the standard table and its indexes. Idempotent and safe to run concurrently. Before it
 // changes anything, throws `invalid_config` if the table is registered with other settings, and
-// `schema` if it exists with other columns.
-void init(
+// `schema` if it exists with other columns. Returns false if the table existed.
+bool init(
     db::Database& database, const sql::InitOptions& options,
     std::chrono::milliseconds lock_timeout = default_lock_timeout);
 
@@ -27,8 +27,9 @@ struct InitResult {
 
 // Follows init(): verifies the table's columns, migrates the control tables and registers the table.
 // Throws `schema` if the table existed with other columns. Only reads if nothing is missing.
+// `is_new` is the result of init().
 [[nodiscard]] InitResult finish_init(
-    db::Database& database, const sql::InitOptions& options,
+    db::Database& database, const sql::InitOptions& options, bool is_new,
     std::chrono::milliseconds lock_timeout);
 
 // The statements that create the control tables and the table, and register it. Does not connect.

@@ -2,6 +2,7 @@
 
 #include "admin/checked_table.hpp"
 #include "base/value_conversions.hpp"
+#include "preflight/topology.hpp"
 #include "query/bind.hpp"
 
 #include <fmt/format.h>
@@ -23,7 +24,7 @@ JobTables::JobTables(Target target)
             views_.front().running.push_back({std::move(*canonical), running.job.queue});
     }
     if (dead_letter.empty() || has_queues) return;
-    if (dead_letter == target_.table.name())
+    if (preflight::is_job_table(target_.database, target_.table, dead_letter))
         throw invalid("the dead-letter table is the job table itself: name another table");
     dead_letter_catalog_ = require_table(target_.database, dead_letter_table_);
     dead_letter_catalog_.indexes = read_indexes(target_.database, dead_letter_table_);

@@ -4,9 +4,11 @@
 #include "claim/limits/limit_ledger.hpp"
 #include "claim/limits/token_bucket.hpp"
 #include "control/limit_store.hpp"
+#include "control/shared_state.hpp"
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace rowq::detail::admin {
@@ -53,6 +55,17 @@ control::LimitStore require_limit_store(
     return store;
 }
 
+// Includes the limits whose rows are gone although nobody removed them, as workers do.
+std::vector<Limit> limits_in_effect(
+    db::Database& database, const Table& table, control::LimitStore& store) try {
+    control::SharedState shared(database, table.name(), database.lock_limits(default_lock_timeout));
+    if (shared.locate() != control::TableAccess::readable) return store.list();
+    return shared.directives(store.statements().get()).limits;
+} catch (const Error& error) {
+    if (!control::is_unavailable(error)) throw;
+    return store.list();
+}
+
 // Calls `visit` with each limit and a ledger. There are none without the control tables.
 template <class Visit>
 void for_each_limit(db::Database& database, const Table& table, const Visit& visit) {
@@ -62,7 +75,7 @@ void for_each_limit(db::Database& database, const Table& table, const Visit& vis
     if (access == control::TableAccess::denied) store.require();
     claim::LimitLedger ledger(
         database, store.statements(), database.lock_limits(default_lock_timeout));
-    for (const auto& limit : store.list()) visit(limit, ledger);
+    for (const auto& limit : limits_in_effect(database, table, store)) visit(limit, ledger);
 }
 
 std::optional<ReachedLimit> if_reached(const Limit& limit, const claim::LimitLedger::Row& row) {
@@ -89,8 +102,12 @@ bool declare_limit(db::Database& database, const Table& table, const Limit& limi
 
 bool remove_limit(
     db::Database& database, const Table& table, const std::string& queue, bool per_key) {
-    return require_limit_store(database, table, limit_queue_problem(table, queue))
-        .remove(queue, per_key);
+    auto store = require_limit_store(database, table, limit_queue_problem(table, queue));
+    const bool was_set =
+        std::ranges::any_of(limits_in_effect(database, table, store), [&](const Limit& limit) {
+            return limit.queue == queue && limit.per_key == per_key;
+        });
+    return store.remove(queue, per_key) || was_set;
 }
 
 std::vector<LimitStatus> list_limits(db::Database& database, const Table& table) {

@@ -35,9 +35,9 @@ bool has_pause(control::SharedState& shared, const std::optional<std::string>& q
 bool pause(db::Database& database, const Table& table, const std::optional<std::string>& queue) {
     check_pausable(table, queue);
     auto shared = require_shared_state(database, table, "pausing a queue");
-    if (has_pause(shared, queue)) return false;
-    shared.pause(queue.value_or(""));
-    return true;
+    const bool was_paused = has_pause(shared, queue);
+    shared.pause(queue.value_or("")); // restores its row or its record, if one is missing
+    return !was_paused;
 }
 
 bool resume(db::Database& database, const Table& table, const std::optional<std::string>& queue) {
@@ -47,7 +47,8 @@ bool resume(db::Database& database, const Table& table, const std::optional<std:
         reject_argument(
             table, "the whole table is paused: resume it without naming a queue, and then pause "
                    "the queues that should stay paused");
-    return shared.resume(queue.value_or(""));
+    const bool was_paused = queue ? has_pause(shared, queue) : !shared.directives().pauses.empty();
+    return shared.resume(queue.value_or("")) || was_paused;
 }
 
 std::vector<Activity> activity(

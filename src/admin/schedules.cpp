@@ -112,7 +112,7 @@ void detail::admin::explain_blocked_schedules(const Source& source, Explanation&
     for (const auto& stored : reading.found) {
         const auto& info = stored.info;
         if (info.schedule.overlap != Overlap::skip || info.paused() ||
-            !open.jobs().last_is_unfinished(info, reading.now))
+            !open.jobs().last_is_unfinished(info, reading.now, reading.now))
             continue;
         explanation.reasons.push_back(
             {"blocks_schedule",

@@ -3,6 +3,7 @@
 #include "admin/checked_table.hpp"
 #include "base/uuid.hpp"
 #include "base/value_conversions.hpp"
+#include "control/registry.hpp"
 #include "notify/notifier.hpp"
 #include "query/bind.hpp"
 #include "sql/column_types.hpp"
@@ -35,7 +36,7 @@ Target Source::open() const try {
     const auto connection = database();
     const auto& dialect = sql::dialect_for(connection->kind());
     auto catalog = require_table(*connection, table_);
-    auto table = checked_table(dialect, table_, catalog);
+    auto table = checked_table(dialect, control::with_registered_key(*connection, table_), catalog);
     catalog.indexes = read_indexes(*connection, table);
     auto now = Clock().now();
     if (const auto clock = dialect.server_clock())

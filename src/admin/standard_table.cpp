@@ -23,7 +23,7 @@ detail::sql::InitOptions to_init_options(const StandardTableOptions& options) {
     return {
         .table = options.name,
         .strategy = options.claim,
-        .lock_key = options.lock_key.empty() ? "{id}" : options.lock_key,
+        .lock_key = options.lock_key,
         .notify_trigger = options.trigger,
         .keep_done = options.keep_done,
         .fifo_order = options.fifo_order,
@@ -48,9 +48,9 @@ Table<void> create_standard_table(
         throw Error(ErrorCode::invalid_config, "a distributed table needs PostgreSQL with Citus")
             .at(options.name, "");
     // Even DDL that changes nothing needs privileges, and on PostgreSQL it blocks writers.
-    if (!detail::admin::is_initialized(*database, wanted, lock_timeout))
-        detail::admin::init(*database, wanted, lock_timeout);
-    const auto result = detail::admin::finish_init(*database, wanted, lock_timeout);
+    const bool is_new = !detail::admin::is_initialized(*database, wanted, lock_timeout) &&
+                        detail::admin::init(*database, wanted, lock_timeout);
+    const auto result = detail::admin::finish_init(*database, wanted, is_new, lock_timeout);
     const auto observer = detail::observer_of(broker).lock();
     if (observer && !result.warning.empty())
         observer->on({.kind = Event::Kind::warning, .table = options.name, .text = result.warning});

@@ -6,6 +6,7 @@
 #include "broker/signal_guard.hpp"
 #include "claim/callback_scope.hpp"
 #include "claim/open_queue.hpp"
+#include "control/registry.hpp"
 #include "query/server_clock.hpp"
 
 #include <algorithm>
@@ -180,7 +181,10 @@ void BrokerCore::start() {
     broker::Consumers opened;
     control::RegistrationCheck registrations(*database_);
     consume::SharedPools pools;
-    for (const auto& config : subscriptions_) opened.push_back(open(config, registrations, pools));
+    for (auto& config : subscriptions_) {
+        config.table = control::with_registered_key(*database_, config.table);
+        opened.push_back(open(config, registrations, pools));
+    }
     retention_.emplace(*database_, opened);
     schedules_.open(*database_, *notifier_, options_, subscriptions_);
     const broker::Consumers none;

@@ -1,6 +1,7 @@
 #include "broker/table_agent.hpp"
 
 #include "control/job_canceller.hpp"
+#include "control/registration.hpp"
 
 #include <rowq/broker.hpp>
 
@@ -47,6 +48,7 @@ TableAgent::TableAgent(std::vector<consume::Consumer*> consumers)
 }
 
 void TableAgent::read_directives(Time now) try {
+    if (start_ != Start::done && waits_for_restore()) return;
     if (!available_ && now >= next_search_) locate(now);
     if (available_) apply(limits_.read_with_directives(shared_, now));
 } catch (const Error& error) {
@@ -56,9 +58,27 @@ void TableAgent::read_directives(Time now) try {
         return warn_once(
             "read", fmt::format(
                         "the database user may not read rowq's control tables, so this process "
-                        "ignores pause and cancel: {}",
+                        "ignores pause, resume and cancel: {}",
                         shared_.grants()));
-    apply({}); // the control tables were dropped
+    warn_once(
+        "find", fmt::format(
+                    "a control table is missing, so this process keeps to the pauses and limits "
+                    "that it last read: unless a dump is being restored, run \"{}\"",
+                    control::command_for("migrate", table_name())));
+}
+
+// A process that has just started has no earlier directives to keep to.
+bool TableAgent::waits_for_restore() {
+    const auto problem = shared_.incomplete_table(start_ == Start::waiting);
+    start_ = problem.empty() ? Start::done : Start::waiting;
+    if (problem.empty()) return false;
+    warn_once(
+        "start", fmt::format(
+                     "the control table {}, so this process cannot know its pauses and limits, "
+                     "and starts no job: finish restoring the dump, or run \"{}\"",
+                     problem, control::command_for("migrate", table_name())));
+    for (auto* consumer : consumers_) consumer->set_paused(true);
+    return true;
 }
 
 void TableAgent::locate(Time now) {
@@ -69,6 +89,7 @@ void TableAgent::locate(Time now) {
 
 void TableAgent::apply(control::Directives directives) {
     consume::JobSupervisor::Names cancelled, paused;
+    for (const auto& text : directives.warnings) consumers_.front()->reporter().warn(text);
     for (const auto& request : directives.requests) cancelled.insert(request.job);
     for (const auto& pause : directives.pauses) paused.insert(pause.queue.value_or(""));
     for (auto* consumer : consumers_) {

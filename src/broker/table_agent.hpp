@@ -27,7 +27,8 @@ public:
     [[nodiscard]] bool has_control_tables() const noexcept { return available_; }
 
     // Reads and applies the directives. While there are no control tables, looks for them at a
-    // lower rate. Throws Error if the database fails; the previous directives then stay in effect.
+    // lower rate. Throws Error if the database fails. The previous directives stay in effect
+    // whenever they cannot be read.
     void read_directives(Time now);
     // Throws `invalid_config` if a subscription cannot enforce one of the limits last read.
     void check_limits() const { limits_.check_enforceable(); }
@@ -37,6 +38,8 @@ public:
     void sign_off();
 
 private:
+    // Pauses the consumers and returns true while the control tables look half restored.
+    [[nodiscard]] bool waits_for_restore();
     void locate(Time now);
     void apply(control::Directives directives);
     [[nodiscard]] bool is_paused(
@@ -54,6 +57,8 @@ private:
     LimitAgent limits_;
     HeartbeatSender heartbeats_{consumers_, shared_};
     bool available_ = false;
+    enum class Start : std::uint8_t { unchecked, waiting, done };
+    Start start_ = Start::unchecked;
     Time next_search_{};
     std::vector<control::CancelRequest> requests_;
     std::size_t next_request_ = 0;

@@ -1,11 +1,13 @@
 #include "control/limit_store.hpp"
 
 #include "base/value_conversions.hpp"
+#include "control/shared_state.hpp"
 #include "db/conflict_retry.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <tuple>
 #include <utility>
 
@@ -84,10 +86,12 @@ bool LimitStore::declare(const Limit& limit) {
 }
 
 bool LimitStore::remove(const std::string& queue, bool per_key) {
-    return write(sql_->delete_limit, {queue, std::int64_t{per_key}}) > 0;
+    return change(
+               {queue, per_key},
+               db::make_call(sql_->delete_limit, {queue, std::int64_t{per_key}})) > 0;
 }
 
-void LimitStore::prune_usage() { write(sql_->prune_usage, {}); }
+void LimitStore::prune_usage() { write(std::array{db::make_call(sql_->prune_usage)}); }
 
 db::Result LimitStore::read_rows() {
     const db::Call call{&sql_->select_limits, {}};
@@ -96,20 +100,23 @@ db::Result LimitStore::read_rows() {
 
 void LimitStore::store(const Limit& limit, Value declaration) {
     const auto& rate = limit.rate;
-    write(
-        sql_->upsert_limit,
-        {limit.queue, std::int64_t{limit.per_key}, integer_or_null(limit.concurrency),
-         rate ? Value{rate->jobs} : Value{},
-         rate ? Value{std::int64_t{rate->period.count()}} : Value{},
-         rate ? integer_or_null(rate->burst) : Value{}, std::move(declaration)});
+    change(
+        limit, db::make_call(
+                   sql_->upsert_limit,
+                   {limit.queue, std::int64_t{limit.per_key}, integer_or_null(limit.concurrency),
+                    rate ? Value{rate->jobs} : Value{},
+                    rate ? Value{std::int64_t{rate->period.count()}} : Value{},
+                    rate ? integer_or_null(rate->burst) : Value{}, std::move(declaration)}));
 }
 
-std::int64_t LimitStore::write(const db::Query& query, std::initializer_list<Value> parameters) {
-    db::Call call{&query, {}};
-    for (const auto& parameter : parameters) call.parameters.push_back(parameter);
-    return db::retry_on_conflict(nullptr, [&] {
-        return database_.write({&call, 1}, limits_).front().affected;
-    });
+std::int64_t LimitStore::change(const Limit& limit, db::Call call) {
+    const sql::SharedStateSql shared(schema_.statements());
+    return write(std::array{record_limit(shared, limit), std::move(call)});
+}
+
+std::int64_t LimitStore::write(std::span<const db::Call> calls) {
+    return db::retry_on_conflict(
+        nullptr, [&] { return database_.write(calls, limits_).back().affected; });
 }
 
 } // namespace rowq::detail::control

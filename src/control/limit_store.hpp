@@ -7,6 +7,7 @@
 #include <rowq/limit.hpp>
 
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -42,7 +43,9 @@ public:
 private:
     [[nodiscard]] db::Result read_rows();
     void store(const Limit& limit, Value declaration);
-    std::int64_t write(const db::Query& query, std::initializer_list<Value> parameters);
+    // Commits `call` together with the record of `limit`, and returns the number of changed rows.
+    std::int64_t change(const Limit& limit, db::Call call);
+    std::int64_t write(std::span<const db::Call> calls);
 
     db::Database& database_;
     db::Limits limits_;

@@ -36,6 +36,21 @@ Registration registration_of(const Table& table) {
     return settings;
 }
 
+// See ControlSql::own_lock_key().
+bool is_default_lock_key(std::string_view key) noexcept {
+    constexpr std::size_t max_bytes = 512;
+    return key == plain_lock_key ||
+           (key.size() <= max_bytes && key.starts_with("rowq:") && key.ends_with(":{id}") &&
+            key.find_first_of("{}") == key.size() - plain_lock_key.size());
+}
+
+Table with_registered_key(Table table, const std::optional<Registration>& registered) {
+    if (registered && is_default_lock_key(registered->lock_key) &&
+        registration_of(table).lock_key == plain_lock_key)
+        table.set_lock_key(registered->lock_key);
+    return table;
+}
+
 std::optional<ClaimStrategy> parse_claim(std::string_view name) noexcept {
     const auto* found = std::ranges::find(claim_names, name);
     if (found == claim_names.end()) return std::nullopt;

@@ -38,6 +38,12 @@ std::optional<Registration> read_registration(Schema& schema) {
         schema.read(schema.statements().select_registration()), schema.job_table());
 }
 
+void require_no_conflict(Schema& schema, const Table& table) {
+    const auto stored = read_registration(schema);
+    const auto wanted = registration_of(with_registered_key(table, stored));
+    if (stored && *stored != wanted) throw conflict_error(table.name(), *stored, wanted);
+}
+
 // Turns a missing privilege into a result.
 Lookup unless_denied(const std::function<Lookup()>& look_up) try {
     return look_up();
@@ -91,6 +97,18 @@ Lookup look_up_registration(
     });
 }
 
+Table with_registered_key(db::Database& database, Table table) {
+    if (registration_of(table).lock_key != plain_lock_key) return table;
+    Schema schema(database, table.name());
+    return with_registered_key(std::move(table), look_up_registration(schema).registration);
+}
+
+std::string default_lock_key(Schema& schema, bool has_no_workers) {
+    const auto registered = look_up_registration(schema).registration;
+    if (registered && is_default_lock_key(registered->lock_key)) return registered->lock_key;
+    return has_no_workers ? schema.statements().own_lock_key() : std::string(plain_lock_key);
+}
+
 void register_table(Schema& schema, const Table& table, const RegisterOptions& options) {
     check_job_table(schema, table);
     if (schema.locate(sql::registrations_table) == TableAccess::missing)
@@ -103,8 +121,7 @@ void register_table(Schema& schema, const Table& table, const RegisterOptions& o
     if (options.replace || !read_registration(schema))
         schema.write(schema.statements().insert_registration(wanted, options.replace));
     // Of several concurrent registrations, the first insert wins.
-    const auto stored = read_registration(schema);
-    if (stored && *stored != wanted) throw conflict_error(table.name(), *stored, wanted);
+    require_no_conflict(schema, table);
 }
 
 bool unregister_table(Schema& schema) {
@@ -113,13 +130,13 @@ bool unregister_table(Schema& schema) {
 }
 
 void prepare_for_creation(Schema& schema, const Table& table) {
-    const auto wanted = registration_of(table);
-    if (look_up_registration(schema).registration.value_or(wanted) == wanted) return;
+    const auto registered = look_up_registration(schema).registration;
+    if (!registered || *registered == registration_of(with_registered_key(table, registered)))
+        return;
     // The statement checks again, because another process may have created the table by now.
     if (schema.job_table_catalog().columns.empty())
         schema.write(schema.statements().delete_registration_if_dropped());
-    const auto stored = read_registration(schema);
-    if (stored && *stored != wanted) throw conflict_error(table.name(), *stored, wanted);
+    require_no_conflict(schema, table);
 }
 
 } // namespace rowq::detail::control

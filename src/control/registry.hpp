@@ -25,6 +25,14 @@ struct Lookup {
     db::Kind kind, const std::string& job_table,
     const std::function<db::Result(const std::string& statement)>& read);
 
+// Looks the registration up if the table's lock key is "{id}"; see plain_lock_key.
+[[nodiscard]] Table with_registered_key(db::Database& database, Table table);
+
+// The lock key to register if the user has chosen none. Workers that are running never notice a
+// registration, so a table gets a key of its own only if the caller knows that it `has_no_workers`
+// and it is not registered with a default key already.
+[[nodiscard]] std::string default_lock_key(Schema& schema, bool has_no_workers);
+
 // Call before creating `table`. Removes the registration that a dropped table of that name has
 // left behind. Throws `invalid_config` if the table exists and is registered differently.
 void prepare_for_creation(Schema& schema, const Table& table);

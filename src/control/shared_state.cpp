@@ -2,6 +2,7 @@
 
 #include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
+#include "claim/file_lock/file_lock_claims.hpp"
 #include "control/heartbeat.hpp"
 #include "control/limit_store.hpp"
 #include "db/conflict_retry.hpp"
@@ -10,6 +11,9 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
+#include <sstream>
+#include <tuple>
 
 namespace rowq::detail::control {
 
@@ -18,6 +22,54 @@ namespace {
 // The stored names of the actions, indexed by sql::CancelEffect.
 constexpr std::array<std::string_view, 4> action_names{
     "mark_dead", "mark_done", "discard", "remove"};
+
+// The kinds of records. The action of a record is "set " or "ended ", followed by one of these.
+constexpr std::array<std::string_view, 3> record_kinds{"pause", "limit", "per-key limit"};
+constexpr std::size_t pause_kind = 0;
+
+std::size_t record_kind_of(const Limit& limit) { return limit.per_key ? 2 : 1; }
+
+std::string record_action(std::size_t kind, bool has_ended) {
+    return fmt::format("{} {}", has_ended ? "ended" : "set", record_kinds.at(kind));
+}
+
+// The subject of a record is "CONCURRENCY JOBS PERIOD BURST QUEUE", with 0 for what is not set.
+db::Call write_record(
+    const sql::SharedStateSql& statements, std::size_t kind, bool has_ended, const Limit& limit) {
+    const auto rate = limit.rate.value_or(Rate{0, {}});
+    return db::make_call(
+        statements.upsert_record, {fmt::format("z{}-{:x}", kind, claim::lock_number({limit.queue})),
+                                   record_action(kind, has_ended),
+                                   fmt::format(
+                                       "{} {} {} {} {}", limit.concurrency.value_or(0), rate.jobs,
+                                       rate.period.count(), rate.burst.value_or(0), limit.queue)});
+}
+
+Limit decode_record_subject(const std::string& subject) {
+    std::istringstream in(subject);
+    const auto number = [&](std::int64_t max) -> std::optional<std::int64_t> {
+        std::int64_t value = 0;
+        if (!(in >> value) || value < 1) return std::nullopt;
+        return std::min(value, max);
+    };
+    Limit limit{.concurrency = number(max_limit)};
+    const auto jobs = number(max_limit);
+    const auto period = number(max_rate_period.count());
+    const auto burst = number(max_limit);
+    if (jobs && period) limit.rate = Rate{*jobs, std::chrono::milliseconds(*period), burst};
+    std::getline(in.ignore(), limit.queue, '\0');
+    return limit;
+}
+
+std::string warning_about_missing_row(std::size_t kind, const std::string& queue) {
+    const bool is_pause = kind == pause_kind;
+    return fmt::format(
+        "the {} of {} is missing from {}, and stays in effect because nothing records its end: "
+        "unless a dump is being restored, end it with \"rowq {}\"{}, in this version of rowq",
+        record_kinds.at(kind), queue.empty() ? "the table" : "queue " + printable(queue),
+        is_pause ? sql::pauses_table : sql::limits_table, is_pause ? "resume" : "limit --remove",
+        queue.empty() ? "" : " and its --queue");
+}
 
 std::string text_at(const db::Result& result, std::size_t row, std::size_t column) {
     return as_text(result.at(row, column)).value_or("");
@@ -49,6 +101,11 @@ Counters& Counters::operator+=(const Counters& other) noexcept {
     return *this;
 }
 
+db::Call record_limit(const sql::SharedStateSql& statements, const Limit& limit) {
+    return write_record(
+        statements, record_kind_of(limit), !limit.concurrency && !limit.rate, limit);
+}
+
 bool is_unavailable(const Error& error) noexcept {
     return error.code() == ErrorCode::schema ||
            (error.cause() == ErrorCause::permission_denied && error.code() != ErrorCode::connect);
@@ -68,47 +125,144 @@ void SharedState::require(std::string_view feature) {
     schema_.require(access, feature, grants());
 }
 
+// Migrations create the tables in order, so a later table shows that the earlier ones belong there.
+std::string SharedState::incomplete_table(bool must_exist) {
+    static_cast<void>(schema_.locate(sql::pauses_table)); // finds the schema
+    const auto rows = schema_.read(schema_.statements().select_control_tables());
+    std::map<std::string, bool, std::less<>> has_key;
+    for (std::size_t i = 0; i < rows.rows(); ++i)
+        has_key[text_at(rows, i, 0)] = as_bool(rows.at(i, 1)) == true;
+    const auto is_hidden = [&](std::string_view table) { // MySQL, for lack of privileges
+        try {
+            static_cast<void>(schema_.read(schema_.statements().select_nothing_from(table)));
+            return false;
+        } catch (const Error& error) {
+            if (!is_unavailable(error)) throw;
+            return error.cause() == ErrorCause::permission_denied;
+        }
+    };
+    const auto steps = schema_.statements().migrations();
+    const auto exists = [&](const sql::Migration& step) { return has_key.contains(step.table); };
+    for (const auto table :
+         {sql::pauses_table, sql::requests_table, sql::counters_table, sql::limits_table}) {
+        if (const auto found = has_key.find(table); found != has_key.end()) {
+            if (!found->second) return fmt::format("{} has no primary key", table);
+            continue;
+        }
+        // The other three tables are only usable together.
+        const auto first = table == sql::limits_table ? table : sql::pauses_table;
+        const bool belongs =
+            must_exist ||
+            std::any_of(
+                std::ranges::find(steps, first, &sql::Migration::table), steps.end(), exists);
+        if (belongs && !is_hidden(table)) return fmt::format("{} is missing", table);
+    }
+    return {};
+}
+
+// The records are read before the limits. In the other order, a removal between the two statements
+// would look like a record that is older than the limit.
 Directives SharedState::directives(const sql::LimitSql* limits) {
     std::vector calls{db::make_call(sql_.select_directives)};
     if (limits != nullptr) calls.push_back(db::make_call(limits->select_limits));
     const auto results = database_.read(calls, limits_);
     const auto& rows = results.front();
     Directives found;
+    std::map<Key, Record> records;
     if (limits != nullptr) found.limits = decode_limits(results.back());
     for (std::size_t i = 0; i < rows.rows(); ++i) {
-        const auto kind = text_at(rows, i, 0);
+        const auto action = text_at(rows, i, 0);
         auto name = text_at(rows, i, 1);
-        const auto* action = std::ranges::find(action_names, kind);
-        if (kind == "pause")
+        const auto* effect = std::ranges::find(action_names, action);
+        const auto* kind = std::ranges::find(record_kinds, action.substr(action.find(' ') + 1));
+        if (action == "pause") {
             found.pauses.push_back(
                 {name.empty() ? std::nullopt : std::optional(name), time_at(rows, i, 3)});
-        else if (action != action_names.end()) // a later version may add other actions
+        } else if (effect != action_names.end()) {
             found.requests.push_back(
                 {text_at(rows, i, 2), std::move(name),
-                 static_cast<sql::CancelEffect>(action - action_names.begin()),
+                 static_cast<sql::CancelEffect>(effect - action_names.begin()),
                  integer_at(rows, i, 3)});
+        } else if (kind != record_kinds.end()) { // a later version may add other actions
+            auto limit = decode_record_subject(name);
+            const Key key(static_cast<std::size_t>(kind - record_kinds.begin()), limit.queue);
+            limit.per_key = *kind == record_kinds.back();
+            records[key] = {integer_at(rows, i, 3), action == record_action(key.first, true)};
+            if (action == record_action(key.first, false) &&
+                (key.first == pause_kind || limit.concurrency || limit.rate))
+                in_effect_.try_emplace(key, InEffect{std::move(limit), time_at(rows, i, 3)});
+        }
     }
-    std::ranges::sort(found.pauses, {}, &Pause::queue);
+    keep_until_ended(found, records, limits != nullptr);
     return found;
 }
 
+// Adds to the pauses and limits of `found` those that lack a row but have not ended.
+void SharedState::keep_until_ended(
+    Directives& found, const std::map<Key, Record>& records, bool includes_limits) {
+    std::set<Key> with_row;
+    const auto entry = [&](const Key& key) -> InEffect& {
+        with_row.insert(key);
+        return in_effect_[key];
+    };
+    for (const auto& pause : std::exchange(found.pauses, {}))
+        entry({pause_kind, pause.queue.value_or("")}).since = pause.since;
+    for (const auto& limit : std::exchange(found.limits, {}))
+        entry({record_kind_of(limit), limit.queue}).limit = limit;
+    const auto record_of = [&](const Key& key) {
+        const auto record = records.find(key);
+        return record == records.end() ? std::nullopt : std::optional(record->second);
+    };
+    for (auto next = in_effect_.begin(); next != in_effect_.end();) {
+        const auto current = next++;
+        auto& [key, one] = *current;
+        const auto& [kind, queue] = key;
+        if (kind != pause_kind && !includes_limits) continue;
+        const auto own = record_of(key);
+        const auto table = kind == pause_kind ? record_of({pause_kind, ""}) : std::nullopt;
+        const bool is_set = with_row.contains(key) || (own && !own->has_ended);
+        if (!is_set && ((own && own->revision > one.revision) ||
+                        (table && table->has_ended && table->revision > one.table_revision))) {
+            in_effect_.erase(current);
+            continue;
+        }
+        if (own) one.revision = std::max(one.revision, own->revision);
+        if (table) one.table_revision = std::max(one.table_revision, table->revision);
+        // A single absence can be a removal whose record the next reading shows.
+        one.absences = with_row.contains(key) ? 0 : std::min(one.absences + 1, 3);
+        if (one.absences == 2) found.warnings.push_back(warning_about_missing_row(kind, queue));
+        if (kind == pause_kind)
+            found.pauses.push_back(
+                {queue.empty() ? std::nullopt : std::optional(queue), one.since});
+        else
+            found.limits.push_back(one.limit);
+    }
+    std::ranges::sort(
+        found.limits, {}, [](const Limit& limit) { return std::tie(limit.queue, limit.per_key); });
+}
+
 void SharedState::pause(const std::string& queue) {
-    write(db::make_call(sql_.insert_pause, {queue}));
+    write(
+        {write_record(sql_, pause_kind, false, {.queue = queue}),
+         db::make_call(sql_.insert_pause, {queue})});
 }
 
 bool SharedState::resume(const std::string& queue) {
-    if (queue.empty()) return write(db::make_call(sql_.delete_pauses)) > 0;
-    return write(db::make_call(sql_.delete_pause, {queue})) > 0;
+    const auto record = write_record(sql_, pause_kind, true, {.queue = queue});
+    if (!queue.empty()) return write({record, db::make_call(sql_.delete_pause, {queue})}) > 0;
+    return write(
+               {record, db::make_call(sql_.delete_records, {record_action(pause_kind, false)}),
+                db::make_call(sql_.delete_pauses)}) > 0;
 }
 
 void SharedState::add_request(const CancelRequest& request) {
     const std::string action(action_names.at(static_cast<std::size_t>(request.effect)));
-    write(
-        db::make_call(sql_.insert_request, {request.id, request.job, action, request.fingerprint}));
+    write({db::make_call(
+        sql_.insert_request, {request.id, request.job, action, request.fingerprint})});
 }
 
 void SharedState::remove_request(const std::string& id) {
-    write(db::make_call(sql_.delete_request, {id}));
+    write({db::make_call(sql_.delete_request, {id})});
 }
 
 void SharedState::report(const WorkerInfo& worker, const CountersByQueue& counters) {
@@ -124,7 +278,10 @@ void SharedState::sign_off(const std::string& worker_id, const CountersByQueue& 
 
 void SharedState::prune() {
     database_.write(
-        std::array{db::make_call(sql_.prune_workers), db::make_call(sql_.prune_counters)}, limits_);
+        std::array{
+            db::make_call(sql_.prune_workers), db::make_call(sql_.prune_counters),
+            db::make_call(sql_.prune_records)},
+        limits_);
 }
 
 std::vector<WorkerInfo> SharedState::workers() {
@@ -162,10 +319,9 @@ db::Result SharedState::read(db::Call call) {
     return std::move(database_.read({&call, 1}, limits_).front());
 }
 
-std::int64_t SharedState::write(db::Call call) {
-    return db::retry_on_conflict(nullptr, [&] {
-        return database_.write({&call, 1}, limits_).front().affected;
-    });
+std::int64_t SharedState::write(const std::vector<db::Call>& calls) {
+    return db::retry_on_conflict(
+        nullptr, [&] { return database_.write(calls, limits_).back().affected; });
 }
 
 // Every process updates the counters in the order of their queues, which avoids deadlocks.

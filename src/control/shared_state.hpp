@@ -13,6 +13,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace rowq::detail::control {
@@ -36,7 +37,13 @@ struct Directives {
     std::vector<Pause> pauses;
     std::vector<CancelRequest> requests;
     std::vector<Limit> limits = {};
+    // Reports each pause or limit, once, that stays in effect although its row is gone.
+    std::vector<std::string> warnings = {};
 };
+
+// Returns the call that records that a limit was set or, if it has no concurrency and no rate,
+// removed. It must commit together with that change; see SharedState.
+[[nodiscard]] db::Call record_limit(const sql::SharedStateSql& statements, const Limit& limit);
 
 // What a subscription has done since it last reported; see rowq::Activity.
 struct Counters {
@@ -56,6 +63,11 @@ using CountersByQueue = std::map<std::string, Counters>;
 // Whether an error of SharedState means that the control tables are missing or not permitted.
 [[nodiscard]] bool is_unavailable(const Error& error) noexcept;
 
+// Tables lose their rows while a dump is restored, so the absence of a row ends no pause or limit.
+// Each change therefore also writes a record to rowq_requests, which says that the pause or limit
+// is set, and how, or that it has ended. One that this object has read, as a row or as a record,
+// stays in effect until its row is gone and a newer record says that it has ended.
+//
 // Not thread safe. All methods throw Error if the database fails or refuses.
 class SharedState {
 public:
@@ -70,6 +82,10 @@ public:
     // The GRANT statements that a worker needs, without the user.
     [[nodiscard]] std::string grants() const { return schema_.statements().grant_shared_state(); }
 
+    // Says which table of pauses, requests or limits is missing or incomplete although the other
+    // control tables show that it belongs there, or `must_exist` is set. Empty if there is none.
+    [[nodiscard]] std::string incomplete_table(bool must_exist);
+
     // Reads the limits too, in the same round trip, if given their statements.
     [[nodiscard]] Directives directives(const sql::LimitSql* limits = nullptr);
     // An empty queue name stands for the whole table.
@@ -81,7 +97,7 @@ public:
     // Both write the worker's row and add the counters, in one transaction.
     void report(const WorkerInfo& worker, const CountersByQueue& counters);
     void sign_off(const std::string& worker_id, const CountersByQueue& counters);
-    void prune(); // deletes the rows of dead workers, and old counters
+    void prune(); // deletes the rows of dead workers, and old counters and records
 
     [[nodiscard]] std::vector<WorkerInfo> workers();
     // The minutes from `since` on in which anything was counted.
@@ -89,14 +105,33 @@ public:
         const std::optional<std::string>& queue, Timestamp since);
 
 private:
+    using Key = std::pair<std::size_t, std::string>; // a kind of record, and a queue
+    struct Record {
+        std::int64_t revision = 0;
+        bool has_ended = false;
+    };
+    struct InEffect {
+        Limit limit = {};     // of a limit
+        Timestamp since = {}; // of a pause
+        // The highest revisions that were read while it was in effect: of its own record, and of
+        // that for the whole table's pause, whose end ends all pauses.
+        std::int64_t revision = 0;
+        std::int64_t table_revision = 0;
+        int absences = 0; // consecutive readings without its row
+    };
+
+    void keep_until_ended(
+        Directives& found, const std::map<Key, Record>& records, bool includes_limits);
     [[nodiscard]] db::Result read(db::Call call);
-    std::int64_t write(db::Call call); // returns the number of changed rows
+    // Commits the calls together, and returns the number of rows that the last one changed.
+    std::int64_t write(const std::vector<db::Call>& calls);
     void write_with_counters(db::Call call, const CountersByQueue& counters);
 
     db::Database& database_;
     db::Limits limits_;
     Schema schema_;
     sql::SharedStateSql sql_{schema_.statements()};
+    std::map<Key, InEffect> in_effect_;
 };
 
 } // namespace rowq::detail::control

@@ -29,7 +29,7 @@ auto until_uncontended(const Attempt& attempt) {
 
 ScheduleStore::Reading find_existing(ScheduleStore& store, const std::string& name) {
     if (is_schedule_name(name)) {
-        auto reading = store.find(name);
+        auto reading = store.find_to_change(name);
         if (!reading.found.empty()) return reading;
     }
     throw Error(
@@ -45,9 +45,21 @@ bool has_same_timing(const Schedule& a, const Schedule& b) {
     return a.cron == b.cron && a.time_zone == b.time_zone && a.every == b.every;
 }
 
-// Does not repeat the latest run if the database's clock has been set back.
-Timestamp first_new_run(const Schedule& schedule, const ScheduleInfo& info, Timestamp now) {
-    return Timing(schedule).next(std::max(now, info.last_run.value_or(now)));
+// A schedule can be paused or replaced although this process cannot read it or lacks its zone.
+std::optional<Timing> timing_if_known(const StoredSchedule& stored) try {
+    return Timing(readable_schedule(stored));
+} catch (const Error&) {
+    return std::nullopt;
+}
+
+// With `suspends_for`, keeps the due runs as that definition's policy for missed runs says.
+Progress progress_of(
+    const StoredSchedule& stored, Timestamp now, const Schedule* suspends_for = nullptr) {
+    const auto known = timing_if_known(stored);
+    const Timing* timing = known ? &*known : nullptr;
+    Progress progress(stored.progress, stored.info, stored.revision, timing, now);
+    if (suspends_for != nullptr) progress.suspend(*suspends_for, timing, now);
+    return progress;
 }
 
 struct EnqueuedRuns {
@@ -55,26 +67,32 @@ struct EnqueuedRuns {
     std::optional<Id> last_job = {};
 };
 
-bool blocks_next_run(const ScheduledJobs& jobs, const ScheduleInfo& info, Timestamp now) {
-    return info.schedule.overlap == Overlap::skip && jobs.last_is_unfinished(info, now);
+bool blocks_next_run(
+    const ScheduledJobs& jobs, const ScheduleInfo& info, Timestamp now, Timestamp database_now) {
+    return info.schedule.overlap == Overlap::skip &&
+           jobs.last_is_unfinished(info, now, database_now);
 }
 
 // Inserts a job for each run, and stores `state` with the last of them. With `keeps_last_job`, later
 // runs still wait for the earlier job.
 EnqueuedRuns enqueue_runs(
     ScheduleStore& store, const ScheduledJobs& jobs, const StoredSchedule& stored,
-    ScheduleInfo state, std::span<const Timestamp> runs, Timestamp now, bool keeps_last_job) {
+    ScheduleInfo state, const Progress& progress, std::span<const Timestamp> runs, Timestamp now,
+    bool keeps_last_job) {
     if (!runs.empty()) jobs.check(state.schedule);
     EnqueuedRuns result;
-    result.committed = store.advance(stored, [&](db::Transaction& transaction) {
-        if (runs.empty()) return state;
-        result.last_job = jobs.insert(transaction, state.schedule, runs, now);
-        state.last_run = runs.back();
-        if (keeps_last_job) return state;
-        state.last_job.reset();
-        if (result.last_job) state.last_job = rowq::to_string(*result.last_job);
-        return state;
-    });
+    result.committed = store.advance(
+        stored,
+        [&](db::Transaction& transaction) {
+            if (runs.empty()) return state;
+            result.last_job = jobs.insert(transaction, state.schedule, runs, now);
+            state.last_run = runs.back();
+            if (keeps_last_job) return state;
+            state.last_job.reset();
+            if (result.last_job) state.last_job = rowq::to_string(*result.last_job);
+            return state;
+        },
+        progress.encode(stored.revision + 1, state.next_run));
     return result;
 }
 
@@ -89,7 +107,7 @@ ScheduleChange declare(ScheduleStore& store, const ScheduledJobs& jobs, const Sc
     check_schedule(schedule);
     jobs.check(schedule);
     return until_uncontended([&]() -> std::optional<ScheduleChange> {
-        const auto reading = store.find(schedule.name);
+        const auto reading = store.find_to_change(schedule.name);
         if (reading.found.empty()) {
             if (!store.insert(schedule, Timing(schedule).next(reading.now))) return std::nullopt;
             return ScheduleChange::added;
@@ -97,9 +115,14 @@ ScheduleChange declare(ScheduleStore& store, const ScheduledJobs& jobs, const Sc
         const auto& stored = reading.found.front();
         if (stored.info.schedule == schedule) return ScheduleChange::unchanged;
         auto next = stored.info.next_run;
-        if (next && !has_same_timing(stored.info.schedule, schedule))
-            next = first_new_run(schedule, stored.info, reading.now);
-        if (!store.redefine(stored, schedule, next)) return std::nullopt;
+        const bool restarts = next && !has_same_timing(stored.info.schedule, schedule);
+        auto progress = progress_of(stored, reading.now, restarts ? &schedule : nullptr);
+        if (restarts) {
+            progress.restart(Timing(schedule), reading.now);
+            next = progress.next();
+        }
+        if (!store.redefine(stored, schedule, next, progress.encode(stored.revision + 1, next)))
+            return std::nullopt;
         return ScheduleChange::updated;
     });
 }
@@ -109,9 +132,14 @@ bool set_paused(ScheduleStore& store, const std::string& name, bool paused) {
         const auto reading = find_existing(store, name);
         const auto& stored = reading.found.front();
         if (stored.info.paused() == paused) return false;
+        auto progress = progress_of(stored, reading.now, paused ? &stored.info.schedule : nullptr);
         std::optional<Timestamp> next;
-        if (!paused) next = first_new_run(readable_schedule(stored), stored.info, reading.now);
-        if (!store.set_next(stored, next)) return std::nullopt;
+        if (!paused) {
+            progress.restart(Timing(readable_schedule(stored)), reading.now);
+            next = progress.next();
+        }
+        if (!store.set_next(stored, next, progress.encode(stored.revision + 1, next)))
+            return std::nullopt;
         return true;
     });
 }
@@ -123,8 +151,8 @@ std::optional<Id> run_now(
         const auto& stored = reading.found.front();
         static_cast<void>(readable_schedule(stored));
         auto result = enqueue_runs(
-            store, jobs, stored, stored.info, {&reading.now, 1}, reading.now,
-            blocks_next_run(jobs, stored.info, reading.now));
+            store, jobs, stored, stored.info, progress_of(stored, reading.now), {&reading.now, 1},
+            reading.now, blocks_next_run(jobs, stored.info, reading.now, reading.now));
         if (!result.committed) return std::nullopt;
         return result;
     };
@@ -135,22 +163,28 @@ std::optional<Id> run_now(
 // transaction does nothing unless the row is still the one that was read.
 Advanced run_if_due(
     ScheduleStore& store, const ScheduledJobs& jobs, const std::string& name, const Clock& clock) {
-    const auto reading = store.find(name);
+    const auto reading = store.find_to_change(name);
     if (reading.found.empty()) return {};
     const auto& stored = reading.found.front();
     const auto first = stored.info.next_run;
-    if (!first || *first > reading.now) return {};
+    if (!first || (*first > reading.now && !stored.is_readable)) return {};
 
     const auto& schedule = readable_schedule(stored);
-    auto due = due_runs(schedule, Timing(schedule), *first, reading.now);
-    if (!due.runs.empty() && blocks_next_run(jobs, stored.info, clock.now())) {
+    const Timing timing(schedule);
+    Progress progress(stored.progress, stored.info, stored.revision, &timing, reading.now);
+    if (*first > reading.now && !progress.is_ahead(timing, reading.now)) return {};
+    auto due = progress.take_due(schedule, timing, reading.now);
+    // The job must be due at once, even if one of the two clocks is ahead.
+    const auto now = std::min(clock.now(), reading.now);
+    if (!due.runs.empty() && blocks_next_run(jobs, stored.info, now, reading.now)) {
         due.skipped = due.runs.back();
         due.runs.clear();
     }
+    progress.record(timing, due.runs, reading.now);
     auto state = stored.info;
-    state.next_run = due.next;
+    state.next_run = progress.next();
     if (due.skipped) state.last_skipped = due.skipped;
-    if (!enqueue_runs(store, jobs, stored, state, due.runs, clock.now(), false).committed)
+    if (!enqueue_runs(store, jobs, stored, state, progress, due.runs, now, false).committed)
         return {};
     return {true, due.runs.empty() ? std::nullopt : std::optional(schedule.queue)};
 }

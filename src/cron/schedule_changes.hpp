@@ -15,8 +15,8 @@ namespace rowq::detail::cron {
 // Returns the error with the schedule's name in front of its text.
 [[nodiscard]] Error about_schedule(const Error& error, std::string_view name);
 
-// Adds a schedule or replaces its definition. A pause stays, and so does the next run unless the
-// timing differs. Throws `invalid_config` if the schedule is invalid or does not fit the table.
+// Adds a schedule or replaces its definition. A pause stays, and so do the runs that are due.
+// Throws `invalid_config` if the schedule is invalid or does not fit the table.
 ScheduleChange declare(ScheduleStore& store, const ScheduledJobs& jobs, const Schedule& schedule);
 
 // These throw `invalid_config` if there is no such schedule.
@@ -30,6 +30,7 @@ struct Advanced {
     std::optional<std::string> queue = {}; // that got a job
 };
 // Enqueues the jobs for the runs that are due, and moves the schedule's next run past them.
+// Also moves that run back if the database's clock has gone back.
 [[nodiscard]] Advanced run_if_due(
     ScheduleStore& store, const ScheduledJobs& jobs, const std::string& name, const Clock& clock);
 

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <random>
 #include <system_error>
 #include <utility>
@@ -20,6 +21,7 @@ constexpr std::chrono::milliseconds look_ahead_time{1'250};
 // The time between polls while the table has no active schedule. It amounts to every third one.
 constexpr std::chrono::milliseconds unused_poll_interval{2'900};
 constexpr std::size_t runs_per_query = 100;
+constexpr std::chrono::minutes review_interval{1};
 // A schedule whose job hits a lock this many times in a row counts as failing.
 constexpr int max_lock_timeouts = 10;
 
@@ -59,7 +61,7 @@ ScheduleRunner::~ScheduleRunner() { request_stop(); }
 void ScheduleRunner::poll(Time now) {
     if (busy_ || stopping_ || now < next_poll_) return;
     auto plan = look_ahead(1, now);
-    if (!is_near(plan)) return;
+    if (!is_near(plan) && !needs_review()) return;
     join();
     busy_ = true;
     try {
@@ -85,10 +87,17 @@ void ScheduleRunner::join() {
 RunPlanner::Plan ScheduleRunner::look_ahead(std::size_t wanted, Time now) try {
     if (!is_located_) is_located_ = store_.locate() != control::TableAccess::missing;
     std::vector<UpcomingRun> upcoming;
+    const auto asked_at = Time::clock::now();
     if (is_located_) upcoming = store_.upcoming(planner_.rows_needed(wanted));
-    if (upcoming.empty()) next_poll_ = now + unused_poll_interval;
+    if (upcoming.empty()) {
+        next_poll_ = now + unused_poll_interval;
+        clock_offset_.reset();
+    } else {
+        watch_clock(upcoming.front().now, asked_at);
+    }
     return planner_.plan(std::move(upcoming), Time::clock::now());
 } catch (const Error& error) {
+    clock_offset_.reset();
     const auto cause = error.cause();
     const bool was_blocked =
         cause == ErrorCause::timeout || cause == ErrorCause::lock_not_available;
@@ -103,11 +112,36 @@ RunPlanner::Plan ScheduleRunner::look_ahead(std::size_t wanted, Time now) try {
     return {};
 }
 
+void ScheduleRunner::watch_clock(Timestamp database_now, Time asked_at) {
+    constexpr std::chrono::milliseconds tolerance{100};
+    const auto offset_from = [&](Time time) {
+        return std::chrono::floor<std::chrono::microseconds>(database_now.time_since_epoch()) -
+               std::chrono::floor<std::chrono::microseconds>(time.time_since_epoch());
+    };
+    if (!clock_offset_ || offset_from(asked_at) < *clock_offset_ - tolerance) next_review_ = {};
+    clock_offset_ = offset_from(Time::clock::now());
+}
+
+bool ScheduleRunner::needs_review() const {
+    return clock_offset_ && Time::clock::now() >= next_review_;
+}
+
+std::vector<UpcomingRun> ScheduleRunner::review() try {
+    next_review_ = Time::clock::now() + review_interval;
+    return store_.ahead_of_clock();
+} catch (const Error&) { // look_ahead() reports a lasting failure
+    next_review_ = Time::clock::now() + unused_poll_interval;
+    return {};
+}
+
 // Each process takes the due schedules in its own order, so that they share the work.
 void ScheduleRunner::run(RunPlanner::Plan plan) try {
     std::minstd_rand random(std::random_device{}());
-    while (is_near(plan)) {
-        if (plan.due.empty() && plan.next_in) stopped_.wait(-1, Time::clock::now() + *plan.next_in);
+    while (is_near(plan) || needs_review()) {
+        if (needs_review())
+            std::ranges::move(review(), std::back_inserter(plan.due));
+        else if (plan.due.empty() && plan.next_in)
+            stopped_.wait(-1, Time::clock::now() + *plan.next_in);
         std::ranges::shuffle(plan.due, random);
         for (const auto& due : plan.due) {
             if (stopping_ || !attempt(due)) return;

@@ -21,6 +21,9 @@ namespace rowq::detail::cron {
 // poll() asks the database for the next run. Only if that is near does it start a thread, which
 // waits for the exact time and enqueues. Idle schedules thus cost one query per poll, and a blocked
 // enqueue never delays the caller.
+//
+// That query misses a schedule whose next run was chosen while the database's clock was ahead. The
+// thread therefore reviews all schedules at the start, when the clock goes back, and once a minute.
 class ScheduleRunner {
 public:
     using Time = std::chrono::steady_clock::time_point;
@@ -49,6 +52,9 @@ public:
 private:
     // Returns nothing if the schedules cannot be read.
     [[nodiscard]] RunPlanner::Plan look_ahead(std::size_t wanted, Time now);
+    void watch_clock(Timestamp database_now, Time asked_at);
+    [[nodiscard]] bool needs_review() const;
+    [[nodiscard]] std::vector<UpcomingRun> review(); // returns the schedules to attempt
     void run(RunPlanner::Plan plan);
     [[nodiscard]] bool attempt(const UpcomingRun& due); // false if the database is unreachable
     void record_failure(const UpcomingRun& due, const Error& error);
@@ -64,6 +70,10 @@ private:
     RunPlanner planner_;
     bool is_located_ = false;
     Time next_poll_{};
+    Time next_review_{};
+    // The least by which the database's clock was ahead of the steady one at the last reading.
+    // Empty if that failed or found no schedule.
+    std::optional<std::chrono::microseconds> clock_offset_;
     std::map<std::string, int> lock_timeouts_; // consecutive ones, by schedule
     std::set<std::string> warned_;
 

@@ -2,7 +2,9 @@
 
 #include "base/sanitize_text.hpp"
 #include "base/value_conversions.hpp"
+#include "claim/file_lock/file_lock_claims.hpp"
 #include "cron/definition.hpp"
+#include "cron/timing.hpp"
 #include "db/conflict_retry.hpp"
 
 #include <fmt/format.h>
@@ -34,6 +36,18 @@ std::optional<Timestamp> from_epoch_ms(const Value& value) {
     if (!count) return std::nullopt;
     return Timestamp(
         std::chrono::milliseconds(std::clamp<std::int64_t>(*count, 0, 253'402'300'799'000)));
+}
+
+std::string progress_key(const std::string& name) {
+    return fmt::format("{:x}", claim::lock_number({name}));
+}
+
+UpcomingRun to_upcoming_run(std::span<const Value> row) {
+    const auto time = [&](std::size_t column) {
+        return from_epoch_ms(row[column]).value_or(Timestamp());
+    };
+    return {
+        as_text(row[0]).value_or(""), as_integer(row[1]).value_or(0), time(2) - time(3), time(3)};
 }
 
 StoredSchedule to_stored_schedule(std::span<const Value> row) {
@@ -79,6 +93,12 @@ ScheduleStore::Reading ScheduleStore::find(const std::string& name) {
     return read_rows(db::make_call(sql_.select_one, {name}));
 }
 
+ScheduleStore::Reading ScheduleStore::find_to_change(const std::string& name) {
+    return read_rows(
+        db::make_call(sql_.select_one, {name}),
+        db::make_call(sql_.select_progress, {progress_key(name)}));
+}
+
 ScheduleStore::Reading ScheduleStore::find_by_last_job(const std::string& id) {
     return read_rows(db::make_call(sql_.select_by_job, {id}));
 }
@@ -90,14 +110,20 @@ ScheduleStore::Reading ScheduleStore::page(const std::string& after, std::size_t
 std::vector<UpcomingRun> ScheduleStore::upcoming(std::size_t limit) {
     const auto rows = read(db::make_call(sql_.select_upcoming, {static_cast<std::int64_t>(limit)}));
     std::vector<UpcomingRun> runs;
-    for (std::size_t i = 0; i < rows.rows(); ++i) {
-        const auto time = [&](std::size_t column) {
-            return from_epoch_ms(rows.at(i, column)).value_or(Timestamp());
-        };
-        runs.push_back(
-            {as_text(rows.at(i, 0)).value_or(""), as_integer(rows.at(i, 1)).value_or(0),
-             time(2) - time(3)});
-    }
+    for (std::size_t i = 0; i < rows.rows(); ++i) runs.push_back(to_upcoming_run(rows.row(i)));
+    return runs;
+}
+
+std::vector<UpcomingRun> ScheduleStore::ahead_of_clock() {
+    const auto rows = read(db::make_call(sql_.select_distant));
+    std::vector<UpcomingRun> runs;
+    for (std::size_t i = 0; i < rows.rows(); ++i) try {
+            auto run = to_upcoming_run(rows.row(i));
+            const Timing timing(decode_definition(as_text(rows.at(i, 4)).value_or("")));
+            if (timing.next(run.now) < run.now + run.due_in) runs.push_back(std::move(run));
+        } catch (const Error&) {
+            continue; // it is left to a process that can read its timing
+        }
     return runs;
 }
 
@@ -123,19 +149,27 @@ bool ScheduleStore::insert(const Schedule& schedule, Timestamp next) try {
 }
 
 bool ScheduleStore::redefine(
-    const StoredSchedule& stored, const Schedule& schedule, std::optional<Timestamp> next) {
-    return write(db::make_call(
-        sql_.redefine, {schedule.name, stored.revision, to_epoch_ms(next),
-                        encode_definition(schedule), copy_bytes(schedule.payload)}));
+    const StoredSchedule& stored, const Schedule& schedule, std::optional<Timestamp> next,
+    const std::string& progress) {
+    return write(
+        db::make_call(
+            sql_.redefine, {schedule.name, stored.revision, to_epoch_ms(next),
+                            encode_definition(schedule), copy_bytes(schedule.payload)}),
+        save_progress(stored, progress));
 }
 
-bool ScheduleStore::set_next(const StoredSchedule& stored, std::optional<Timestamp> next) {
-    return write(db::make_call(
-        sql_.set_next, {stored.info.schedule.name, stored.revision, to_epoch_ms(next)}));
+bool ScheduleStore::set_next(
+    const StoredSchedule& stored, std::optional<Timestamp> next, const std::string& progress) {
+    return write(
+        db::make_call(
+            sql_.set_next, {stored.info.schedule.name, stored.revision, to_epoch_ms(next)}),
+        save_progress(stored, progress));
 }
 
 bool ScheduleStore::remove(const std::string& name) {
-    return write(db::make_call(sql_.remove, {name}));
+    return write(
+        db::make_call(sql_.remove, {name}),
+        db::make_call(sql_.remove_progress, {progress_key(name)}));
 }
 
 void ScheduleStore::record_error(const UpcomingRun& run, std::string_view error) {
@@ -144,11 +178,12 @@ void ScheduleStore::record_error(const UpcomingRun& run, std::string_view error)
         {run.name, run.revision, printable(shortened(error, max_schedule_error_bytes))}));
 }
 
-bool ScheduleStore::advance(const StoredSchedule& stored, const Enqueue& enqueue) {
+bool ScheduleStore::advance(
+    const StoredSchedule& stored, const Enqueue& enqueue, const std::string& progress) {
     bool advanced = false;
     const auto work = [&](db::Transaction& transaction) {
         try {
-            advanced = advance_in(transaction, stored, enqueue);
+            advanced = advance_in(transaction, stored, enqueue, progress);
         } catch (...) {
             // The connection goes back to the pool, where it must not keep the short timeout.
             if (const auto restore = needed_calls({db::make_call(sql_.restore_idle_time)});
@@ -165,7 +200,8 @@ bool ScheduleStore::advance(const StoredSchedule& stored, const Enqueue& enqueue
 // The server limits the time between round trips, so that a frozen process loses the lock. The
 // results are tiny, so the server never has to wait until the process reads them.
 bool ScheduleStore::advance_in(
-    db::Transaction& transaction, const StoredSchedule& stored, const Enqueue& enqueue) const {
+    db::Transaction& transaction, const StoredSchedule& stored, const Enqueue& enqueue,
+    const std::string& progress) const {
     const auto& name = stored.info.schedule.name;
     const auto locked = transaction.run(needed_calls(
         {db::make_call(sql_.limit_idle_time), db::make_call(sql_.lock, {name, stored.revision})}));
@@ -177,18 +213,30 @@ bool ScheduleStore::advance_in(
             sql_.advance,
             {name, stored.revision, to_epoch_ms(state.next_run), to_epoch_ms(state.last_run),
              state.last_job ? Value(*state.last_job) : Value(), to_epoch_ms(state.last_skipped)}));
+        if (!progress.empty()) last.push_back(save_progress(stored, progress));
     }
     last.push_back(db::make_call(sql_.restore_idle_time));
     static_cast<void>(transaction.finish(needed_calls(std::move(last))));
     return is_locked;
 }
 
-ScheduleStore::Reading ScheduleStore::read_rows(db::Call call) {
-    const auto results =
-        database_.read(std::array{std::move(call), db::make_call(sql_.select_now)}, limits_);
+db::Call ScheduleStore::save_progress(
+    const StoredSchedule& stored, const std::string& progress) const {
+    return db::make_call(sql_.save_progress, {progress_key(stored.info.schedule.name), progress});
+}
+
+// The progress is read after the row. If it is newer than the row, no change will apply.
+ScheduleStore::Reading ScheduleStore::read_rows(db::Call call, std::optional<db::Call> progress) {
+    std::vector calls{std::move(call)};
+    if (progress) calls.push_back(*progress);
+    calls.push_back(db::make_call(sql_.select_now));
+    const auto results = database_.read(calls, limits_);
     Reading reading{from_epoch_ms(results.back().at(0, 0)).value_or(Timestamp()), {}};
-    for (std::size_t i = 0; i < results.front().rows(); ++i)
-        reading.found.push_back(to_stored_schedule(results.front().row(i)));
+    for (std::size_t i = 0; i < results.front().rows(); ++i) {
+        auto& stored = reading.found.emplace_back(to_stored_schedule(results.front().row(i)));
+        if (progress && results[1].rows() > 0)
+            stored.progress = as_text(results[1].at(0, 0)).value_or("");
+    }
     return reading;
 }
 
@@ -200,6 +248,16 @@ bool ScheduleStore::write(const db::Call& call) {
     return db::retry_on_conflict(database_, [&] {
         return database_.write({&call, 1}, limits_).front().affected > 0;
     });
+}
+
+bool ScheduleStore::write(const db::Call& call, const db::Call& then) {
+    bool changed = false;
+    const auto work = [&](db::Transaction& transaction) {
+        changed = transaction.run({&call, 1}).front().affected > 0;
+        return changed ? transaction.finish({&then, 1}) : db::Results{};
+    };
+    db::retry_on_conflict(database_, [&] { return database_.transact(work, limits_); });
+    return changed;
 }
 
 } // namespace rowq::detail::cron

@@ -126,7 +126,8 @@ std::optional<Id> ScheduledJobs::insert(
 
 // Some tables reuse ids, so the row must also have the schedule's header or else its payload. A JSON
 // column reformats the payload, which leaves only the id and the queue.
-bool ScheduledJobs::last_is_unfinished(const ScheduleInfo& info, Timestamp now) const {
+bool ScheduledJobs::last_is_unfinished(
+    const ScheduleInfo& info, Timestamp now, Timestamp database_now) const {
     if (!info.last_job) return false;
     const auto& schedule = info.schedule;
     const sql::TableSql t{dialect_, table_, catalog_};
@@ -138,6 +139,7 @@ bool ScheduledJobs::last_is_unfinished(const ScheduleInfo& info, Timestamp now) 
     const auto state = static_cast<JobState>(as_integer(row.at(0, 0)).value_or(0));
     if (state != JobState::due && state != JobState::delayed && state != JobState::running)
         return false;
+    if (state == JobState::delayed && info.last_run > database_now) return false;
     if (!table_.has(Role::headers))
         return sql::value_kind(*t.find(Role::payload)) == ValueKind::json ||
                as_text(row.at(0, 2)) == schedule.payload;

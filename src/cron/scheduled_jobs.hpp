@@ -28,8 +28,10 @@ public:
         db::Transaction& transaction, const Schedule& schedule, std::span<const Timestamp> runs,
         Timestamp now) const;
 
-    // Whether the schedule's latest job is still due, delayed or running.
-    [[nodiscard]] bool last_is_unfinished(const ScheduleInfo& info, Timestamp now) const;
+    // Whether the schedule's latest job is still due, delayed or running. A delayed job does not
+    // count if its run is after `database_now`, because the clocks were then ahead.
+    [[nodiscard]] bool last_is_unfinished(
+        const ScheduleInfo& info, Timestamp now, Timestamp database_now) const;
 
 private:
     [[nodiscard]] PushOptions push_options(const Schedule& schedule, Timestamp run) const;

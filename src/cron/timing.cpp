@@ -63,6 +63,10 @@ std::chrono::seconds Timing::utc_offset(Timestamp time) const {
         zone_->rules.lookup(std::chrono::floor<std::chrono::seconds>(time)).offset);
 }
 
+bool Timing::is_frequent() const {
+    return expression_ ? expression_->matches_every_hour() : interval_ <= std::chrono::hours(1);
+}
+
 Timestamp Timing::next(Timestamp after) const {
     if (expression_) return next_match(*expression_, after);
     const auto elapsed = after.time_since_epoch() % interval_; // negative before 1970

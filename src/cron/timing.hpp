@@ -21,6 +21,8 @@ public:
     // Returns the first run after `after`. Runs are whole milliseconds.
     [[nodiscard]] Timestamp next(Timestamp after) const;
     [[nodiscard]] std::chrono::seconds utc_offset(Timestamp time) const;
+    // Whether it runs at least once an hour, so that its pace matters more than its times.
+    [[nodiscard]] bool is_frequent() const;
 
 private:
     struct Zone; // hides cctz from the files that include this one

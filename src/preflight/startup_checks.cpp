@@ -60,6 +60,7 @@ Findings StartupChecks::check_access(
     check_dead_letter_columns();
     if (findings_.empty()) check_statements(statements);
     if (findings_.empty()) check_privileges();
+    if (findings_.empty()) check_dead_letter_is_elsewhere();
     if (findings_.empty()) findings_ = check_content(database_, table, catalog_);
     return findings_;
 }
@@ -165,6 +166,24 @@ void StartupChecks::check_dead_letter_columns() try {
     }
 } catch (const Error& error) {
     if (error.cause() != ErrorCause::permission_denied) throw;
+}
+
+// A dead letter that stays within the subscription's reach would run and move for ever.
+void StartupChecks::check_dead_letter_is_elsewhere() {
+    const Table& table = request_.table;
+    const std::string name = dead_letter_destination(request_);
+    if (name.empty()) return;
+    std::string problem;
+    if (table.moves_dead_letters_to_queue())
+        problem =
+            problem_with_destination(database_, {dialect_, table, catalog_}, request_.queue, name);
+    else if (is_job_table(database_, table, name))
+        problem = "it is the job table itself, or a part of it";
+    if (!problem.empty())
+        findings_.push_back(
+            {ErrorCode::invalid_config,
+             fmt::format("\"{}\" cannot be the dead letter, because {}", name, problem),
+             "choose another name"});
 }
 
 // Without this check, a missing privilege would surface only after the first handler has run.

@@ -49,6 +49,7 @@ private:
     void check_table_topology();
     void check_statements(std::span<const sql::NamedStatement> statements);
     void check_dead_letter_columns();
+    void check_dead_letter_is_elsewhere();
     void check_privileges();
     void add_missing_privileges(const std::vector<std::string>& missing);
 

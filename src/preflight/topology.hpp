@@ -3,6 +3,7 @@
 
 #include "db/database.hpp"
 #include "preflight/citus_table.hpp"
+#include "sql/table_sql.hpp"
 #include "table/description.hpp"
 
 #include <optional>
@@ -22,5 +23,16 @@ struct Topology {
 // `dead_letter_table` may be empty. Throws database errors.
 [[nodiscard]] Topology read_topology(
     db::Database& database, const Table& table, std::string_view dead_letter_table);
+
+// Says why jobs that move from `queue` to the queue `destination` might not leave it: the queue
+// column treats the names as equal, or is too short for the second. Empty if they do leave it.
+// Throws database errors.
+[[nodiscard]] std::string problem_with_destination(
+    db::Database& database, const sql::TableSql& t, const std::string& queue,
+    const std::string& destination);
+
+// Whether the rows of the table `name` are rows of the job table. Throws database errors.
+[[nodiscard]] bool is_job_table(
+    db::Database& database, const Table& table, const std::string& name);
 
 } // namespace rowq::detail::preflight

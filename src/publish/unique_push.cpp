@@ -28,13 +28,17 @@ bool claims_without_writing(const Table& table, db::Kind kind) {
            (strategy == ClaimStrategy::row_lock || !table.has(Role::attempt));
 }
 
-// Throws unless the description shows a twin's state as the table's workers record it.
-void check_shows_twins(db::Kind kind, const sql::TableSql& t, const control::RunCalls& run) {
+std::optional<Registration> registration_through(
+    db::Kind kind, const Table& table, const control::RunCalls& run) {
     const auto read = [&](const std::string& statement) {
         const db::Query query(statement);
         return std::move(run(std::array{db::Call{&query, {}}}).front());
     };
-    const auto registered = control::look_up_registration(kind, t.table.name(), read).registration;
+    return control::look_up_registration(kind, table.name(), read).registration;
+}
+
+// Throws unless the description shows a twin's state as the table's workers record it.
+void check_shows_twins(const sql::TableSql& t, const std::optional<Registration>& registered) {
     const auto wanted = control::registration_of(t.table);
     // As in a subscription, the description may add FIFO order.
     if (registered && *registered != wanted &&
@@ -99,7 +103,9 @@ void UniquePush::check(const Table& table, db::Kind kind, const Request& request
 
 std::shared_ptr<const control::UniqueKeys> UniquePush::open(
     db::Kind kind, const Table& table, const control::RunCalls& run) {
-    auto opened = control::UniqueKeys::open(kind, table, run);
+    const auto registered = registration_through(kind, table, run);
+    auto opened =
+        control::UniqueKeys::open(kind, control::with_registered_key(table, registered), run);
     if (opened.access == control::TableAccess::denied)
         throw Error(
             ErrorCode::schema,
@@ -114,7 +120,7 @@ std::shared_ptr<const control::UniqueKeys> UniquePush::open(
                 control::command_for("migrate", table.name())));
     const auto& t = opened.keys->table();
     if (t.catalog.columns.empty()) throw Error(ErrorCode::schema, "the table does not exist");
-    check_shows_twins(kind, t, run);
+    check_shows_twins(t, registered);
     if (kind != db::Kind::sqlite || t.has(Role::created_at) || !table.find(Role::id)->generated ||
         t.find(Role::id) == nullptr || t.find(Role::id)->default_value != "identity")
         return std::move(opened.keys);

@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 namespace rowq::detail::sql {
 
 ControlSql::ControlSql(db::Kind kind, std::string_view job_table)
@@ -134,6 +136,23 @@ std::string ControlSql::select_versions() const {
     return "SELECT version FROM " + qualified(migrations_table);
 }
 
+std::string ControlSql::select_control_tables() const {
+    if (kind_ == db::Kind::postgres)
+        return "SELECT CAST(relname AS text), EXISTS (SELECT 1 FROM pg_index WHERE indrelid = c.oid"
+               " AND indisunique) FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace"
+               " WHERE relname LIKE 'rowq%' AND relkind IN ('r', 'p') AND nspname = " +
+               literal(schema_);
+    if (kind_ == db::Kind::sqlite)
+        return "SELECT name, 1 FROM " + qualified("sqlite_master") + " WHERE name LIKE 'rowq%'";
+    return "SELECT table_name, 1 FROM information_schema.tables WHERE table_name LIKE 'rowq%'"
+           " AND table_schema = " +
+           (schema_.empty() ? "DATABASE()" : text_or_null(schema_));
+}
+
+std::string ControlSql::select_nothing_from(std::string_view control_table) const {
+    return "SELECT 1 FROM " + qualified(control_table) + " WHERE 1 = 0";
+}
+
 std::string ControlSql::select_registration() const {
     return "SELECT claim, lock_key, fifo_order FROM " + qualified(registrations_table) +
            " WHERE table_name = " + job_table_key();
@@ -149,6 +168,25 @@ std::string ControlSql::insert_registration(const Registration& settings, bool r
         "INSERT INTO {} (table_name, claim, lock_key, fifo_order) VALUES ({}, {}, {}, {}){}",
         qualified(registrations_table), job_table_key(), claim, key, order,
         on_duplicate("table_name", replace ? update : ""));
+}
+
+std::string ControlSql::own_lock_key() const {
+    auto name = schema_.empty() || is_mysql() ? relation_ : schema_ + "." + relation_;
+    std::ranges::replace(name, '{', '('); // braces would name a column
+    std::ranges::replace(name, '}', ')');
+    return "rowq:" + name + ":{id}";
+}
+
+std::string ControlSql::insert_own_lock_key_if_new() const {
+    auto key = text_or_null(own_lock_key());
+    if (kind_ == db::Kind::postgres && schema_.empty())
+        key = "overlay(" + key + " PLACING translate(current_schema(), '{}', '()') || '.'" +
+              " FROM 6 FOR 0)";
+    return fmt::format(
+        "INSERT INTO {} (table_name, claim, lock_key) SELECT {}, 'advisory', {}{}"
+        " WHERE NOT EXISTS ({}){}",
+        qualified(registrations_table), job_table_key(), key, pick("", " FROM DUAL", ""),
+        select_if_exists(relation_), on_duplicate("table_name", ""));
 }
 
 std::string ControlSql::delete_registration() const {

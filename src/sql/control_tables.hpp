@@ -41,11 +41,20 @@ public:
 
     [[nodiscard]] std::vector<Migration> migrations() const; // in ascending order
     [[nodiscard]] std::string select_versions() const;
+    // Selects the name of each visible table that starts with "rowq", and whether it has its
+    // primary key. Only PostgreSQL's restores add that later.
+    [[nodiscard]] std::string select_control_tables() const;
+    [[nodiscard]] std::string select_nothing_from(std::string_view control_table) const;
 
     // Selects claim, lock_key and fifo_order.
     [[nodiscard]] std::string select_registration() const;
     // Keeps an existing registration unless `replace` is set.
     [[nodiscard]] std::string insert_registration(const Registration& settings, bool replace) const;
+    // The default lock key of a new registration: "rowq:SCHEMA.TABLE:{id}". MySQL's lock names
+    // contain the schema anyway.
+    [[nodiscard]] std::string own_lock_key() const;
+    // Registers the advisory strategy with that key, unless the job table exists.
+    [[nodiscard]] std::string insert_own_lock_key_if_new() const;
     [[nodiscard]] std::string delete_registration() const;
     [[nodiscard]] std::string delete_registration_if_dropped() const;
     [[nodiscard]] std::string grant_reading() const;      // without "TO user"

@@ -75,7 +75,8 @@ Description init_description(const InitOptions& options) {
     if (options.bucket) table = table.bucket("bucket");
     if (options.keep_done) table = table.processed_at("processed_at");
     if (options.strategy == ClaimStrategy::lease) table = table.locked_until("locked_until");
-    if (options.strategy == ClaimStrategy::advisory) table = table.lock_key(options.lock_key);
+    if (options.strategy == ClaimStrategy::advisory)
+        table = table.lock_key(options.lock_key.empty() ? "{id}" : options.lock_key);
     if (options.fifo_order) table = table.fifo(*options.fifo_order);
     return Access::description(table);
 }

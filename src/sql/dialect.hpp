@@ -23,7 +23,7 @@ struct TableSql;
 struct InitOptions {
     std::string table = "rowq_jobs";
     ClaimStrategy strategy = ClaimStrategy::lease;
-    std::string lock_key = {};            // advisory strategy only
+    std::string lock_key = {};            // advisory strategy only; empty: the default
     bool notify_trigger = false;          // add a NOTIFY trigger, if the database has notifications
     bool keep_done = false;               // add processed_at, so that finished jobs stay
     std::vector<Role> omitted_roles = {}; // see with_existing_columns()

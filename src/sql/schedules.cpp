@@ -48,6 +48,9 @@ ScheduleSql::ScheduleSql(const ControlSql& control) {
     select_one = db::Query(rows + named);
     select_page = db::Query(rows + own + " AND name > " + p(1) + " ORDER BY name LIMIT " + p(2));
     select_by_job = db::Query(rows + own + " AND last_job = " + p(1));
+    select_distant = db::Query(fmt::format(
+        "SELECT name, revision, next_ms, {0}, definition FROM {1}{2} AND next_ms > {0} + 1000", now,
+        table, own));
     select_stats = db::Query(fmt::format(
         "SELECT count(*), count(next_ms), count(error), {} - min(next_ms) FROM {}{}", now, table,
         own));
@@ -63,6 +66,19 @@ ScheduleSql::ScheduleSql(const ControlSql& control) {
     record_error = db::Query("UPDATE " + table + " SET error = " + p(3) + unchanged);
     remove = db::Query("DELETE FROM " + table + named);
 
+    const auto requests = control.qualified(requests_table);
+    const auto owner = fmt::format(
+        fmt::runtime(control.pick("'/' || {}", "LEFT(CONCAT('/', {}), 64)", "'/' || {}")),
+        control.job_table_key());
+    const auto progress = requests + " WHERE table_name = " + owner + " AND id = " + p(1);
+    select_progress = db::Query("SELECT job_id FROM " + progress);
+    save_progress = db::Query(fmt::format(
+        "INSERT INTO {} (table_name, id, job_id, action, fingerprint, requested_ms)"
+        " VALUES ({}, {}, {}, 'schedule', 0, {}){}",
+        requests, owner, p(1), p(2), now,
+        control.on_duplicate("table_name, id", "job_id = " + p(2))));
+    remove_progress = db::Query("DELETE FROM " + progress);
+
     // MySQL has no setting for one transaction, so rowq's own wait_timeout must be restored.
     limit_idle_time = db::Query(fmt::format(
         fmt::runtime(control.pick(
@@ -73,7 +89,7 @@ ScheduleSql::ScheduleSql(const ControlSql& control) {
         "SELECT 1 FROM " + table + unchanged + control.pick(skip_locked, skip_locked, ""));
     advance = change(", last_ms = " + p(4) + ", last_job = " + p(5) + ", skipped_ms = " + p(6));
     restore_idle_time = db::Query(control.pick("", "SET SESSION wait_timeout = 31536000", ""));
-    grants = "GRANT SELECT, INSERT, UPDATE, DELETE on " + table + " to this user";
+    grants = "GRANT SELECT, INSERT, UPDATE, DELETE on " + table + ", " + requests + " to this user";
 }
 
 Statement select_scheduled_job(const TableSql& t) {

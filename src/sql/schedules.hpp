@@ -30,6 +30,7 @@ struct ScheduleSql {
     db::Query select_one;      // (name) -> row
     db::Query select_page;     // (the name to start after, limit) -> row
     db::Query select_by_job;   // (last_job) -> row
+    db::Query select_distant;  // -> name, revision, next_ms, the time, definition; if over 1 s away
     db::Query select_stats;    // -> all, not paused, failing, how long the earliest has been due
 
     db::Query insert;       // (name, next_ms, definition, payload)
@@ -37,6 +38,13 @@ struct ScheduleSql {
     db::Query set_next;     // (name, revision, next_ms)
     db::Query record_error; // (name, revision, error)
     db::Query remove;       // (name)
+
+    // A schedule's cron::Progress is a row of rowq_requests, because older versions reject additions
+    // to a definition, and a new column would need a migration. Its table_name is "/" and that of
+    // the job table, so that workers do not read it with their requests.
+    db::Query select_progress; // (key) -> text
+    db::Query save_progress;   // (key, text)
+    db::Query remove_progress; // (key)
 
     // The transaction that enqueues. The first and the last are empty where they are not needed.
     db::Query limit_idle_time;

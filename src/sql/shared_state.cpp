@@ -46,7 +46,9 @@ SharedStateSql::SharedStateSql(const ControlSql& control) {
     select_directives = query(
         "SELECT 'pause', queue, NULL, paused_ms FROM {pauses} WHERE table_name = {table} UNION ALL"
         " SELECT * FROM (SELECT action, job_id, id, fingerprint FROM {requests}"
-        " WHERE table_name = {table} ORDER BY id LIMIT 10000) AS rowq_oldest");
+        " WHERE table_name = {table} AND id NOT LIKE 'z%' ORDER BY id LIMIT 10000) AS rowq_oldest"
+        " UNION ALL SELECT action, job_id, id, fingerprint FROM {requests}"
+        " WHERE table_name = {table} AND id LIKE 'z%'");
     insert_pause = query(
         "INSERT INTO {pauses} (table_name, queue, paused_ms) VALUES ({table}, {1}, {now})" +
         control.on_duplicate("table_name, queue", ""));
@@ -56,6 +58,16 @@ SharedStateSql::SharedStateSql(const ControlSql& control) {
         query("INSERT INTO {requests} (table_name, id, job_id, action, fingerprint, requested_ms)"
               " VALUES ({table}, {1}, {2}, {3}, {4}, {now})");
     delete_request = query("DELETE FROM {requests} WHERE table_name = {table} AND id = {1}");
+
+    upsert_record = query(
+        "INSERT INTO {requests} (table_name, id, action, job_id, fingerprint, requested_ms)"
+        " VALUES ({table}, {1}, {2}, {3}, {now}, {now})" +
+        control.on_duplicate(
+            "table_name, id", "action = {2}, job_id = {3}, requested_ms = {now},"
+                              " fingerprint = {greatest}(rowq_requests.fingerprint + 1, {now})"));
+    delete_records = query("DELETE FROM {requests} WHERE table_name = {table} AND action = {1}");
+    prune_records = query("DELETE FROM {requests} WHERE table_name = {table}"
+                          " AND action LIKE 'ended %' AND requested_ms < {now} - {retention}");
 
     upsert_worker = query(
         "INSERT INTO {workers} (table_name, id, name, version, status, heartbeat_ms)"

@@ -17,13 +17,20 @@ inline constexpr std::chrono::hours counter_retention{24};
 struct SharedStateSql {
     explicit SharedStateSql(const ControlSql& control);
 
-    // -> "pause", queue ("" for the whole table), NULL, time; or action, job id, request id, fingerprint. Returns the oldest requests if there are very many.
+    // -> "pause", queue ("" for the whole table), NULL, time; or action, job id, request id,
+    // fingerprint, for the first 10,000 requests; or action, subject, id, revision, for each record.
     db::Query select_directives;
     db::Query insert_pause;   // (queue); keeps an existing pause
     db::Query delete_pause;   // (queue)
     db::Query delete_pauses;  // all of them
     db::Query insert_request; // (request id, job id, action, fingerprint)
     db::Query delete_request; // (request id)
+
+    // A record is a row of rowq_requests whose id starts with "z", and whose action starts with
+    // "set " or "ended ". Older versions ignore such actions. Each write raises its revision.
+    db::Query upsert_record;  // (id, action, subject)
+    db::Query delete_records; // (action)
+    db::Query prune_records;  // those that ended long ago
 
     db::Query upsert_worker;  // (id, name, version, status)
     db::Query delete_worker;  // (id)

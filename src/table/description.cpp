@@ -67,7 +67,11 @@ Table::Table(const Description& description)
         columns_.push_back({std::string(order), Role::order_by, true});
     }
 
-    std::string_view key = description.lock_key.view();
+    set_lock_key(description.lock_key.view());
+}
+
+void Table::set_lock_key(std::string_view key) {
+    lock_key_.clear();
     while (!key.empty()) {
         const bool is_column = key.front() == '{';
         if (is_column) key.remove_prefix(1);

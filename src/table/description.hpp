@@ -250,6 +250,7 @@ public:
     [[nodiscard]] const std::string& column(Role role) const; // throws if no column has the role
     [[nodiscard]] const std::vector<TableColumn>& columns() const noexcept { return columns_; }
     [[nodiscard]] const std::vector<KeyPart>& lock_key() const noexcept { return lock_key_; }
+    void set_lock_key(std::string_view key); // a valid template, such as "job-{id}"
     // Row mode: the columns that a Row is read from, in the order of the description.
     [[nodiscard]] const std::vector<std::string>& row_columns() const noexcept {
         return row_columns_;

@@ -1,6 +1,7 @@
 // rowq::standard_table() and rowq::create_standard_table(), alone and together with the CLI.
 #include "cli/program_fixture.hpp"
 
+#include <rowq/admin.hpp>
 #include <rowq/standard_table.hpp>
 
 #include <future>
@@ -37,6 +38,10 @@ protected:
         return seen;
     }
 
+    [[nodiscard]] static std::string own_key(const std::string& table) {
+        return (GetParam().server == Server::postgres ? "rowq:public." : "rowq:") + table + ":{id}";
+    }
+
     std::unique_ptr<TestDatabase> database;
     std::shared_ptr<Recorder> recorder = std::make_shared<Recorder>();
     TemporaryFolder folder;
@@ -69,7 +74,7 @@ TEST_P(StandardTable, has_the_variants_of_init) {
           .claim = ClaimStrategy::advisory,
           .partition_key = true,
           .keep_done = true},
-         {"advisory", "{id}"}}};
+         {"advisory", own_key("keyed")}}};
     auto owner = broker();
     for (const auto& [flags, options, registration] : variants) {
         const auto table = create_standard_table(owner, options);
@@ -82,6 +87,43 @@ TEST_P(StandardTable, has_the_variants_of_init) {
         database->session().number(
             "SELECT count(*) FROM keyed WHERE processed_at IS NOT NULL AND partition_key IS NULL"),
         2);
+}
+
+TEST_P(StandardTable, does_not_share_its_default_lock_key_with_another_table) {
+    const StandardTableOptions first{.name = "first", .claim = ClaimStrategy::advisory};
+    const StandardTableOptions second{.name = "second", .claim = ClaimStrategy::advisory};
+    shell("rowq init --table first --claim advisory && rowq push --table first x");
+    database->session().run(shell("rowq init --table second --claim advisory --print"));
+    shell("rowq push --table second x");
+    auto worker = broker();
+    Gate gate;
+    for (const auto& options : {first, second})
+        worker.subscribe(
+            standard_table(options), "default", [&](const std::string&) { gate.wait(); });
+    worker.start();
+    EXPECT_TRUE(eventually([&] { return recorder->count(Event::Kind::started) == 2; }));
+    EXPECT_EQ(find_registration(worker, "second").value().lock_key, own_key("second"));
+    EXPECT_EQ(Admin(worker, standard_table(first)).cancel(1, {}), CancelResult::requested);
+    gate.open();
+}
+
+// Workers that are running may use the key "{id}".
+TEST_P(StandardTable, keeps_the_lock_key_of_an_existing_table) {
+    const std::string init = "rowq init --claim advisory";
+    auto owner = broker();
+    const auto key = [&] { return find_registration(owner, "rowq_jobs").value().lock_key; };
+    shell(init + " --key '{id}' && " + init + " && rowq register --claim advisory --replace");
+    create_standard_table(owner, {.claim = ClaimStrategy::advisory});
+    EXPECT_EQ(key(), "{id}");
+    for (const std::string& command : {init, std::string("rowq register --claim advisory")}) {
+        shell("rowq register --remove && " + command);
+        EXPECT_EQ(key(), "{id}") << command;
+    }
+    shell("rowq register --remove");
+    database->session().run(shell(init + " --print"));
+    EXPECT_EQ(key(), "{id}");
+    shell("rowq register --remove && rowq register --claim advisory --replace && " + init);
+    EXPECT_EQ(key(), own_key("rowq_jobs"));
 }
 
 TEST_P(StandardTable, is_created_by_several_brokers_at_once) {

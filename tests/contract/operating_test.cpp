@@ -379,6 +379,180 @@ TEST_P(OperatingOnMysql, a_pause_ignores_trailing_spaces_if_the_queue_column_doe
     EXPECT_TRUE(worker.health().subscriptions.at(0).paused);
 }
 
+// The control tables lose their rows or disappear, as while a dump is restored.
+class Restoring : public Operating {
+protected:
+    // Returns once the worker has read its directives again, which a pause of another queue shows.
+    void wait_for_a_reading(const Broker& worker) {
+        for (const bool paused : {true, false}) {
+            paused ? admin().pause("witness") : admin().resume("witness");
+            ASSERT_TRUE(
+                eventually([&] { return worker.health().subscriptions.at(1).paused == paused; }));
+        }
+    }
+    [[nodiscard]] Broker started_worker(std::size_t workers = 1) {
+        auto worker = broker();
+        worker.subscribe(mortal_jobs(), "q", [this](const std::string&) { gate.wait(); })
+            .workers(workers)
+            .poll_interval(often);
+        worker.subscribe(mortal_jobs(), "witness", [](const std::string&) {});
+        worker.start();
+        return worker;
+    }
+    [[nodiscard]] static bool is_paused(const Broker& worker) {
+        return worker.health().subscriptions.at(0).paused;
+    }
+    [[nodiscard]] bool eventually_warns(const std::string& text) {
+        return eventually([&] { return recorder->has_said(Event::Kind::warning, text); });
+    }
+
+    Gate gate;
+};
+
+ROWQ_CASES(Restoring, cases_of(ClaimStrategy::lease));
+
+TEST_P(Restoring, only_a_resume_ends_a_pause_whose_rows_are_gone) {
+    gate.open();
+    admin().pause("q");
+    admin().resume("q");
+    session().run("CREATE TABLE old_dump AS SELECT * FROM rowq_requests");
+    admin().pause("q");
+    add({.id = 1});
+    const auto worker = started_worker();
+    session().run("DELETE FROM rowq_pauses; DELETE FROM rowq_requests");
+    session().run("INSERT INTO rowq_requests SELECT * FROM old_dump");
+    wait_for_a_reading(worker);
+    ASSERT_TRUE(is_paused(worker));
+    EXPECT_TRUE(eventually_warns("the pause of queue q is missing"));
+    EXPECT_TRUE(eventually([&] { return admin().explain(1).reasons.front().code == "paused"; }));
+    EXPECT_EQ(recorder->count(Event::Kind::started), 0U);
+    admin().resume();
+    EXPECT_TRUE(eventually([&] { return count() == 0; }));
+}
+
+TEST_P(Restoring, a_pause_outlasts_its_table) {
+    gate.open();
+    session().run("INSERT INTO rowq_pauses VALUES ('jobs', 'q', 0)"); // as version 0.9.0 pauses
+    add({.id = 1});
+    const auto worker = started_worker();
+    session().run("ALTER TABLE rowq_pauses RENAME TO old_pauses");
+    EXPECT_TRUE(eventually([&] {
+        return !is_paused(worker) || recorder->has_said(Event::Kind::warning, "last read");
+    }));
+    ASSERT_TRUE(is_paused(worker));
+    session().run("DROP TABLE old_pauses");
+    migrate(console(), {.table = "jobs"});
+    wait_for_a_reading(worker);
+    EXPECT_EQ(recorder->count(Event::Kind::started), 0U);
+    admin().resume("q");
+    EXPECT_TRUE(eventually([&] { return count() == 0; }));
+}
+
+TEST_P(Restoring, only_its_removal_ends_a_limit_whose_rows_are_gone) {
+    admin().set_limit({.queue = "q", .concurrency = 1});
+    insert_range(session(), 1, 3);
+    const auto worker = started_worker(3);
+    ASSERT_TRUE(eventually_reported(Event::Kind::started));
+    session().run("DELETE FROM rowq_limits; DELETE FROM rowq_requests");
+    wait_for_a_reading(worker);
+    EXPECT_EQ(recorder->count(Event::Kind::started), 1U);
+    admin().remove_limit("q");
+    EXPECT_TRUE(eventually_reported(Event::Kind::started, 3));
+    gate.open();
+}
+
+TEST_P(Restoring, a_new_worker_knows_the_pauses_and_limits_of_emptied_tables) {
+    const Limit limit{.queue = "a b", .concurrency = 2, .rate = Rate{3, 1min, 4}};
+    admin().pause("q");
+    admin().set_limit(limit);
+    session().run("DELETE FROM rowq_pauses; DELETE FROM rowq_limits");
+    EXPECT_TRUE(is_paused(started_worker()));
+    ASSERT_EQ(admin().limits().size(), 1U);
+    EXPECT_EQ(admin().limits().at(0).limit, limit);
+    EXPECT_TRUE(admin().resume("q"));
+    EXPECT_TRUE(admin().remove_limit("a b"));
+    EXPECT_FALSE(is_paused(started_worker()));
+    EXPECT_TRUE(admin().limits().empty());
+}
+
+TEST_P(Restoring, a_new_worker_waits_for_a_missing_table) {
+    for (const std::string table : {"rowq_pauses", "rowq_counters", "rowq_limits"}) {
+        session().run("DROP TABLE " + table);
+        const auto worker = started_worker();
+        ASSERT_TRUE(is_paused(worker)) << table;
+        EXPECT_TRUE(recorder->has_said(Event::Kind::warning, table + " is missing"));
+        migrate(console(), {.table = "jobs"});
+        EXPECT_TRUE(eventually([&] { return !is_paused(worker); }));
+    }
+    if (!postgres()) return;
+    session().run("ALTER TABLE rowq_pauses DROP CONSTRAINT rowq_pauses_pkey");
+    EXPECT_TRUE(is_paused(started_worker())) << "pg_restore adds the keys after the rows";
+}
+
+class DeadLetterNames : public Operating {};
+
+ROWQ_CASES(DeadLetterNames, cases_of(ClaimStrategy::lease));
+
+TEST_P(DeadLetterNames, must_differ_from_the_queue_as_its_column_compares_them) {
+    struct Column {
+        std::string type, same, other;
+    };
+    std::vector<Column> columns{
+        {"text COLLATE NOCASE", "CAFE", "cafe "}, {"text COLLATE RTRIM", "cafe ", "CAFE"}};
+    if (mysql())
+        columns = {
+            {"varchar(9) COLLATE utf8mb4_general_ci", "CAFÉ", "dead"},
+            {"varchar(9) CHARACTER SET latin1", "CAFE", "dead"},
+            {"varchar(9) COLLATE utf8mb4_bin", "cafe ", "CAFE"},
+            {"char(9)", "cafe ", "dead"},
+            {"varchar(4)", "cafe-dead", "dead"}};
+    if (postgres()) {
+        columns = {{"char(9)", "cafe ", "CAFE"}, {"varchar(4)", "cafe ", "CAFE"}};
+        if (session().number("SELECT count(*) FROM pg_collation WHERE collprovider = 'i'")) {
+            session().run("CREATE COLLATION lax (provider = icu, locale = 'und-u-ks-level1',"
+                          " deterministic = false)");
+            columns.push_back({"text COLLATE lax", "CAFÉ", "dead"});
+        }
+    }
+    auto tasks = table("tasks").id("id").queue("queue").payload("payload");
+    for (const auto& column : columns) {
+        session().run(
+            "DROP TABLE IF EXISTS tasks; CREATE TABLE tasks (id integer PRIMARY KEY, queue " +
+            column.type + " NOT NULL, payload text)");
+        const auto start = [&](const std::string& destination) {
+            auto worker = broker();
+            worker.subscribe(tasks, "cafe", [](const std::string&) {})
+                .max_attempts(1)
+                .dead_letter(destination);
+            return start_error(worker).value_or(Error(ErrorCode::closed, "accepted"));
+        };
+        EXPECT_EQ(start(column.same).code(), ErrorCode::invalid_config) << column.type;
+        EXPECT_EQ(start(column.other).text(), "accepted") << column.type;
+        const Admin operator_of(console(), tasks, {"cafe"});
+        EXPECT_TRUE(error_of([&] { operator_of.redrive({}, {}, column.same); })) << column.type;
+        EXPECT_EQ(operator_of.redrive({}, {}, column.other), 0) << column.type;
+    }
+}
+
+TEST_P(DeadLetterNames, must_not_be_another_spelling_of_the_job_table) {
+    std::vector names{session().one(
+        of("SELECT 'public.jobs'", "SELECT 'main.JOBS'", "SELECT CONCAT(DATABASE(), '.jobs')"))};
+    if (postgres()) {
+        session().run("CREATE TABLE heir () INHERITS (jobs)");
+        names.emplace_back("heir");
+    }
+    for (const auto& name : names) {
+        auto worker = broker();
+        worker.subscribe(jobs({.queue = false}), [](const std::string&) {})
+            .max_attempts(1)
+            .dead_letter(name);
+        const auto error = start_error(worker);
+        EXPECT_TRUE(error && error->code() == ErrorCode::invalid_config) << name;
+        const Admin operator_of(console(), jobs({.queue = false}), {name});
+        EXPECT_TRUE(error_of([&] { operator_of.remove_all({.state = JobState::dead}); })) << name;
+    }
+}
+
 class WithoutControlTables : public QueueTest {};
 
 ROWQ_CASES(WithoutControlTables, cases_of(ClaimStrategy::lease));

@@ -41,13 +41,13 @@ protected:
     }
 
     // Does what a broker does for a due schedule. Returns false if that changed nothing.
-    bool run_once(const AnyTable& table) {
+    bool run_once(const AnyTable& table, const Clock& clock = Clock()) {
         const auto connection = detail::database_of(*client).lock();
         detail::cron::ScheduleStore store(*connection, table.name(), {});
         store.require();
         const detail::cron::ScheduledJobs inserter(
             *connection, detail::Table(detail::Access::description(table)), {});
-        return detail::cron::run_if_due(store, inserter, "s", Clock()).by_this_call;
+        return detail::cron::run_if_due(store, inserter, "s", clock).by_this_call;
     }
 
     // A running broker that enqueues the jobs but consumes none of them.
@@ -109,9 +109,10 @@ TEST_P(Schedules, keep_their_state_when_declared_again) {
     EXPECT_EQ(stored().next_run, overdue);
     schedule.every = long_interval - 1s;
     admin().add_schedule(schedule);
-    EXPECT_GT(stored().next_run, overdue);
+    EXPECT_TRUE(run_once(jobs())) << "the run that was due is kept";
+    EXPECT_GT(stored().next_run, Clock().now());
+    session().run("DELETE FROM jobs");
 
-    make_due();
     EXPECT_TRUE(admin().pause_schedule("s"));
     EXPECT_FALSE(admin().pause_schedule("s"));
     admin().add_schedule(rare());
@@ -121,7 +122,7 @@ TEST_P(Schedules, keep_their_state_when_declared_again) {
     EXPECT_EQ(to_string(id), session().one("SELECT id FROM jobs"));
     EXPECT_TRUE(stored().paused());
     EXPECT_TRUE(admin().resume_schedule("s"));
-    EXPECT_FALSE(run_once(jobs())) << "the runs during the pause are left out";
+    EXPECT_FALSE(run_once(jobs()));
 
     admin().add_schedule(rare("t"));
     EXPECT_TRUE(admin().schedules("", 1).more);
@@ -129,6 +130,96 @@ TEST_P(Schedules, keep_their_state_when_declared_again) {
     EXPECT_TRUE(admin().remove_schedule("s"));
     EXPECT_FALSE(admin().remove_schedule("s"));
     EXPECT_THROW(admin().pause_schedule("s"), Error);
+}
+
+TEST_P(Schedules, keep_their_due_runs_through_an_edit_and_a_pause) {
+    auto schedule = rare();
+    schedule.missed = MissedRuns::all;
+    admin().add_schedule(schedule);
+    make_due(3);
+    const auto latest = stored().next_run.value() + 2 * long_interval;
+    schedule.every.reset();
+    schedule.cron = "0 0 29 2 *";
+    admin().add_schedule(schedule);
+    admin().pause_schedule("s");
+    EXPECT_FALSE(run_once(jobs()));
+    admin().resume_schedule("s");
+    EXPECT_TRUE(run_once(jobs()));
+    EXPECT_FALSE(run_once(jobs()));
+    EXPECT_EQ(count(), 3);
+    EXPECT_EQ(stored().last_run, latest);
+}
+
+// The row is as version 0.9.0 leaves it after the database's clock was 30 days ahead.
+TEST_P(Schedules, continue_if_their_next_run_is_too_far_ahead) {
+    for (const char* name : {"s", "resumed"})
+        admin().add_schedule({.name = name, .every = 1s, .queue = "q", .payload = name});
+    session().run("UPDATE rowq_schedules SET revision = revision + 3,"
+                  " last_ms = next_ms + 2591999000, next_ms = next_ms + 2592000000");
+    admin().pause_schedule("resumed");
+    admin().resume_schedule("resumed");
+    const auto running = scheduling_broker();
+    EXPECT_TRUE(
+        eventually([&] { return count("payload = 's'") > 0 && count("payload = 'resumed'") > 0; }));
+}
+
+TEST_P(Schedules, enqueue_a_job_that_is_due_although_the_hosts_clock_is_ahead) {
+    struct Ahead : Clock {
+        [[nodiscard]] Timestamp now() const override { return Clock::now() + 720h; }
+    };
+    session().run(
+        "CREATE TABLE tasks (id " + of("uuid", "text", "char(36)") +
+        " PRIMARY KEY, run_at bigint NOT NULL, body text)");
+    const auto tasks = table("tasks")
+                           .id("id", uuid)
+                           .retry_after(epoch_seconds("run_at"), generated)
+                           .payload("body");
+    const Admin adopted(*client, tasks);
+    adopted.add_schedule({.name = "s", .every = long_interval});
+    make_due();
+    EXPECT_TRUE(run_once(tasks, Ahead()));
+    EXPECT_EQ(adopted.list({.filter = {.state = JobState::due}}).jobs.size(), 1U);
+}
+
+TEST_P(Schedules, do_not_wait_for_a_job_from_a_time_when_all_clocks_were_ahead) {
+    auto schedule = rare();
+    schedule.overlap = Overlap::skip;
+    admin().add_schedule(schedule);
+    make_due();
+    EXPECT_TRUE(run_once(jobs()));
+    add({.id = 1'000, .due = far_future});
+    session().run("UPDATE jobs SET retry_after = (SELECT due FROM"
+                  " (SELECT max(retry_after) AS due FROM jobs) AS latest)");
+    session().run("UPDATE rowq_schedules SET last_ms = next_ms");
+    make_due();
+    EXPECT_TRUE(run_once(jobs()));
+    EXPECT_EQ(count(), 3);
+}
+
+class SchedulesOnPostgres : public Schedules {};
+ROWQ_CASES(SchedulesOnPostgres, cases_where([](const Case& c) {
+               return c.server == Server::postgres && c.strategy == ClaimStrategy::lease;
+           }));
+
+// A function that hides the built-in one moves the clock of all new sessions.
+TEST_P(SchedulesOnPostgres, follow_the_databases_clock_there_and_back) {
+    session().run(
+        "CREATE TABLE shift AS SELECT 0 AS days; CREATE FUNCTION statement_timestamp() RETURNS"
+        " timestamptz STABLE LANGUAGE sql AS 'SELECT pg_catalog.statement_timestamp() +"
+        " days * interval ''24 hours'' FROM shift'; ALTER DATABASE " +
+        session().one("SELECT current_database()") + " SET search_path = public, pg_catalog");
+    admin().add_schedule({.name = "s", .every = 1s, .queue = "q"});
+    const auto running = scheduling_broker();
+    for (const int days : {0, 30, 0, -30, 0}) {
+        session().run("UPDATE shift SET days = " + std::to_string(days));
+        const auto from = Clock().now() + days * 24h;
+        ASSERT_TRUE(eventually([&] {
+            const auto last = stored().last_run;
+            return last > from && last < from + 24h;
+        })) << days;
+    }
+    EXPECT_EQ(
+        session().number("SELECT count(DISTINCT CAST(headers AS text)) - count(*) FROM jobs"), 0);
 }
 
 TEST_P(Schedules, catch_up_to_their_limit_while_broken_ones_back_off) {

@@ -16,6 +16,8 @@
 #include <cstdlib>
 #include <map>
 #include <memory>
+#include <random>
+#include <set>
 #include <sstream>
 
 namespace rowq::test { namespace {
@@ -116,9 +118,17 @@ TEST(Cron, runs_a_skipped_or_repeated_time_once) {
 
 TEST(Cron, applies_the_policy_for_missed_runs) {
     const auto first = utc_minute("1990-01-01 00:00"), hour = utc_minute("2026-01-01 00:00");
+    struct Due {
+        std::vector<Timestamp> runs;
+        Timestamp next;
+        std::optional<Timestamp> skipped;
+    };
     const auto due = [&](MissedRuns policy, int limit, Timestamp from, Timestamp now) {
         const Schedule schedule{.cron = "@hourly", .missed = policy, .max_missed = limit};
-        return cron::due_runs(schedule, cron::Timing(schedule), from, now);
+        const cron::Timing timing(schedule);
+        cron::Progress progress("", {.schedule = schedule, .next_run = from}, 1, &timing, now);
+        auto taken = progress.take_due(schedule, timing, now);
+        return Due{std::move(taken.runs), progress.next(), taken.skipped};
     };
     using Runs = std::vector<Timestamp>;
     EXPECT_EQ(due(MissedRuns::one, 9, first, hour + 30min).runs, Runs{hour});
@@ -140,6 +150,160 @@ TEST(Cron, applies_the_policy_for_missed_runs) {
     ASSERT_EQ(all.size(), 25U);
     for (std::size_t i = 0; i < all.size(); ++i)
         EXPECT_EQ(all[i], hour - 24h + std::chrono::hours(i));
+}
+
+// A stored schedule and a worker that looks at it. Each change goes through the stored text.
+class SimulatedSchedule {
+public:
+    SimulatedSchedule(const Schedule& schedule, Timestamp now) : row_{.schedule = schedule} {
+        row_.next_run = timing().next(now);
+    }
+
+    void work(Timestamp now) {
+        while (row_.next_run && (row_.next_run <= now || load(now).is_ahead(timing(), now))) {
+            auto progress = load(now);
+            const auto due = progress.take_due(row_.schedule, timing(), now);
+            progress.record(timing(), due.runs, now);
+            for (const auto run : due.runs) {
+                EXPECT_LE(run, now);
+                EXPECT_TRUE(jobs.insert(run).second) << "a run got two jobs";
+                row_.last_run = run;
+            }
+            store(progress, progress.next());
+        }
+    }
+    // What version 0.9.0 does for the policy `one`.
+    void work_without_progress(Timestamp run) {
+        jobs.insert(run);
+        row_.last_run = run;
+        row_.next_run = timing().next(run);
+        ++revision_;
+    }
+    void pause(Timestamp now) {
+        auto progress = load(now);
+        const auto old = timing();
+        progress.suspend(row_.schedule, &old, now);
+        store(progress, std::nullopt);
+    }
+    void resume(const Schedule& schedule, Timestamp now) {
+        auto progress = load(now);
+        row_.schedule = schedule;
+        progress.restart(timing(), now);
+        store(progress, progress.next());
+    }
+    [[nodiscard]] Timestamp next() const { return row_.next_run.value(); }
+    [[nodiscard]] cron::Timing timing() const { return cron::Timing(row_.schedule); }
+
+    std::set<Timestamp> jobs;
+    std::string stored;
+
+private:
+    [[nodiscard]] cron::Progress load(Timestamp now) const {
+        const auto known = timing();
+        return {stored, row_, revision_, &known, now};
+    }
+    void store(const cron::Progress& progress, std::optional<Timestamp> next) {
+        row_.next_run = next;
+        stored = progress.encode(++revision_, next);
+    }
+
+    ScheduleInfo row_;
+    std::int64_t revision_ = 1;
+};
+
+TEST(Cron, gives_each_run_one_job_although_the_clock_was_ahead) {
+    const auto start = utc_minute("2026-01-01 00:00");
+    for (const auto policy : {MissedRuns::skip, MissedRuns::one, MissedRuns::all}) {
+        SimulatedSchedule daily({.cron = "0 12 * * *", .missed = policy}, start);
+        for (int hour = 0; hour < 40 * 24; ++hour) {
+            daily.work(start + hour * 1h);
+            if (hour == 50) daily.work(start + (hour + 720) * 1h);
+        }
+        EXPECT_EQ(daily.jobs.size(), 40U) << to_string(policy);
+    }
+}
+
+TEST(Cron, catches_up_on_the_runs_that_passed_while_the_clock_was_ahead) {
+    const auto start = utc_minute("2026-01-01 00:00");
+    SimulatedSchedule schedule({.every = 1s, .missed = MissedRuns::all}, start);
+    schedule.work(start + 1s);
+    schedule.work(start + 720h);
+    schedule.work(start + 5s);
+    for (int second = 1; second <= 5; ++second)
+        EXPECT_TRUE(schedule.jobs.contains(start + second * 1s));
+    EXPECT_EQ(schedule.next(), start + 6s);
+}
+
+TEST(Cron, keeps_the_pace_of_a_frequent_schedule_if_the_clock_goes_far_back) {
+    const auto start = utc_minute("2026-01-01 00:00");
+    SimulatedSchedule schedule({.cron = "*/5 * * * *"}, start);
+    for (std::size_t pass = 1; pass <= 3; ++pass) {
+        for (int second = 0; second <= 3'601; ++second) schedule.work(start + second * 1s);
+        EXPECT_EQ(schedule.jobs.size(), 11 * pass + 1) << "only the last run is not repeated";
+    }
+}
+
+TEST(Cron, knows_the_runs_of_an_older_version) {
+    const auto start = utc_minute("2026-01-01 00:00");
+    SimulatedSchedule schedule({.every = 1s}, start);
+    schedule.work(start + 1s);
+    for (const std::chrono::seconds time : {2s, 3s, 4s})
+        schedule.work_without_progress(start + time);
+    for (int second = 0; second <= 5; ++second) schedule.work(start + second * 1s);
+    schedule.work_without_progress(start + 720h);
+    schedule.work(start + 6s);
+    EXPECT_EQ(schedule.next(), start + 7s);
+    for (const char* damaged : {"x", "1 0 99999999999 0", "1 0 2 0 1 1 1 1 9 8 7 6", "-1"}) {
+        schedule.stored = damaged;
+        const auto run = schedule.next();
+        schedule.work(run);
+        EXPECT_TRUE(schedule.jobs.contains(run));
+    }
+}
+
+// work() checks that no run gets two jobs.
+TEST(Cron, survives_random_clock_changes_edits_and_pauses) {
+    const std::array<Schedule, 4> timings{
+        {{.every = 1s},
+         {.every = 7min},
+         {.cron = "*/2 * * * *"},
+         {.cron = "30 2 * * *", .time_zone = "Europe/Berlin"}}};
+    const std::array<std::chrono::milliseconds, 5> scales{2s, 90s, 1h, 48h, 720h};
+    for (unsigned seed = 1; seed <= 100 && !HasFailure(); ++seed) {
+        SCOPED_TRACE(seed);
+        std::mt19937_64 random(seed);
+        const auto any_schedule = [&] {
+            auto schedule = timings.at(random() % timings.size());
+            schedule.missed = static_cast<MissedRuns>(random() % 3);
+            schedule.max_missed = 15;
+            return schedule;
+        };
+        const auto any_time = [&] {
+            const auto scale = scales.at(random() % scales.size());
+            return static_cast<std::int64_t>(random() >> 1U) % scale.count() * 1ms;
+        };
+        auto now = utc_minute("2026-03-01 00:00");
+        SimulatedSchedule schedule(any_schedule(), now);
+        for (int step = 0; step < 60; ++step) {
+            const auto action = random() % 8;
+            now += action == 0 ? any_time() : action == 1 ? -any_time() : 0ms;
+            if (action == 2) {
+                schedule.pause(now);
+                now += random() % 2 == 0 ? any_time() : -any_time();
+                schedule.resume(any_schedule(), now);
+            }
+            schedule.work(now);
+            const auto timing = schedule.timing();
+            const auto run = timing.next(now);
+            if (timing.is_frequent()) {
+                ASSERT_LE(schedule.next(), std::max(timing.next(run), run + 1min)) << step;
+            }
+            if (action < 3) continue;
+            now = schedule.next();
+            schedule.work(now);
+            ASSERT_TRUE(schedule.jobs.contains(now)) << step;
+        }
+    }
 }
 
 TEST(Cron, backs_off_from_a_broken_schedule_until_it_changes) {

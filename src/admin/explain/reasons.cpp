@@ -414,7 +414,23 @@ void ReasonList::add_pause() {
     const auto& pauses = facts_.live.pauses;
     const auto whole = std::ranges::find_if(pauses, [](const Pause& one) { return !one.queue; });
     const auto* pause = whole != pauses.end() ? &*whole : facts_.live.pause_of(job().queue);
-    if (pause == nullptr) return;
+    if (pause == nullptr) {
+        const auto is_paused = [](const Subscriber& one) {
+            const auto& [process, subscription] = one;
+            return subscription->paused;
+        };
+        if (subscribers_.empty() || !std::ranges::all_of(subscribers_, is_paused)) return;
+        reasons_.push_back(
+            {"paused",
+             fmt::format(
+                 "The workers of {} keep to a pause that the control tables do not show.",
+                 queue_phrase()),
+             fmt::format(
+                 "If it has just been resumed or a dump is being restored, wait. Otherwise run {}, "
+                 "without a queue if the whole table was paused.",
+                 command("resume" + queue_option()))});
+        return;
+    }
     reasons_.push_back(
         {"paused",
          fmt::format(

@@ -154,7 +154,8 @@ public:
 
     /// Ends a pause, within 2 s. Needs the control tables.
     /// @param queue Default: ends every pause of the table.
-    /// @return False if nothing was paused.
+    /// @return False if the control tables show no such pause. Workers that keep to one whose row
+    ///   is gone are released all the same.
     /// @throws Error `invalid_config` if `queue` is given while the whole table is paused.
     bool resume(const std::optional<std::string>& queue = {}) const;
 

@@ -20,7 +20,8 @@ class Broker;
 struct StandardTableOptions {
     std::string name = "rowq_jobs";             ///< "table" or "schema.table"; the CLI's `--table`
     ClaimStrategy claim = ClaimStrategy::lease; ///< the CLI's `--claim`
-    /// For the advisory strategy only; see Table::lock_key(). Default: "{id}".
+    /// For the advisory strategy only; see Table::lock_key(). Default: one key per job, as the
+    /// table is registered; see docs/keys.md.
     std::string lock_key = {};
     /// Makes each queue a FIFO group; see Table::fifo(). Not with the advisory strategy or
     /// `partition_key`. Default: no order.

@@ -52,6 +52,17 @@ Lookup unless_denied(const std::function<Lookup()>& look_up) try {
     return {.denied = true};
 }
 
+// MySQL lists no table that the user may not read. Unless the user may read the whole database, a
+// missing table gives the same error as a hidden one.
+bool may_be_hidden(Schema& schema) try {
+    static_cast<void>(read_registration(schema));
+    return false;
+} catch (const Error& error) {
+    if (error.cause() == ErrorCause::permission_denied) return true;
+    if (error.code() == ErrorCode::schema) return false;
+    throw;
+}
+
 void check_job_table(Schema& schema, const Table& table) {
     const auto catalog = schema.job_table_catalog();
     if (catalog.columns.empty())
@@ -100,7 +111,19 @@ Lookup look_up_registration(
 Table with_registered_key(db::Database& database, Table table) {
     if (registration_of(table).lock_key != plain_lock_key) return table;
     Schema schema(database, table.name());
-    return with_registered_key(std::move(table), look_up_registration(schema).registration);
+    const auto found = look_up_registration(schema);
+    if (found.denied ||
+        (!found.registration && database.kind() == db::Kind::mysql && may_be_hidden(schema)))
+        throw Error(
+            ErrorCode::schema,
+            "the lock key {id} stands for the table's registered key, which the database user may "
+            "not read, so a job could run twice at once: run \"" +
+                command_for("migrate", table.name()) +
+                "\" if rowq's control tables are missing, and " +
+                schema.statements().grant_reading() + " to this user",
+            {.cause = ErrorCause::permission_denied})
+            .at(table.name(), "");
+    return with_registered_key(std::move(table), found.registration);
 }
 
 std::string default_lock_key(Schema& schema, bool has_no_workers) {

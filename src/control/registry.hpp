@@ -25,7 +25,8 @@ struct Lookup {
     db::Kind kind, const std::string& job_table,
     const std::function<db::Result(const std::string& statement)>& read);
 
-// Looks the registration up if the table's lock key is "{id}"; see plain_lock_key.
+// Looks the registration up if the table's lock key is "{id}"; see plain_lock_key. Throws `schema`
+// if the user may not read it.
 [[nodiscard]] Table with_registered_key(db::Database& database, Table table);
 
 // The lock key to register if the user has chosen none. Workers that are running never notice a

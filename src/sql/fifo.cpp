@@ -23,18 +23,25 @@ Sql first_of_group(
 Sql head_id(const TableSql& t, std::string_view group) {
     if (t.table.strict_order() || !t.scans_by_priority() || t.nullable(Role::retry_after))
         return first_of_group(t, group, t.id, may_be_head(t));
+    const std::string priority = t.column(Role::priority);
+    const auto first_due_after = [&](const TableSql& source, const std::string& first) {
+        const std::string is_later = priority + " > " + first + "." + priority;
+        return first_of_group(source, group, t.id, conjunction({is_later, may_be_head(t)}));
+    };
+    Sql head = "CASE WHEN " + has_due_time(t) + " THEN " + t.id;
+    if (!t.dialect.index_features().hints) {
+        // With this expression in the scan's own select list, PostgreSQL may sort the group.
+        const std::string columns = t.id + ", " + priority + ", " + t.column(Role::retry_after);
+        return "(SELECT " + head + " ELSE " + first_due_after(t, "rowq_first") + " END FROM " +
+               first_of_group(t, group, columns, is_pending(t)) + " AS rowq_first)";
+    }
+    // MariaDB has no correlated derived tables.
     TableSql later = t;
     later.name += " AS rowq_later";
-    const std::string priority = t.column(Role::priority);
-    const std::string is_later = priority + " > " + t.name + "." + priority;
-    Sql head = "CASE WHEN " + has_due_time(t) + " THEN " + t.id;
-    if (t.dialect.index_features().hints)
-        head << " WHEN " << priority << " = (SELECT " << priority << " FROM "
-             << later.hinted(t.claim_index().index) << where({in_queue(t, group), is_pending(t)})
-             << " ORDER BY " << t.column(Role::queue) << " DESC, " << priority
-             << " DESC LIMIT 1) THEN NULL";
-    head << " ELSE " << first_of_group(later, group, t.id, conjunction({is_later, may_be_head(t)}))
-         << " END";
+    head << " WHEN " << priority << " = (SELECT " << priority << " FROM "
+         << later.hinted(t.claim_index().index) << where({in_queue(t, group), is_pending(t)})
+         << " ORDER BY " << t.column(Role::queue) << " DESC, " << priority
+         << " DESC LIMIT 1) THEN NULL ELSE " << first_due_after(later, t.name) << " END";
     return first_of_group(t, group, head, is_pending(t));
 }
 

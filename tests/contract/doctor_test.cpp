@@ -73,7 +73,8 @@ public:
         std::string problems;
         for (std::size_t i = 0; i < report_.findings.size(); ++i) {
             const auto& finding = report_.findings[i];
-            if (finding.severity != Severity::info && !server_wide.contains(finding.code))
+            if (finding.severity != Severity::info && !server_wide.contains(finding.code) &&
+                !is_about_id_reuse(finding.message))
                 problems += lines_[i] + "\n";
         }
         return problems;
@@ -587,7 +588,8 @@ TEST_P(DoctorOnSqlite, reports_wal_growth_bloat_and_weak_durability) {
 
 TEST_P(DoctorOnSqlite, creates_no_lock_files_and_accepts_read_only_connections) {
     add_control_tables();
-    const auto table = describe(ClaimStrategy::advisory);
+    session().run("ALTER TABLE jobs ADD COLUMN created_at TEXT");
+    const auto table = describe(ClaimStrategy::advisory).created_at("created_at");
     for (const char* mode : {"?mode=rw", "?mode=ro"})
         EXPECT_EQ(examine_at(database().url() + mode, table).text(), "");
     const auto path = session().one("SELECT file FROM pragma_database_list");

@@ -517,7 +517,7 @@ TEST_P(ExplainOnPostgres, finds_shared_locks_and_locks_of_released_savepoints) {
     insert_range(session(), 1, 2);
     const auto first = database().connect(), second = database().connect();
     const auto first_pid = pid_of(*first), second_pid = pid_of(*second);
-    first->run("BEGIN; SELECT * FROM jobs WHERE id = 1 FOR KEY SHARE");
+    first->run("BEGIN; SELECT * FROM jobs WHERE id = 1 FOR SHARE");
     second->run("BEGIN; SELECT * FROM jobs WHERE id = 1 FOR SHARE");
     EXPECT_EQ(
         reason_evidence(await_holder(1, "row_locked", first_pid), "other_holders"), second_pid);

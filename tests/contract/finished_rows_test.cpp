@@ -94,12 +94,15 @@ protected:
             has_status ? jobs(roles).status("status", {"pending", "running", "sent"})
                        : jobs(roles)));
         if (queue.empty()) table.read_all_groups();
-        return detail::claim::open_queue(
+        auto opened = detail::claim::open_queue(
             *driver_, clock_, detail::sql::dialect_for(driver_->kind()),
             {.table = table,
              .queue = queue,
              .options = subscription,
              .lease = std::chrono::seconds(30)});
+        std::erase_if(
+            opened.warnings, [](const auto& one) { return is_about_id_reuse(one.text()); });
+        return opened;
     }
 
     void create_recommended_indexes(const Roles& roles, const std::string& queue = "q") {

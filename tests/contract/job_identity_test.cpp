@@ -118,7 +118,7 @@ protected:
         Broker consumer = broker();
         consumer.subscribe(table, "q", [](const std::string&) {});
         consumer.start();
-        return recorder->has_said(Event::Kind::warning, "reuses its id");
+        return recorder->warned_of_id_reuse();
     }
     const std::string precise_time_ = of("timestamptz", "TEXT", "datetime(6)");
 };

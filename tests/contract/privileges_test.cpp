@@ -1,6 +1,8 @@
 // Missing privileges are detected at startup, before any handler runs.
 #include "support/matrix.hpp"
 
+#include <rowq/control.hpp>
+
 #include <sys/fsuid.h>
 #include <unistd.h>
 
@@ -20,6 +22,13 @@ protected:
         open(broker, roles, dead);
         const auto error = start_error(broker);
         EXPECT_EQ(recorder->count(Event::Kind::started), 0U);
+        return error ? error->what() : "";
+    }
+    [[nodiscard]] std::string error_with_default_key(const std::string& url) {
+        Broker broker(url, options());
+        const auto table = rowq::table("jobs").id("id").payload("payload").lock_key("{id}");
+        broker.subscribe(table, [](const std::string&) {});
+        const auto error = start_error(broker);
         return error ? error->what() : "";
     }
     // Subscribes a handler that uses retry, retry_after, dead_letter and ack.
@@ -101,6 +110,15 @@ TEST_P(PrivilegesOnPostgres, missing_schema_usage_is_reported) {
         << error->what();
 }
 
+TEST_P(PrivilegesOnPostgres, default_lock_key_needs_the_registration) {
+    if (!advisory()) return;
+    session().run("GRANT ALL ON jobs TO " + role_);
+    EXPECT_EQ(error_with_default_key(url_), "");
+    Broker owner = broker();
+    migrate(owner, {.table = "jobs"});
+    EXPECT_NE(error_with_default_key(url_).find("GRANT SELECT"), std::string::npos);
+}
+
 class PrivilegesOnMysql : public Rights {};
 
 ROWQ_CASES(PrivilegesOnMysql, cases_where([](const Case& c) {
@@ -127,6 +145,11 @@ TEST_P(PrivilegesOnMysql, error_lists_all_missing_privileges) {
         EXPECT_FALSE(start_error(broker));
         EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
     }
+    EXPECT_EQ(error_with_default_key(as_user), "");
+    session().run(
+        "REVOKE SELECT ON " + name + ".* FROM " + user + "@'%'; GRANT SELECT ON " + name +
+        ".jobs TO " + user + "@'%'");
+    EXPECT_NE(error_with_default_key(as_user).find("GRANT SELECT"), std::string::npos);
     session().run("DROP USER " + user + "@'%'");
 }
 

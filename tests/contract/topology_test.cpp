@@ -61,7 +61,7 @@ protected:
             "CREATE EXTENSION postgres_fdw; CREATE SERVER shard FOREIGN DATA WRAPPER postgres_fdw;"
             " ALTER TABLE jobs RENAME TO model;"
             " CREATE TABLE jobs (LIKE model INCLUDING DEFAULTS) PARTITION BY LIST (queue);"
-            " CREATE TABLE near PARTITION OF jobs FOR VALUES IN ('q');"
+            " CREATE TABLE near PARTITION OF jobs (PRIMARY KEY (id)) FOR VALUES IN ('q');"
             " CREATE TABLE others PARTITION OF jobs DEFAULT PARTITION BY LIST (queue)");
     }
     void add_foreign_partition() {

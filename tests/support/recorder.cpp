@@ -24,6 +24,10 @@ bool is_of_the_proxy(const Event& event) noexcept {
 
 void Recorder::on(const Event& event) noexcept {
     if (is_of_the_proxy(event)) return;
+    if (event.kind == Kind::warning && is_about_id_reuse(event.text)) {
+        warned_of_id_reuse_ = true;
+        return;
+    }
     RecordedEvent recorded;
     recorded.kind = event.kind;
     recorded.subscription = event.subscription;

@@ -3,6 +3,7 @@
 
 #include <rowq/observer.hpp>
 
+#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <mutex>
@@ -26,6 +27,12 @@ struct RecordedEvent {
     std::optional<Error> error;
 };
 
+// Recognizes the warning that the usual test table causes with advisory locks and SQLite's row
+// locks, because it has no created_at column.
+[[nodiscard]] inline bool is_about_id_reuse(std::string_view warning) {
+    return warning.find("reuses its id") != std::string_view::npos;
+}
+
 class Recorder final : public Observer {
 public:
     using Kind = Event::Kind;
@@ -48,7 +55,11 @@ public:
     // Lists errors and failures, one per line, for use in assertion messages.
     [[nodiscard]] std::string troubles() const;
 
+    // This warning is not listed with the other events.
+    [[nodiscard]] bool warned_of_id_reuse() const { return warned_of_id_reuse_; }
+
 private:
+    std::atomic<bool> warned_of_id_reuse_{false};
     mutable std::mutex mutex_;
     std::vector<RecordedEvent> told_;
 };

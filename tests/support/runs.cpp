@@ -21,7 +21,8 @@ std::string at(const Run& run) { return " at " + std::to_string(run.begin) + "\n
 } // namespace
 
 bool surely_before(const Place& a, const Place& b) {
-    if (a.priority != b.priority) return a.priority < b.priority;
+    // A delayed job holds up no other, and the history does not say when it became due.
+    if (a.priority != b.priority) return a.priority < b.priority && a.put_off_until == 0;
     if (a.put_off_until == 0 && b.put_off_until == 0) return a.id < b.id;
     // Allow for differences between the processes' clocks.
     constexpr std::int64_t differing_clocks = 100'000'000;

@@ -271,12 +271,13 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 -- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
-    `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `processed_at` IS NULL
-    ORDER BY `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` =
-    rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until`
-    IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true) AND @rowq_group_taken =
-    1 AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?1 AND `processed_at` IS NULL AND
-    `locked_until` IS NOT NULL) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+    `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
+    `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due
+    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
+    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id`
+    NOT IN (?4...), true) AND @rowq_group_taken = 1 AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE
+    `queue` = ?1 AND `processed_at` IS NULL AND `locked_until` IS NOT NULL) ORDER BY rowq_1, rowq_2,
+    rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 queue
 SELECT MAX(GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
@@ -372,12 +373,13 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 -- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
-    `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `processed_at` IS NULL
-    ORDER BY `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` =
-    rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until`
-    IS NULL OR `locked_until` <= ?3) AND COALESCE(`id` NOT IN (?4...), true) AND NOT EXISTS (SELECT
-    1 FROM `jobs` WHERE `queue` = ?1 AND `processed_at` IS NULL AND `locked_until` IS NOT NULL)
-    ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+    `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
+    `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due
+    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
+    `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id`
+    NOT IN (?4...), true) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?1 AND `processed_at`
+    IS NULL AND `locked_until` IS NOT NULL) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP
+    LOCKED;
 
 -- claim: ?1 queue, ?2 lease cutoff
 UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `processed_at` IS NULL AND
@@ -392,27 +394,37 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 SELECT `id`, `attempt` - 1, `retry_after`, `headers`, `queue`, `payload` FROM `jobs` WHERE `id` IN
     (?1...) AND `locked_until` = ?2;
 
--- claim: ?1 queue, ?2 ids, ?3 now, ?4 lease cutoff, ?5 excluded ids -> id, priority, retry_after
-SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT `id` FROM `jobs` FORCE INDEX
-    (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue`, `priority`,
-    `retry_after`, `id` LIMIT 1) AS rowq_head FROM (SELECT DISTINCT `queue` AS rowq_group FROM
-    `jobs` FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 100) AS
-    rowq_groups WHERE rowq_group IN (?2...)) AS rowq_heads STRAIGHT_JOIN `jobs` ON `id` = rowq_head
-    WHERE `queue` = rowq_group AND `retry_after` <= ?3 AND `processed_at` IS NULL AND
-    (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) AND NOT
-    EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = rowq_group AND `processed_at` IS NULL AND
+-- claim: ?1 now, ?2 queue, ?3 ids, ?4 lease cutoff, ?5 excluded ids -> id, priority, retry_after
+SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT CASE WHEN `retry_after` <=
+    ?1 THEN `id` WHEN `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX
+    (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue` DESC,
+    `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT `id` FROM `jobs` AS rowq_later FORCE INDEX
+    (`claim`) WHERE `queue` = rowq_group AND `priority` > `jobs`.`priority` AND `retry_after` <= ?1
+    AND `processed_at` IS NULL ORDER BY `queue`, `priority`, `retry_after`, `id` LIMIT 1) END FROM
+    `jobs` FORCE INDEX (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY
+    `queue`, `priority`, `retry_after`, `id` LIMIT 1) AS rowq_head FROM (SELECT DISTINCT `queue` AS
+    rowq_group FROM `jobs` FORCE INDEX (`claim`) WHERE (?2 IS NULL OR `queue` > ?2) ORDER BY `queue`
+    LIMIT 100) AS rowq_groups WHERE rowq_group IN (?3...)) AS rowq_heads STRAIGHT_JOIN `jobs` ON
+    `id` = rowq_head WHERE `queue` = rowq_group AND `retry_after` <= ?1 AND `processed_at` IS NULL
+    AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) AND
+    NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = rowq_group AND `processed_at` IS NULL AND
     `locked_until` IS NOT NULL) FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 queue, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
     WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 100) AS rowq_groups WHERE rowq_group
-    <> ?2 AND CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT `id` FROM `jobs` FORCE
-    INDEX (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue`,
-    `priority`, `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND
-    (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true)) AND
-    NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = rowq_group AND `processed_at` IS NULL AND
-    `locked_until` > ?4) THEN GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
-    HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?6;
+    <> ?2 AND CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <=
+    ?3 THEN `id` WHEN `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX
+    (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue` DESC,
+    `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT `id` FROM `jobs` AS rowq_later FORCE INDEX
+    (`claim`) WHERE `queue` = rowq_group AND `priority` > `jobs`.`priority` AND `retry_after` <= ?3
+    AND `processed_at` IS NULL ORDER BY `queue`, `priority`, `retry_after`, `id` LIMIT 1) END FROM
+    `jobs` FORCE INDEX (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY
+    `queue`, `priority`, `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at` IS
+    NULL AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...),
+    true)) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = rowq_group AND `processed_at` IS
+    NULL AND `locked_until` > ?4) THEN GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs
+    ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?6;
 
 -- claim: ?1 queue -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
@@ -500,7 +512,8 @@ SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THE
     `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id`
     NOT IN (?4...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND
     `retry_after` <= ?2 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
-    ?3) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
+    ?3) AND (`locked_until` IS NULL OR IS_FREE_LOCK(SHA2(CONCAT('rowq lease ', LOWER(DATABASE()),
+    '.jobs ', HEX(`id`)), 256))) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 cursor priority, ?2 cursor retry_after, ?3 cursor id, ?4 queue, ?5 now, ?6 lease cutoff, ?7 excluded ids, ?8 limit -> id, priority, retry_after, crashed attempt
 SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THEN
@@ -510,7 +523,9 @@ SELECT `id`, `priority`, `retry_after`, CASE WHEN `locked_until` IS NOT NULL THE
     ?5 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?6) AND
     COALESCE(`id` NOT IN (?7...), true)) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
     `queue` = ?4 AND `retry_after` <= ?5 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR
-    `locked_until` <= ?6) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?8 FOR UPDATE SKIP LOCKED;
+    `locked_until` <= ?6) AND (`locked_until` IS NULL OR IS_FREE_LOCK(SHA2(CONCAT('rowq lease ',
+    LOWER(DATABASE()), '.jobs ', HEX(`id`)), 256))) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?8 FOR
+    UPDATE SKIP LOCKED;
 
 -- claim: ?1 suspect threshold, ?2 expiry, ?3 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `locked_until` IS NOT NULL AND COALESCE(`attempt`, 1) + 0 >=
@@ -563,6 +578,17 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 
 -- renew: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
+
+-- renew: ?1 id -> lock
+SELECT CASE WHEN GET_LOCK(SHA2(CONCAT('rowq lease ', LOWER(DATABASE()), '.jobs ', HEX(`id`)), 256),
+    0) = 1 THEN SHA2(CONCAT('rowq lease ', LOWER(DATABASE()), '.jobs ', HEX(`id`)), 256) END FROM
+    `jobs` WHERE `id` = ?1;
+
+-- renew: ?1 lock
+DO RELEASE_LOCK(?1);
+
+-- renew
+SET SESSION wait_timeout = 30;
 
 -- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)
@@ -748,17 +774,18 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 -- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
     `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `account` = ?2 AND
-    `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due
-    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `account` = ?2 AND `retry_after` <=
-    ?3 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND
-    COALESCE(`id` NOT IN (?5...), true) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?1 AND
-    `account` = ?2 AND `processed_at` IS NULL AND `locked_until` IS NOT NULL) ORDER BY rowq_1,
-    rowq_2, rowq_3 LIMIT ?6 FOR UPDATE SKIP LOCKED;
+    `retry_after` <= ?3 AND `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1)
+    AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `account` = ?2 AND
+    `retry_after` <= ?3 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
+    ?4) AND COALESCE(`id` NOT IN (?5...), true) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` =
+    ?1 AND `account` = ?2 AND `processed_at` IS NULL AND `locked_until` IS NOT NULL) ORDER BY
+    rowq_1, rowq_2, rowq_3 LIMIT ?6 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 subscription queue, ?2 queue, ?3 lease cutoff
 UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `account` = ?2 AND `processed_at`
-    IS NULL AND `locked_until` <= ?3 LIMIT 1000 FOR UPDATE SKIP LOCKED) AS rowq_ended STRAIGHT_JOIN
-    `jobs` ON `id` = rowq_id SET `locked_until` = NULL;
+    IS NULL AND `locked_until` <= ?3 AND (`locked_until` IS NULL OR IS_FREE_LOCK(SHA2(CONCAT('rowq
+    lease ', LOWER(DATABASE()), '.jobs ', HEX(`id`)), 256))) LIMIT 1000 FOR UPDATE SKIP LOCKED) AS
+    rowq_ended STRAIGHT_JOIN `jobs` ON `id` = rowq_id SET `locked_until` = NULL;
 
 -- claim: ?1 expiry, ?2 ids
 UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483647 WHEN `attempt` +
@@ -768,30 +795,41 @@ UPDATE `jobs` SET `attempt` = CASE WHEN `attempt` + 0 >= 2147483647 THEN 2147483
 SELECT `id`, `attempt` - 1, `retry_after`, `account`, `payload` FROM `jobs` WHERE `id` IN (?1...)
     AND `locked_until` = ?2;
 
--- claim: ?1 subscription queue, ?2 queue, ?3 ids, ?4 now, ?5 lease cutoff, ?6 excluded ids -> id, priority, retry_after
-SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT `id` FROM `jobs` FORCE INDEX
-    (`claim`) WHERE `queue` = ?1 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY
-    `account`, `priority`, `retry_after`, `id` LIMIT 1) AS rowq_head FROM (SELECT DISTINCT `account`
-    AS rowq_group, `queue` AS rowq_queue FROM `jobs` FORCE INDEX (`claim`) WHERE (?2 IS NULL OR
-    `account` > ?2) AND `queue` = ?1 ORDER BY `account` LIMIT 100) AS rowq_groups WHERE rowq_group
-    IN (?3...)) AS rowq_heads STRAIGHT_JOIN `jobs` ON `id` = rowq_head WHERE `queue` = ?1 AND
-    `account` = rowq_group AND `retry_after` <= ?4 AND `processed_at` IS NULL AND (`locked_until` IS
-    NULL OR `locked_until` <= ?5) AND COALESCE(`id` NOT IN (?6...), true) AND NOT EXISTS (SELECT 1
-    FROM `jobs` WHERE `queue` = ?1 AND `account` = rowq_group AND `processed_at` IS NULL AND
-    `locked_until` IS NOT NULL) FOR UPDATE SKIP LOCKED;
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 ids, ?5 lease cutoff, ?6 excluded ids -> id, priority, retry_after
+SELECT `id`, `priority`, `retry_after` FROM (SELECT rowq_group, (SELECT CASE WHEN `retry_after` <=
+    ?1 THEN `id` WHEN `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX
+    (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY
+    `account` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT `id` FROM `jobs` AS rowq_later
+    FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND `priority` >
+    `jobs`.`priority` AND `retry_after` <= ?1 AND `processed_at` IS NULL ORDER BY `account`,
+    `priority`, `retry_after`, `id` LIMIT 1) END FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` =
+    ?2 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY `account`, `priority`,
+    `retry_after`, `id` LIMIT 1) AS rowq_head FROM (SELECT DISTINCT `account` AS rowq_group, `queue`
+    AS rowq_queue FROM `jobs` FORCE INDEX (`claim`) WHERE (?3 IS NULL OR `account` > ?3) AND `queue`
+    = ?2 ORDER BY `account` LIMIT 100) AS rowq_groups WHERE rowq_group IN (?4...)) AS rowq_heads
+    STRAIGHT_JOIN `jobs` ON `id` = rowq_head WHERE `queue` = ?2 AND `account` = rowq_group AND
+    `retry_after` <= ?1 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
+    ?5) AND COALESCE(`id` NOT IN (?6...), true) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` =
+    ?2 AND `account` = rowq_group AND `processed_at` IS NULL AND `locked_until` IS NOT NULL) FOR
+    UPDATE SKIP LOCKED;
 
 -- claim: ?1 queue, ?2 subscription queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
     FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `account` > ?1) AND `queue` = ?2 ORDER BY `account`
-    LIMIT 100) AS rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT `id`
-    FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND
-    `processed_at` IS NULL ORDER BY `account`, `priority`, `retry_after`, `id` LIMIT 1) AND
-    `retry_after` <= ?3 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
-    ?4) AND COALESCE(`id` NOT IN (?5...), true)) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue`
-    = ?2 AND `account` = rowq_group AND `processed_at` IS NULL AND `locked_until` > ?4) THEN
-    GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
-    HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1
-    END LIMIT ?6;
+    LIMIT 100) AS rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT CASE
+    WHEN `retry_after` <= ?3 THEN `id` WHEN `priority` = (SELECT `priority` FROM `jobs` AS
+    rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND
+    `processed_at` IS NULL ORDER BY `account` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT
+    `id` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `account` =
+    rowq_group AND `priority` > `jobs`.`priority` AND `retry_after` <= ?3 AND `processed_at` IS NULL
+    ORDER BY `account`, `priority`, `retry_after`, `id` LIMIT 1) END FROM `jobs` FORCE INDEX
+    (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY
+    `account`, `priority`, `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at`
+    IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...),
+    true)) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?2 AND `account` = rowq_group AND
+    `processed_at` IS NULL AND `locked_until` > ?4) THEN GET_LOCK(SHA2(CONCAT('rowq group ',
+    LOWER(DATABASE()), '.jobs ', HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' ',
+    HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?6;
 
 -- claim: ?1 queue, ?2 subscription queue -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
@@ -840,6 +878,17 @@ UPDATE `jobs` SET `locked_until` = ?1 WHERE `id` IN (?2...);
 
 -- renew: ?1 ids -> id, token
 SELECT `id`, `locked_until` FROM `jobs` WHERE `id` IN (?1...);
+
+-- renew: ?1 id -> lock
+SELECT CASE WHEN GET_LOCK(SHA2(CONCAT('rowq lease ', LOWER(DATABASE()), '.jobs ', HEX(`id`)), 256),
+    0) = 1 THEN SHA2(CONCAT('rowq lease ', LOWER(DATABASE()), '.jobs ', HEX(`id`)), 256) END FROM
+    `jobs` WHERE `id` = ?1;
+
+-- renew: ?1 lock
+DO RELEASE_LOCK(?1);
+
+-- renew
+SET SESSION wait_timeout = 30;
 
 -- polling for due jobs: ?1 ids, ?2 now, ?3 lease cutoff, ?4 excluded ids -> seen
 SELECT DISTINCT FIELD(`queue`, ?1...) - 1 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` IN (?1...)

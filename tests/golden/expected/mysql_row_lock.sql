@@ -152,10 +152,11 @@ SELECT MAX(GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
 -- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
     FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
-    INDEX (`claim`) WHERE `queue` = ?1 AND `processed_at` IS NULL ORDER BY `priority`,
-    `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` =
-    ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true)
-    AND @rowq_group_taken = 1 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+    INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL ORDER BY
+    `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
+    `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN
+    (?3...), true) AND @rowq_group_taken = 1 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE
+    SKIP LOCKED;
 
 -- ack: ?1 now, ?2 id
 UPDATE `jobs` SET `processed_at` = ?1 WHERE `id` = ?2;
@@ -209,19 +210,24 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 -- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, queue, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `queue`, `payload`, `priority`,
     `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM
-    `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `processed_at` IS NULL ORDER BY `priority`,
-    `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` =
-    ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?3...), true)
-    ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
+    `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS
+    NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id`
+    = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id`
+    NOT IN (?3...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 queue, ?2 destination, ?3 now, ?4 excluded ids, ?5 limit -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
     WHERE (?1 IS NULL OR `queue` > ?1) ORDER BY `queue` LIMIT 20) AS rowq_groups WHERE rowq_group <>
-    ?2 AND CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT `id` FROM `jobs` FORCE INDEX
-    (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue`, `priority`,
-    `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at` IS NULL AND
-    COALESCE(`id` NOT IN (?4...), true)) THEN GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()),
-    '.jobs ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?5;
+    ?2 AND CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?3
+    THEN `id` WHEN `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`)
+    WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY `queue` DESC, `priority` DESC
+    LIMIT 1) THEN NULL ELSE (SELECT `id` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE
+    `queue` = rowq_group AND `priority` > `jobs`.`priority` AND `retry_after` <= ?3 AND
+    `processed_at` IS NULL ORDER BY `queue`, `priority`, `retry_after`, `id` LIMIT 1) END FROM
+    `jobs` FORCE INDEX (`claim`) WHERE `queue` = rowq_group AND `processed_at` IS NULL ORDER BY
+    `queue`, `priority`, `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at` IS
+    NULL AND COALESCE(`id` NOT IN (?4...), true)) THEN GET_LOCK(SHA2(CONCAT('rowq group ',
+    LOWER(DATABASE()), '.jobs ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?5;
 
 -- claim: ?1 queue -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `queue` AS rowq_group FROM `jobs` FORCE INDEX (`claim`)
@@ -494,22 +500,27 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 -- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, attempt, due time, partition key, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `account`, `payload`, `priority`, `retry_after`
     FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
-    INDEX (`claim`) WHERE `queue` = ?1 AND `account` = ?2 AND `processed_at` IS NULL ORDER BY
-    `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
-    `queue` = ?1 AND `account` = ?2 AND `retry_after` <= ?3 AND `processed_at` IS NULL AND
-    COALESCE(`id` NOT IN (?4...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP
-    LOCKED;
+    INDEX (`claim`) WHERE `queue` = ?1 AND `account` = ?2 AND `retry_after` <= ?3 AND `processed_at`
+    IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON
+    `id` = rowq_3 WHERE `queue` = ?1 AND `account` = ?2 AND `retry_after` <= ?3 AND `processed_at`
+    IS NULL AND COALESCE(`id` NOT IN (?4...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR
+    UPDATE SKIP LOCKED;
 
 -- claim: ?1 queue, ?2 subscription queue, ?3 now, ?4 excluded ids, ?5 limit -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`
     FORCE INDEX (`claim`) WHERE (?1 IS NULL OR `account` > ?1) AND `queue` = ?2 ORDER BY `account`
-    LIMIT 20) AS rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT `id`
-    FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND
-    `processed_at` IS NULL ORDER BY `account`, `priority`, `retry_after`, `id` LIMIT 1) AND
-    `retry_after` <= ?3 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?4...), true)) THEN
-    GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
-    HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' ', HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1
-    END LIMIT ?5;
+    LIMIT 20) AS rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM `jobs` WHERE `id` = (SELECT CASE
+    WHEN `retry_after` <= ?3 THEN `id` WHEN `priority` = (SELECT `priority` FROM `jobs` AS
+    rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND
+    `processed_at` IS NULL ORDER BY `account` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT
+    `id` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `account` =
+    rowq_group AND `priority` > `jobs`.`priority` AND `retry_after` <= ?3 AND `processed_at` IS NULL
+    ORDER BY `account`, `priority`, `retry_after`, `id` LIMIT 1) END FROM `jobs` FORCE INDEX
+    (`claim`) WHERE `queue` = ?2 AND `account` = rowq_group AND `processed_at` IS NULL ORDER BY
+    `account`, `priority`, `retry_after`, `id` LIMIT 1) AND `retry_after` <= ?3 AND `processed_at`
+    IS NULL AND COALESCE(`id` NOT IN (?4...), true)) THEN GET_LOCK(SHA2(CONCAT('rowq group ',
+    LOWER(DATABASE()), '.jobs ', HEX(WEIGHT_STRING(RTRIM(rowq_queue))), ' ',
+    HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0) = 1 END LIMIT ?5;
 
 -- claim: ?1 queue, ?2 subscription queue -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`

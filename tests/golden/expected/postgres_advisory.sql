@@ -8,14 +8,14 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE
     "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/'
     || COALESCE(CAST("cents" AS text), ''), 0) = rowq_lock AND COALESCE("id" <> ALL($1), true)) IS
-    TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS
-    (SELECT "id" AS c0, "payload" AS c1 FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" =
-    rowq_id FOR UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT
-    count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM
-    (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried),
-    $2)) AS rowq_passed WHERE rowq_lock = ANY(CAST($3 AS bigint[])) AND rowq_id <> ALL(CAST($4 AS
-    bigint[]))), c0, c1 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT
-    JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
+    TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken
+    AS (SELECT "id" AS c0, "payload" AS c1 FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id"
+    = rowq_id FOR NO KEY UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN
+    (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',')
+    FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
+    rowq_tried), $2)) AS rowq_passed WHERE rowq_lock = ANY(CAST($3 AS bigint[])) AND rowq_id <>
+    ALL(CAST($4 AS bigint[]))), c0, c1 FROM (SELECT set_config('synchronous_commit', 'off', true))
+    AS rowq_one LEFT JOIN rowq_tried ON true LEFT JOIN rowq_taken ON true;
 
 -- claim: $1 cursor id, $2 excluded ids, $3 limit, $4 locks, $5 ids -> lock, seen, awaited, id, payload
 WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM (SELECT "id" AS
@@ -25,15 +25,15 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT
     true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
     COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS text), ''), 0) =
-    rowq_lock AND COALESCE("id" <> ALL($2), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT
+    rowq_lock AND COALESCE("id" <> ALL($2), true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT
     pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (SELECT "id" AS c0, "payload" AS c1
-    FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row)
-    SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
-    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
-    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $3)) AS rowq_passed WHERE rowq_lock =
-    ANY(CAST($4 AS bigint[])) AND rowq_id <> ALL(CAST($5 AS bigint[]))), c0, c1 FROM (SELECT
-    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
-    JOIN rowq_taken ON true;
+    FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR NO KEY UPDATE OF
+    rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due)
+    END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock
+    FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $3)) AS rowq_passed WHERE
+    rowq_lock = ANY(CAST($4 AS bigint[])) AND rowq_id <> ALL(CAST($5 AS bigint[]))), c0, c1 FROM
+    (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true
+    LEFT JOIN rowq_taken ON true;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -96,8 +96,8 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs"
     WHERE "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
     0) = rowq_lock AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true)) IS
-    TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS
-    (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN
+    TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken
+    AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN
     "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING
     "id" AS c0, "attempt" - 1 AS c1, "retry_after" AS c2, "payload" AS c3, "retry_after" AS c4)
     SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
@@ -115,7 +115,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN
     COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
     COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND "queue" = $3 AND "retry_after" <= $4
-    AND COALESCE("id" <> ALL($5), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT
+    AND COALESCE("id" <> ALL($5), true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT
     pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
     WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
     2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
@@ -134,10 +134,10 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs"
     WHERE "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''),
     0) = rowq_lock AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true)) IS
-    TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS
-    (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "retry_after" AS c2, "payload" AS c3,
-    "retry_after" AS c4 FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR
-    UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM
+    TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken
+    AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "retry_after" AS c2, "payload" AS c3,
+    "retry_after" AS c4 FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR NO
+    KEY UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM
     rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id,
     rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS rowq_passed
     WHERE rowq_lock = ANY(CAST($5 AS bigint[])) AND rowq_id <> ALL(CAST($6 AS bigint[]))), c0, c1,
@@ -207,10 +207,10 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
     (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
     "queue" = $1 AND ("retry_after" IS NULL OR "retry_after" <= $2) AND COALESCE("id" <> ALL($3),
-    true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
+    true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
     rowq_taken AS (SELECT "id" AS c0, "retry_after" AS c1, "payload" AS c2, "retry_after" AS c3 FROM
-    "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT
-    rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
+    "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR NO KEY UPDATE OF rowq_row)
+    SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
     string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
     LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS rowq_passed WHERE rowq_lock =
     ANY(CAST($5 AS bigint[])) AND rowq_id <> ALL(CAST($6 AS bigint[]))), c0, c1, c2, c3 FROM (SELECT
@@ -234,10 +234,10 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
     (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
     "queue" = $3 AND ("retry_after" IS NULL OR "retry_after" <= $4) AND COALESCE("id" <> ALL($5),
-    true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
+    true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
     rowq_taken AS (SELECT "id" AS c0, "retry_after" AS c1, "payload" AS c2, "retry_after" AS c3 FROM
-    "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT
-    rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
+    "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR NO KEY UPDATE OF rowq_row)
+    SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
     string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
     LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $6)) AS rowq_passed WHERE rowq_lock =
     ANY(CAST($7 AS bigint[])) AND rowq_id <> ALL(CAST($8 AS bigint[]))), c0, c1, c2, c3 FROM (SELECT
@@ -307,7 +307,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
     (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
     "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3),
-    true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
+    true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
     rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id" =
     rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "retry_after" AS c2, "headers" AS c3,
@@ -328,7 +328,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM
     "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS
     text), ''), 0) = rowq_lock AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL
-    AND COALESCE("id" <> ALL($6), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT
+    AND COALESCE("id" <> ALL($6), true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT
     pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
     WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
     2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
@@ -359,10 +359,10 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
     (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
     "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3),
-    true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
+    true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1),
     rowq_taken AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "retry_after" AS c2, "headers"
     AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6 FROM "jobs" AS rowq_row JOIN
-    rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN
+    rowq_tried ON rowq_row."id" = rowq_id FOR NO KEY UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN
     rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT
     CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT
     COALESCE((SELECT rowq_place FROM rowq_tried), $4)) AS rowq_passed WHERE rowq_lock = ANY(CAST($5
@@ -434,7 +434,7 @@ SELECT "id" FROM "jobs" WHERE "id" > $1 AND (false OR "queue" = $2 AND ("process
 -- redrive: lock: $1 ids, $2 constant, $3 now
 SELECT "id", NULL FROM "jobs" WHERE "id" = ANY($1) AND ((false OR "queue" = $2 AND ("processed_at"
     IS NULL AND "retry_after" > $3 OR "processed_at" IS NULL AND ("retry_after" IS NULL OR
-    "retry_after" <= $3)))) IS TRUE FOR UPDATE SKIP LOCKED;
+    "retry_after" <= $3)))) IS TRUE FOR NO KEY UPDATE SKIP LOCKED;
 
 -- redrive: change: $1 now, $2 ids, $3 constant
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = 1, "processed_at" = NULL WHERE "id" = ANY($2) AND
@@ -488,7 +488,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
     COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND "queue" = $1 AND
     COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
-    COALESCE("id" <> ALL($4), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT
+    COALESCE("id" <> ALL($4), true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT
     pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
     WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
     2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
@@ -520,13 +520,13 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
     COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND "queue" = $1 AND
     COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
-    COALESCE("id" <> ALL($4), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT
+    COALESCE("id" <> ALL($4), true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT
     pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (SELECT "id" AS c0,
     COALESCE("attempt", 1) AS c1, "retry_after" AS c2, CAST("account" AS text) AS c3, "payload" AS
     c4, "priority" AS c5, "retry_after" AS c6 FROM "jobs" AS rowq_row JOIN rowq_tried ON
-    rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL
-    THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text),
-    ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
+    rowq_row."id" = rowq_id FOR NO KEY UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS
+    NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS
+    text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
     rowq_tried), $5)) AS rowq_passed WHERE rowq_lock = ANY(CAST($6 AS bigint[])) AND rowq_id <>
     ALL(CAST($7 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6 FROM (SELECT
     set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
@@ -601,10 +601,10 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT
     true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
     COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND "retry_after" <= $1 AND COALESCE("id"
-    <> ALL($2), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT
-    1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id" =
-    rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "retry_after" AS c2, "headers" AS c3,
+    <> ALL($2), true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock))
+    END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647
+    THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id"
+    = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "retry_after" AS c2, "headers" AS c3,
     "payload" AS c4, "priority" AS c5, "retry_after" AS c6) SELECT rowq_lock, CASE WHEN rowq_lock IS
     NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS
     text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM
@@ -621,10 +621,10 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     rowq_tried AS MATERIALIZED (SELECT * FROM rowq_due WHERE CASE WHEN
     pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE "id" = rowq_id AND
     (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND
-    "retry_after" <= $4 AND COALESCE("id" <> ALL($5), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT
-    pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
-    WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
-    2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
+    "retry_after" <= $4 AND COALESCE("id" <> ALL($5), true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED),
+    NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" =
+    CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1
+    ELSE 2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
     "retry_after" AS c2, "headers" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6)
     SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
     string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
@@ -650,16 +650,16 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT
     true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
     COALESCE(CAST("account" AS text), ''), 0) = rowq_lock AND "retry_after" <= $1 AND COALESCE("id"
-    <> ALL($2), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT
-    1), rowq_taken AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "retry_after" AS c2,
-    "headers" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6 FROM "jobs" AS rowq_row
-    JOIN rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row) SELECT rowq_lock, CASE WHEN
-    rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT string_agg(DISTINCT
-    CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due LIMIT
-    COALESCE((SELECT rowq_place FROM rowq_tried), $3)) AS rowq_passed WHERE rowq_lock = ANY(CAST($4
-    AS bigint[])) AND rowq_id <> ALL(CAST($5 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6 FROM (SELECT
-    set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true LEFT
-    JOIN rowq_taken ON true;
+    <> ALL($2), true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock))
+    END LIMIT 1), rowq_taken AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "retry_after" AS
+    c2, "headers" AS c3, "payload" AS c4, "priority" AS c5, "retry_after" AS c6 FROM "jobs" AS
+    rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR NO KEY UPDATE OF rowq_row) SELECT
+    rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
+    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
+    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $3)) AS rowq_passed WHERE rowq_lock =
+    ANY(CAST($4 AS bigint[])) AND rowq_id <> ALL(CAST($5 AS bigint[]))), c0, c1, c2, c3, c4, c5, c6
+    FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON
+    true LEFT JOIN rowq_taken ON true;
 
 -- claim: $1 id
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +
@@ -764,8 +764,8 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE
     "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/'
     || COALESCE(CAST("cents" AS text), ''), 0) = rowq_lock AND COALESCE("id" <> ALL($1), true)) IS
-    TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS
-    (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN
+    TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken
+    AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN
     "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING
     "id" AS c0, "attempt" - 1 AS c1, "id" AS c2, "account" AS c3, "cents" AS c4) SELECT rowq_lock,
     CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
@@ -783,7 +783,7 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     (SELECT * FROM rowq_due WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT
     true FROM "jobs" WHERE "id" = rowq_id AND (hashtextextended('accounts-' ||
     COALESCE(CAST("account" AS text), '') || '/' || COALESCE(CAST("cents" AS text), ''), 0) =
-    rowq_lock AND COALESCE("id" <> ALL($2), true)) IS TRUE FOR UPDATE SKIP LOCKED), NOT
+    rowq_lock AND COALESCE("id" <> ALL($2), true)) IS TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT
     pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
     WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
     2 END FROM rowq_tried WHERE "id" = rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "id" AS
@@ -802,15 +802,15 @@ WITH rowq_due AS MATERIALIZED (SELECT *, row_number() OVER () AS rowq_place FROM
     WHERE CASE WHEN pg_try_advisory_lock(rowq_lock) THEN COALESCE((SELECT true FROM "jobs" WHERE
     "id" = rowq_id AND (hashtextextended('accounts-' || COALESCE(CAST("account" AS text), '') || '/'
     || COALESCE(CAST("cents" AS text), ''), 0) = rowq_lock AND COALESCE("id" <> ALL($1), true)) IS
-    TRUE FOR UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken AS
-    (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "id" AS c2, "account" AS c3, "cents" AS c4
-    FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR UPDATE OF rowq_row)
-    SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due) END, (SELECT
-    string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock FROM rowq_due
-    LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $2)) AS rowq_passed WHERE rowq_lock =
-    ANY(CAST($3 AS bigint[])) AND rowq_id <> ALL(CAST($4 AS bigint[]))), c0, c1, c2, c3, c4 FROM
-    (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried ON true
-    LEFT JOIN rowq_taken ON true;
+    TRUE FOR NO KEY UPDATE SKIP LOCKED), NOT pg_advisory_unlock(rowq_lock)) END LIMIT 1), rowq_taken
+    AS (SELECT "id" AS c0, COALESCE("attempt", 1) AS c1, "id" AS c2, "account" AS c3, "cents" AS c4
+    FROM "jobs" AS rowq_row JOIN rowq_tried ON rowq_row."id" = rowq_id FOR NO KEY UPDATE OF
+    rowq_row) SELECT rowq_lock, CASE WHEN rowq_lock IS NULL THEN (SELECT count(*) FROM rowq_due)
+    END, (SELECT string_agg(DISTINCT CAST(rowq_lock AS text), ',') FROM (SELECT rowq_id, rowq_lock
+    FROM rowq_due LIMIT COALESCE((SELECT rowq_place FROM rowq_tried), $2)) AS rowq_passed WHERE
+    rowq_lock = ANY(CAST($3 AS bigint[])) AND rowq_id <> ALL(CAST($4 AS bigint[]))), c0, c1, c2, c3,
+    c4 FROM (SELECT set_config('synchronous_commit', 'off', true)) AS rowq_one LEFT JOIN rowq_tried
+    ON true LEFT JOIN rowq_taken ON true;
 
 -- claim: $1 id
 UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" +

@@ -2,27 +2,27 @@
 
 -- claim: $1 lease cutoff, $2 excluded ids, $3 limit -> id
 SELECT "id" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND COALESCE("id" <>
-    ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP LOCKED;
+    ALL($2), true) ORDER BY "id" LIMIT $3 FOR NO KEY UPDATE SKIP LOCKED;
 
 -- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit -> id
 SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "locked_until" <= $2) AND
-    COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR UPDATE SKIP LOCKED;
+    COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED;
 
 -- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 expiry -> id, token, payload
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("locked_until" IS NULL OR
-    "locked_until" <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP
-    LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $4 FROM (SELECT * FROM rowq_due,
-    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
-    AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "id" AS o0) SELECT c0,
-    c1, c2 FROM rowq_taken ORDER BY o0;
+    "locked_until" <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR NO KEY
+    UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $4 FROM (SELECT * FROM
+    rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
+    rowq_id AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS c2, "id" AS o0)
+    SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
 
 -- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, token, payload
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE ("id") > ($1) AND
     ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY
-    "id" LIMIT $4 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $5 FROM
-    (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
-    WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "payload" AS
-    c2, "id" AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
+    "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "locked_until" =
+    $5 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS
+    rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1,
+    "payload" AS c2, "id" AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -80,15 +80,15 @@ SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT *
     FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
     rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN
-    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row
-    SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT * FROM
-    rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
-    rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL SELECT
-    rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
-    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
-    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
-    "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM
-    rowq_renewed));
+    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR NO KEY UPDATE OF
+    rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT *
+    FROM rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id"
+    BETWEEN rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL
+    SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS
+    bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token),
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND
+    rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT
+    rowq_id FROM rowq_renewed));
 
 -- polling for due jobs: $1 ids, $2 lease cutoff, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -118,21 +118,21 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 -- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
 SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
-    "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED;
+    "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED;
 
 -- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, retry_after
 SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND
     "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <>
-    ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED;
+    ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED;
 
 -- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, due time, payload, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE "queue" = $1 AND "retry_after" <=
     $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
-    ORDER BY "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET
-    "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >= $6 THEN
-    "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN
-    "attempt" + 1 ELSE 2 END END, "locked_until" = $7 FROM (SELECT * FROM rowq_due,
+    ORDER BY "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED), rowq_taken AS (UPDATE
+    "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >= $6
+    THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0
+    THEN "attempt" + 1 ELSE 2 END END, "locked_until" = $7 FROM (SELECT * FROM rowq_due,
     generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
     AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS
     c3, "payload" AS c4, "retry_after" AS c5, rowq_crashed AS c6, "retry_after" AS o0, "id" AS o1)
@@ -142,7 +142,7 @@ WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" 
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("retry_after", "id") > ($1, $2)
     AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5)
-    AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP
+    AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP
     LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND
     COALESCE("attempt", 1) + 0 >= $8 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN
     2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = $9 FROM
@@ -194,15 +194,15 @@ SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT *
     FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
     rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN
-    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row
-    SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT * FROM
-    rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
-    rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL SELECT
-    rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
-    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
-    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
-    "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM
-    rowq_renewed));
+    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR NO KEY UPDATE OF
+    rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT *
+    FROM rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id"
+    BETWEEN rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL
+    SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS
+    bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token),
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND
+    rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT
+    rowq_id FROM rowq_renewed));
 
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -234,54 +234,54 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 -- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> id, retry_after
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" <= $2 AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
-    "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_first UNION ALL SELECT * FROM
-    (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" IS NULL AND
+    "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_first UNION ALL SELECT *
+    FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" IS NULL AND
     ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY
-    "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_second LIMIT $5;
+    "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_second LIMIT $5;
 
 -- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, retry_after
 SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE ("retry_after", "id") > ($1, $2) AND
     "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
-    COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED) AS
-    rowq_range1 UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE "id" > CASE
-    WHEN CAST($1 AS timestamp with time zone) IS NULL THEN CAST($2 AS bigint) END AND "queue" = $3
-    AND "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id"
-    <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED) AS rowq_range2
-    UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE CAST($1 AS timestamp with
-    time zone) IS NOT NULL AND "queue" = $3 AND "retry_after" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7
-    FOR UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $7;
+    COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP
+    LOCKED) AS rowq_range1 UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE
+    "id" > CASE WHEN CAST($1 AS timestamp with time zone) IS NULL THEN CAST($2 AS bigint) END AND
+    "queue" = $3 AND "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
+    COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP
+    LOCKED) AS rowq_range2 UNION ALL SELECT * FROM (SELECT "id", "retry_after" FROM "jobs" WHERE
+    CAST($1 AS timestamp with time zone) IS NOT NULL AND "queue" = $3 AND "retry_after" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY
+    "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $7;
 
 -- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, due time, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1
     AND "retry_after" <= $2 AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id"
-    <> ALL($4), true) ORDER BY "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_first
-    UNION ALL SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1 AND "retry_after"
-    IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)
-    ORDER BY "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_second LIMIT $5),
-    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $6 FROM (SELECT * FROM rowq_due,
-    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
-    AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "retry_after" AS c2, "payload" AS c3,
-    "retry_after" AS c4, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM rowq_taken
-    ORDER BY o0, o1;
+    <> ALL($4), true) ORDER BY "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS
+    rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE "queue" = $1 AND
+    "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
+    ALL($4), true) ORDER BY "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS
+    rowq_second LIMIT $5), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $6 FROM (SELECT * FROM
+    rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
+    rowq_id AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "retry_after" AS c2, "payload"
+    AS c3, "retry_after" AS c4, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM
+    rowq_taken ORDER BY o0, o1;
 
 -- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit, $8 expiry -> id, token, due time, payload, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT * FROM (SELECT "id" AS rowq_id FROM "jobs" WHERE
     ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND ("locked_until" IS
     NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id"
-    LIMIT $7 FOR UPDATE SKIP LOCKED) AS rowq_range1 UNION ALL SELECT * FROM (SELECT "id" AS rowq_id
-    FROM "jobs" WHERE "id" > CASE WHEN CAST($1 AS timestamp with time zone) IS NULL THEN CAST($2 AS
-    bigint) END AND "queue" = $3 AND "retry_after" IS NULL AND ("locked_until" IS NULL OR
+    LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_range1 UNION ALL SELECT * FROM (SELECT "id" AS
+    rowq_id FROM "jobs" WHERE "id" > CASE WHEN CAST($1 AS timestamp with time zone) IS NULL THEN
+    CAST($2 AS bigint) END AND "queue" = $3 AND "retry_after" IS NULL AND ("locked_until" IS NULL OR
     "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7
-    FOR UPDATE SKIP LOCKED) AS rowq_range2 UNION ALL SELECT * FROM (SELECT "id" AS rowq_id FROM
-    "jobs" WHERE CAST($1 AS timestamp with time zone) IS NOT NULL AND "queue" = $3 AND "retry_after"
-    IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <> ALL($6), true)
-    ORDER BY "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED) AS rowq_range3 LIMIT $7),
-    rowq_taken AS (UPDATE "jobs" SET "locked_until" = $8 FROM (SELECT * FROM rowq_due,
-    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
-    AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "retry_after" AS c2, "payload" AS c3,
-    "retry_after" AS c4, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM rowq_taken
-    ORDER BY o0, o1;
+    FOR NO KEY UPDATE SKIP LOCKED) AS rowq_range2 UNION ALL SELECT * FROM (SELECT "id" AS rowq_id
+    FROM "jobs" WHERE CAST($1 AS timestamp with time zone) IS NOT NULL AND "queue" = $3 AND
+    "retry_after" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $5) AND COALESCE("id" <>
+    ALL($6), true) ORDER BY "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED) AS
+    rowq_range3 LIMIT $7), rowq_taken AS (UPDATE "jobs" SET "locked_until" = $8 FROM (SELECT * FROM
+    rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
+    rowq_id AND rowq_id RETURNING "id" AS c0, "locked_until" AS c1, "retry_after" AS c2, "payload"
+    AS c3, "retry_after" AS c4, "retry_after" AS o0, "id" AS o1) SELECT c0, c1, c2, c3, c4 FROM
+    rowq_taken ORDER BY o0, o1;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -324,15 +324,15 @@ SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT *
     FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
     rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN
-    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row
-    SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT * FROM
-    rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
-    rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL SELECT
-    rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
-    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
-    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
-    "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM
-    rowq_renewed));
+    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR NO KEY UPDATE OF
+    rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT *
+    FROM rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id"
+    BETWEEN rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL
+    SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS
+    bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token),
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND
+    rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT
+    rowq_id FROM rowq_renewed));
 
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -368,22 +368,25 @@ SELECT set_config('rowq.group_taken', CAST(pg_try_advisory_xact_lock(hashtextext
 -- claim: $1 queue, $2 lease cutoff
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM "jobs" WHERE "queue"
     = $1 AND "processed_at" IS NULL AND "locked_until" <= $2 AND current_setting('rowq.group_taken')
-    = 'true' FOR UPDATE SKIP LOCKED));
+    = 'true' FOR NO KEY UPDATE SKIP LOCKED));
 
--- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after
-WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" = (SELECT "id" FROM
-    "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id"
-    LIMIT 1) AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until"
-    IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT EXISTS (SELECT 1
-    FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL AND "locked_until" IS NOT NULL) AND
-    current_setting('rowq.group_taken') = 'true' FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE
-    "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0
-    > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $5 FROM (SELECT * FROM rowq_due,
-    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
-    AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS
-    c3, "headers" AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7, "priority" AS o0,
-    "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY
-    o0, o1, o2;
+-- claim: $1 now, $2 queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after
+WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" = (SELECT CASE WHEN
+    "retry_after" <= $1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = $2 AND "priority" >
+    rowq_first."priority" AND "retry_after" <= $1 AND "processed_at" IS NULL ORDER BY "priority",
+    "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
+    "queue" = $2 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) AS
+    rowq_first) AND "queue" = $2 AND "retry_after" <= $1 AND "processed_at" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT
+    EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $2 AND "processed_at" IS NULL AND "locked_until" IS
+    NOT NULL) AND current_setting('rowq.group_taken') = 'true' FOR NO KEY UPDATE SKIP LOCKED),
+    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $5 FROM
+    (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
+    WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
+    AS c2, "retry_after" AS c3, "headers" AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS
+    c7, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7
+    FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
@@ -399,8 +402,8 @@ WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL 
     rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is;
 
 -- ack: $1 ids -> id, token
-SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
-    LOCKED;
+SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR NO KEY UPDATE
+    SKIP LOCKED;
 
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -428,15 +431,15 @@ SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT *
     FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
     rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN
-    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row
-    SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT * FROM
-    rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
-    rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL SELECT
-    rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
-    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
-    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
-    "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM
-    rowq_renewed));
+    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR NO KEY UPDATE OF
+    rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT *
+    FROM rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id"
+    BETWEEN rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL
+    SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS
+    bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token),
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND
+    rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT
+    rowq_id FROM rowq_renewed));
 
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -472,53 +475,63 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 -- claim: $1 lease cutoff
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM "jobs" WHERE "queue"
     = ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND "processed_at" IS
-    NULL AND "locked_until" <= $1 FOR UPDATE SKIP LOCKED));
+    NULL AND "locked_until" <= $1 FOR NO KEY UPDATE SKIP LOCKED));
 
 -- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 expiry -> id, attempt, token, due time, headers, queue, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
-    (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue",
-    "priority", "retry_after", "id" LIMIT 1) AND "queue" = rowq_group AND "retry_after" <= $1 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $2) AND COALESCE("id" <>
-    ALL($3), true) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND
-    "processed_at" IS NULL AND "locked_until" IS NOT NULL) FOR UPDATE SKIP LOCKED) AS rowq_head),
-    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until" = $4 FROM
-    (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
-    WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
-    AS c2, "retry_after" AS c3, "headers" AS c4, "queue" AS c5, "payload" AS c6, "priority" AS c7,
-    "retry_after" AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
-    c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
+    (SELECT CASE WHEN "retry_after" <= $1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" =
+    rowq_group AND "priority" > rowq_first."priority" AND "retry_after" <= $1 AND "processed_at" IS
+    NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id",
+    "priority", "retry_after" FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL
+    ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND "queue" =
+    rowq_group AND "retry_after" <= $1 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
+    "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) AND NOT EXISTS (SELECT 1 FROM "jobs"
+    WHERE "queue" = rowq_group AND "processed_at" IS NULL AND "locked_until" IS NOT NULL) FOR NO KEY
+    UPDATE SKIP LOCKED) AS rowq_head), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN
+    "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2
+    END, "locked_until" = $4 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
+    rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
+    "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "queue" AS c5,
+    "payload" AS c6, "priority" AS c7, "retry_after" AS c8, "priority" AS o0, "retry_after" AS o1,
+    "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- claim: $1 destination, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups WHERE rowq_group IS NOT
     NULL), rowq_free AS MATERIALIZED (SELECT rowq_group FROM rowq_groups WHERE rowq_group <> $1 AND
-    CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" =
-    rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1)
-    AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until"
-    <= $3) AND COALESCE("id" <> ALL($4), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" =
-    rowq_group AND "processed_at" IS NULL AND "locked_until" > $3) THEN
-    pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text), CAST(CAST('"jobs"' AS
-    regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free WHERE (SELECT
-    set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
+    CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= $2 THEN
+    "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND "priority" >
+    rowq_first."priority" AND "retry_after" <= $2 AND "processed_at" IS NULL ORDER BY "queue",
+    "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM
+    "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority",
+    "retry_after", "id" LIMIT 1) AS rowq_first) AND "retry_after" <= $2 AND "processed_at" IS NULL
+    AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)) AND
+    NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND
+    "locked_until" > $3) THEN pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text),
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free
+    WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
+    rowq_free) IS NOT NULL;
 
 -- claim: $1 queue, $2 destination, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     AND "queue" > $1 ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs" WHERE
     "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups WHERE
     rowq_group IS NOT NULL), rowq_free AS MATERIALIZED (SELECT rowq_group FROM rowq_groups WHERE
-    rowq_group <> $2 AND CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM
-    "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority",
-    "retry_after", "id" LIMIT 1) AND "retry_after" <= $3 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true)) AND NOT
-    EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND
-    "locked_until" > $4) THEN pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text),
-    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $6) SELECT rowq_group FROM rowq_free
-    WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
-    rowq_free) IS NOT NULL;
+    rowq_group <> $2 AND CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT CASE WHEN
+    "retry_after" <= $3 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND
+    "priority" > rowq_first."priority" AND "retry_after" <= $3 AND "processed_at" IS NULL ORDER BY
+    "queue", "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority",
+    "retry_after" FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY
+    "queue", "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND "retry_after" <= $3 AND
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <>
+    ALL($5), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND
+    "processed_at" IS NULL AND "locked_until" > $4) THEN
+    pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text), CAST(CAST('"jobs"' AS
+    regclass) AS bigint))) END LIMIT $6) SELECT rowq_group FROM rowq_free WHERE (SELECT
+    set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
@@ -534,8 +547,8 @@ WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL 
     rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is;
 
 -- ack: $1 ids -> id, token
-SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
-    LOCKED;
+SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR NO KEY UPDATE
+    SKIP LOCKED;
 
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -563,15 +576,15 @@ SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT *
     FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
     rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN
-    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row
-    SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT * FROM
-    rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
-    rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL SELECT
-    rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
-    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
-    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
-    "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM
-    rowq_renewed));
+    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR NO KEY UPDATE OF
+    rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT *
+    FROM rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id"
+    BETWEEN rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL
+    SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS
+    bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token),
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND
+    rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT
+    rowq_id FROM rowq_renewed));
 
 -- polling for due jobs: $1 ids, $2 destination, $3 now, $4 lease cutoff, $5 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -612,19 +625,30 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     rowq_priority IS NOT NULL AND rowq_number < 100) SELECT * FROM (SELECT rowq_row.* FROM
     rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
     "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL
-    AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER
-    BY "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first
-    UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" >
-    (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND
-    "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
-    $3) AND COALESCE("id" <> ALL($4), true) ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR
-    UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5;
+    AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND
+    CASE WHEN "locked_until" IS NULL THEN true WHEN
+    pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"'
+    AS regclass) AS bigint))) THEN pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id"
+    AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
+    "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL
+    SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" > (SELECT
+    rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after"
+    <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND
+    COALESCE("id" <> ALL($4), true) AND CASE WHEN "locked_until" IS NULL THEN true WHEN
+    pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"'
+    AS regclass) AS bigint))) THEN pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id"
+    AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
+    "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5;
 
 -- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
     $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND ("locked_until"
-    IS NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $8 FOR UPDATE SKIP LOCKED;
+    IS NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) AND CASE WHEN
+    "locked_until" IS NULL THEN true WHEN pg_try_advisory_lock_shared(hashtextextended('lease ' ||
+    CAST("id" AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) THEN
+    pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"' AS
+    regclass) AS bigint))) ELSE false END ORDER BY "priority", "retry_after", "id" LIMIT $8 FOR NO
+    KEY UPDATE SKIP LOCKED;
 
 -- claim: $1 queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit, $6 suspect threshold, $7 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
@@ -636,36 +660,46 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END AS rowq_crashed
     FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
-    ALL($4), true) ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS
-    rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, CASE WHEN
-    "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE
-    "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" =
-    $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) ORDER BY "priority", "retry_after",
-    "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5), rowq_taken AS (UPDATE "jobs" SET
-    "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >= $6 THEN
-    "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN
-    "attempt" + 1 ELSE 2 END END, "locked_until" = $7 FROM (SELECT * FROM rowq_due,
-    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
-    AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS
-    c3, "headers" AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7, rowq_crashed AS c8,
-    "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8
-    FROM rowq_taken ORDER BY o0, o1, o2;
+    ALL($4), true) AND CASE WHEN "locked_until" IS NULL THEN true WHEN
+    pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"'
+    AS regclass) AS bigint))) THEN pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id"
+    AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
+    "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL
+    SELECT * FROM (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
+    COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE "priority" > (SELECT rowq_priority
+    FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after" <= $2 AND
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
+    ALL($4), true) AND CASE WHEN "locked_until" IS NULL THEN true WHEN
+    pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"'
+    AS regclass) AS bigint))) THEN pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id"
+    AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) ELSE false END ORDER BY "priority",
+    "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5), rowq_taken
+    AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt",
+    1) + 0 >= $6 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN
+    "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = $7 FROM (SELECT * FROM
+    rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
+    rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2,
+    "retry_after" AS c3, "headers" AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7,
+    rowq_crashed AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
+    c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 lease cutoff, $7 excluded ids, $8 limit, $9 suspect threshold, $10 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") >
     ($1, $2, $3) AND "queue" = $4 AND "retry_after" <= $5 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $8 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs"
-    SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >= $9 THEN
-    "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN
-    "attempt" + 1 ELSE 2 END END, "locked_until" = $10 FROM (SELECT * FROM rowq_due,
-    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
-    AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS
-    c3, "headers" AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7, rowq_crashed AS c8,
-    "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8
-    FROM rowq_taken ORDER BY o0, o1, o2;
+    ("locked_until" IS NULL OR "locked_until" <= $6) AND COALESCE("id" <> ALL($7), true) AND CASE
+    WHEN "locked_until" IS NULL THEN true WHEN pg_try_advisory_lock_shared(hashtextextended('lease '
+    || CAST("id" AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) THEN
+    pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"' AS
+    regclass) AS bigint))) ELSE false END ORDER BY "priority", "retry_after", "id" LIMIT $8 FOR NO
+    KEY UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until"
+    IS NOT NULL AND COALESCE("attempt", 1) + 0 >= $9 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >=
+    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END,
+    "locked_until" = $10 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once
+    OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" -
+    1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "payload" AS c5, "priority"
+    AS c6, "retry_after" AS c7, rowq_crashed AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS
+    o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
@@ -681,8 +715,8 @@ WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL 
     rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is;
 
 -- ack: $1 ids -> id, token
-SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
-    LOCKED;
+SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR NO KEY UPDATE
+    SKIP LOCKED;
 
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -710,15 +744,26 @@ SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT *
     FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
     rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN
-    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row
-    SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT * FROM
-    rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
-    rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL SELECT
-    rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
-    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
-    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
-    "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM
-    rowq_renewed));
+    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR NO KEY UPDATE OF
+    rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT *
+    FROM rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id"
+    BETWEEN rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL
+    SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS
+    bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token),
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND
+    rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT
+    rowq_id FROM rowq_renewed));
+
+-- renew: $1 id -> lock
+SELECT CASE WHEN pg_try_advisory_lock(hashtextextended('lease ' || CAST("id" AS text),
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) THEN hashtextextended('lease ' || CAST("id" AS
+    text), CAST(CAST('"jobs"' AS regclass) AS bigint)) END FROM "jobs" WHERE "id" = $1 LIMIT 1;
+
+-- renew: $1 lock
+SELECT pg_advisory_unlock($1);
+
+-- renew
+SELECT set_config('idle_in_transaction_session_timeout', '30000', true);
 
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -764,7 +809,7 @@ SELECT "id" FROM "jobs" WHERE "id" > $1 AND (false OR "queue" = $2 AND ("process
 SELECT "id", NULL FROM "jobs" WHERE "id" = ANY($1) AND ((false OR "queue" = $2 AND ("processed_at"
     IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND "retry_after" > $3 OR
     "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND ("retry_after"
-    IS NULL OR "retry_after" <= $3)))) IS TRUE FOR UPDATE SKIP LOCKED;
+    IS NULL OR "retry_after" <= $3)))) IS TRUE FOR NO KEY UPDATE SKIP LOCKED;
 
 -- redrive: change: $1 now, $2 ids, $3 constant
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = 1, "processed_at" = NULL, "locked_until" = NULL
@@ -811,12 +856,13 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND
     COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
     ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first
-    UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "priority" >
-    (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND
-    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
-    ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $6;
+    "priority", "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS
+    rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
+    "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" =
+    $1 AND COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <=
+    $3 AND ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true)
+    ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest
+    LIMIT $6;
 
 -- claim: $1 queue, $2 partition keys, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit, $7 suspect threshold, $8 expiry -> id, attempt, token, due time, partition key, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
@@ -828,21 +874,21 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     rowq_crashed FROM "jobs" WHERE "priority" = rowq_priority AND "queue" = $1 AND
     COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
     ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first
-    UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
-    COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE "priority" > (SELECT rowq_priority
-    FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND COALESCE(CAST("account" AS
-    text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND ("locked_until" IS NULL OR
-    "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY "priority", "retry_after",
-    "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $6), rowq_taken AS (UPDATE "jobs" SET
-    "attempt" = CASE WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >= $7 THEN
-    "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN
-    "attempt" + 1 ELSE 2 END END, "locked_until" = $8 FROM (SELECT * FROM rowq_due,
-    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id
-    AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS
-    c3, CAST("account" AS text) AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS c7,
-    rowq_crashed AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
-    c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
+    "priority", "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS
+    rowq_first UNION ALL SELECT * FROM (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL
+    THEN COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE "priority" > (SELECT
+    rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND
+    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
+    ("locked_until" IS NULL OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $6),
+    rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND
+    COALESCE("attempt", 1) + 0 >= $7 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN
+    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = $8 FROM
+    (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
+    WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
+    AS c2, "retry_after" AS c3, CAST("account" AS text) AS c4, "payload" AS c5, "priority" AS c6,
+    "retry_after" AS c7, rowq_crashed AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS o2)
+    SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -886,15 +932,15 @@ SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT *
     FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
     rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN
-    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row
-    SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT * FROM
-    rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
-    rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL SELECT
-    rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
-    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
-    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
-    "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM
-    rowq_renewed));
+    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR NO KEY UPDATE OF
+    rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT *
+    FROM rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id"
+    BETWEEN rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL
+    SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS
+    bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token),
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND
+    rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT
+    rowq_id FROM rowq_renewed));
 
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -927,24 +973,32 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 -- claim: $1 subscription queue, $2 lease cutoff
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = ANY(ARRAY(SELECT "id" FROM "jobs" WHERE "queue"
     = $1 AND "account" = ANY(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AND
-    "processed_at" IS NULL AND "locked_until" <= $2 FOR UPDATE SKIP LOCKED));
+    "processed_at" IS NULL AND "locked_until" <= $2 AND CASE WHEN "locked_until" IS NULL THEN true
+    WHEN pg_try_advisory_lock_shared(hashtextextended('lease ' || CAST("id" AS text),
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) THEN
+    pg_advisory_unlock_shared(hashtextextended('lease ' || CAST("id" AS text), CAST(CAST('"jobs"' AS
+    regclass) AS bigint))) ELSE false END FOR NO KEY UPDATE SKIP LOCKED));
 
--- claim: $1 subscription queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, due time, partition key, payload, priority, retry_after
+-- claim: $1 now, $2 subscription queue, $3 lease cutoff, $4 excluded ids, $5 expiry -> id, attempt, token, due time, partition key, payload, priority, retry_after
 WITH rowq_due AS MATERIALIZED (SELECT rowq_head.* FROM
     unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id" AS rowq_id FROM "jobs" WHERE "id" =
-    (SELECT "id" FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS
-    NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AND "queue" = $1 AND "account"
-    = rowq_group AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true) AND NOT EXISTS (SELECT 1 FROM "jobs"
-    WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" IS
-    NOT NULL) FOR UPDATE SKIP LOCKED) AS rowq_head), rowq_taken AS (UPDATE "jobs" SET "attempt" =
-    CASE WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1
-    ELSE 2 END, "locked_until" = $5 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
-    rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
-    "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "account" AS c4, "payload" AS
-    c5, "priority" AS c6, "retry_after" AS c7, "priority" AS o0, "retry_after" AS o1, "id" AS o2)
-    SELECT c0, c1, c2, c3, c4, c5, c6, c7 FROM rowq_taken ORDER BY o0, o1, o2;
+    (SELECT CASE WHEN "retry_after" <= $1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = $2
+    AND "account" = rowq_group AND "priority" > rowq_first."priority" AND "retry_after" <= $1 AND
+    "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) END FROM
+    (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = $2 AND "account" =
+    rowq_group AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT
+    1) AS rowq_first) AND "queue" = $2 AND "account" = rowq_group AND "retry_after" <= $1 AND
+    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
+    ALL($4), true) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $2 AND "account" =
+    rowq_group AND "processed_at" IS NULL AND "locked_until" IS NOT NULL) FOR NO KEY UPDATE SKIP
+    LOCKED) AS rowq_head), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "attempt" + 0 >=
+    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END, "locked_until"
+    = $5 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS
+    rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1,
+    "locked_until" AS c2, "retry_after" AS c3, "account" AS c4, "payload" AS c5, "priority" AS c6,
+    "retry_after" AS c7, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2, c3,
+    c4, c5, c6, c7 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- claim: $1 subscription queue, $2 now, $3 lease cutoff, $4 excluded ids, $5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
@@ -952,15 +1006,18 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     WHERE "processed_at" IS NULL AND "queue" = $1 AND "account" > rowq_group ORDER BY "account"
     LIMIT 1) FROM rowq_groups WHERE rowq_group IS NOT NULL), rowq_free AS MATERIALIZED (SELECT
     rowq_group FROM rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT
-    "id" FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER
-    BY "account", "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= $2 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= $3) AND COALESCE("id" <>
-    ALL($4), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $1 AND "account" =
-    rowq_group AND "processed_at" IS NULL AND "locked_until" > $3) THEN
-    pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' || CAST(rowq_group AS text),
-    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free
-    WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
-    rowq_free) IS NOT NULL;
+    CASE WHEN "retry_after" <= $2 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = $1 AND
+    "account" = rowq_group AND "priority" > rowq_first."priority" AND "retry_after" <= $2 AND
+    "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) END FROM
+    (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "account" =
+    rowq_group AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT
+    1) AS rowq_first) AND "retry_after" <= $2 AND "processed_at" IS NULL AND ("locked_until" IS NULL
+    OR "locked_until" <= $3) AND COALESCE("id" <> ALL($4), true)) AND NOT EXISTS (SELECT 1 FROM
+    "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL AND
+    "locked_until" > $3) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' ||
+    CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT
+    rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS
+    text), true) FROM rowq_free) IS NOT NULL;
 
 -- claim: $1 subscription queue, $2 queue, $3 now, $4 lease cutoff, $5 excluded ids, $6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
@@ -968,15 +1025,18 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = $1 AND "account" > rowq_group
     ORDER BY "account" LIMIT 1) FROM rowq_groups WHERE rowq_group IS NOT NULL), rowq_free AS
     MATERIALIZED (SELECT rowq_group FROM rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM "jobs"
-    WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND
-    "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AND
-    "retry_after" <= $3 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
-    $4) AND COALESCE("id" <> ALL($5), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = $1
-    AND "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" > $4) THEN
-    pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' || CAST(rowq_group AS text),
-    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $6) SELECT rowq_group FROM rowq_free
-    WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
-    rowq_free) IS NOT NULL;
+    WHERE "id" = (SELECT CASE WHEN "retry_after" <= $3 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE
+    "queue" = $1 AND "account" = rowq_group AND "priority" > rowq_first."priority" AND "retry_after"
+    <= $3 AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1)
+    END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "account" =
+    rowq_group AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT
+    1) AS rowq_first) AND "retry_after" <= $3 AND "processed_at" IS NULL AND ("locked_until" IS NULL
+    OR "locked_until" <= $4) AND COALESCE("id" <> ALL($5), true)) AND NOT EXISTS (SELECT 1 FROM
+    "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL AND
+    "locked_until" > $4) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' ||
+    CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $6) SELECT
+    rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS
+    text), true) FROM rowq_free) IS NOT NULL;
 
 -- ack: $1 now, $2 id, $3 token
 UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL WHERE "id" = $2 AND "locked_until" IS
@@ -992,8 +1052,8 @@ WITH rowq_done AS (UPDATE "jobs" SET "processed_at" = $1, "locked_until" = NULL 
     rowq_all) UNION ALL SELECT NULL, NULL FROM rowq_all WHERE rowq_is;
 
 -- ack: $1 ids -> id, token
-SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR UPDATE SKIP
-    LOCKED;
+SELECT "id", "locked_until" FROM "jobs" WHERE "id" = ANY(CAST($1 AS bigint[])) FOR NO KEY UPDATE
+    SKIP LOCKED;
 
 -- retry: $1 id, $2 token
 UPDATE "jobs" SET "locked_until" = NULL WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -1021,15 +1081,26 @@ SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT *
     FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
     rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN
-    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row
-    SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT * FROM
-    rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
-    rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL SELECT
-    rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
-    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
-    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
-    "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM
-    rowq_renewed));
+    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR NO KEY UPDATE OF
+    rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT *
+    FROM rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id"
+    BETWEEN rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL
+    SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS
+    bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token),
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND
+    rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT
+    rowq_id FROM rowq_renewed));
+
+-- renew: $1 id -> lock
+SELECT CASE WHEN pg_try_advisory_lock(hashtextextended('lease ' || CAST("id" AS text),
+    CAST(CAST('"jobs"' AS regclass) AS bigint))) THEN hashtextextended('lease ' || CAST("id" AS
+    text), CAST(CAST('"jobs"' AS regclass) AS bigint)) END FROM "jobs" WHERE "id" = $1 LIMIT 1;
+
+-- renew: $1 lock
+SELECT pg_advisory_unlock($1);
+
+-- renew
+SELECT set_config('idle_in_transaction_session_timeout', '30000', true);
 
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -1055,17 +1126,17 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     rowq_priorities CROSS JOIN LATERAL (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
     "priority" = rowq_priority AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until"
     <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR
-    UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "priority",
-    "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
-    rowq_number = 100) AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $2)
-    AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE
-    SKIP LOCKED) AS rowq_rest LIMIT $4;
+    NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id",
+    "priority", "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM
+    rowq_priorities WHERE rowq_number = 100) AND "retry_after" <= $1 AND ("locked_until" IS NULL OR
+    "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after",
+    "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
 
 -- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 lease cutoff, $6 excluded ids, $7 limit -> id, priority, retry_after
 SELECT "id", "priority", "retry_after" FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1,
     $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
-    COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR UPDATE
-    SKIP LOCKED;
+    COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR NO KEY
+    UPDATE SKIP LOCKED;
 
 -- claim: $1 now, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, due time, headers, payload, priority, retry_after, crashed attempt
 WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS
@@ -1076,15 +1147,15 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
     rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END AS rowq_crashed
     FROM "jobs" WHERE "priority" = rowq_priority AND "retry_after" <= $1 AND ("locked_until" IS NULL
     OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after",
-    "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT
-    "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END AS
+    "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM
+    (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN COALESCE("attempt", 1) END AS
     rowq_crashed FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
     rowq_number = 100) AND "retry_after" <= $1 AND ("locked_until" IS NULL OR "locked_until" <= $2)
-    AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE
-    SKIP LOCKED) AS rowq_rest LIMIT $4), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN
-    "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >= $5 THEN "attempt" ELSE CASE WHEN
-    "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END
-    END, "locked_until" = $6 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
+    AND COALESCE("id" <> ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR NO KEY
+    UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE
+    WHEN "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >= $5 THEN "attempt" ELSE CASE
+    WHEN "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE
+    2 END END, "locked_until" = $6 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
     rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
     "attempt" - 1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "payload" AS
     c5, "priority" AS c6, "retry_after" AS c7, rowq_crashed AS c8, "priority" AS o0, "retry_after"
@@ -1094,15 +1165,15 @@ WITH rowq_due AS MATERIALIZED (WITH RECURSIVE rowq_priorities(rowq_priority, row
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("priority", "retry_after", "id") >
     ($1, $2, $3) AND "retry_after" <= $4 AND ("locked_until" IS NULL OR "locked_until" <= $5) AND
-    COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR UPDATE
-    SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL
-    AND COALESCE("attempt", 1) + 0 >= $8 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647
-    THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = $9
-    FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
-    WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
-    AS c2, "retry_after" AS c3, "headers" AS c4, "payload" AS c5, "priority" AS c6, "retry_after" AS
-    c7, rowq_crashed AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS o2) SELECT c0, c1, c2,
-    c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
+    COALESCE("id" <> ALL($6), true) ORDER BY "priority", "retry_after", "id" LIMIT $7 FOR NO KEY
+    UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS
+    NOT NULL AND COALESCE("attempt", 1) + 0 >= $8 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >=
+    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END,
+    "locked_until" = $9 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once
+    OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" -
+    1 AS c1, "locked_until" AS c2, "retry_after" AS c3, "headers" AS c4, "payload" AS c5, "priority"
+    AS c6, "retry_after" AS c7, rowq_crashed AS c8, "priority" AS o0, "retry_after" AS o1, "id" AS
+    o2) SELECT c0, c1, c2, c3, c4, c5, c6, c7, c8 FROM rowq_taken ORDER BY o0, o1, o2;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -1163,15 +1234,15 @@ SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT *
     FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
     rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN
-    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row
-    SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT * FROM
-    rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
-    rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL SELECT
-    rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
-    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
-    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
-    "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM
-    rowq_renewed));
+    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR NO KEY UPDATE OF
+    rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT *
+    FROM rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id"
+    BETWEEN rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL
+    SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS
+    bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token),
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND
+    rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT
+    rowq_id FROM rowq_renewed));
 
 -- polling for due jobs: $1 ids, $2 now, $3 lease cutoff, $4 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -1235,35 +1306,35 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 -- claim: $1 lease cutoff, $2 excluded ids, $3 limit -> id
 SELECT "id" FROM "jobs" WHERE ("locked_until" IS NULL OR "locked_until" <= $1) AND COALESCE("id" <>
-    ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP LOCKED;
+    ALL($2), true) ORDER BY "id" LIMIT $3 FOR NO KEY UPDATE SKIP LOCKED;
 
 -- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit -> id
 SELECT "id" FROM "jobs" WHERE ("id") > ($1) AND ("locked_until" IS NULL OR "locked_until" <= $2) AND
-    COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR UPDATE SKIP LOCKED;
+    COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED;
 
 -- claim: $1 lease cutoff, $2 excluded ids, $3 limit, $4 suspect threshold, $5 expiry -> id, attempt, token, data, data, data, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("locked_until" IS NULL OR
-    "locked_until" <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP
-    LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS NOT NULL AND
-    COALESCE("attempt", 1) + 0 >= $4 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >= 2147483647 THEN
-    2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END, "locked_until" = $5 FROM
-    (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list
-    WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" - 1 AS c1, "locked_until"
-    AS c2, "id" AS c3, "account" AS c4, "cents" AS c5, rowq_crashed AS c6, "id" AS o0) SELECT c0,
-    c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0;
+    "locked_until" <= $1) AND COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR NO KEY
+    UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS
+    NOT NULL AND COALESCE("attempt", 1) + 0 >= $4 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >=
+    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END,
+    "locked_until" = $5 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once
+    OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" -
+    1 AS c1, "locked_until" AS c2, "id" AS c3, "account" AS c4, "cents" AS c5, rowq_crashed AS c6,
+    "id" AS o0) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0;
 
 -- claim: $1 cursor id, $2 lease cutoff, $3 excluded ids, $4 limit, $5 suspect threshold, $6 expiry -> id, attempt, token, data, data, data, crashed attempt
 WITH rowq_due AS MATERIALIZED (SELECT "id" AS rowq_id, CASE WHEN "locked_until" IS NOT NULL THEN
     COALESCE("attempt", 1) END AS rowq_crashed FROM "jobs" WHERE ("id") > ($1) AND ("locked_until"
     IS NULL OR "locked_until" <= $2) AND COALESCE("id" <> ALL($3), true) ORDER BY "id" LIMIT $4 FOR
-    UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN "locked_until" IS
-    NOT NULL AND COALESCE("attempt", 1) + 0 >= $5 THEN "attempt" ELSE CASE WHEN "attempt" + 0 >=
-    2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END END,
-    "locked_until" = $6 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS rowq_once
-    OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0, "attempt" -
-    1 AS c1, "locked_until" AS c2, "id" AS c3, "account" AS c4, "cents" AS c5, rowq_crashed AS c6,
-    "id" AS o0) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0;
+    NO KEY UPDATE SKIP LOCKED), rowq_taken AS (UPDATE "jobs" SET "attempt" = CASE WHEN
+    "locked_until" IS NOT NULL AND COALESCE("attempt", 1) + 0 >= $5 THEN "attempt" ELSE CASE WHEN
+    "attempt" + 0 >= 2147483647 THEN 2147483647 WHEN "attempt" + 0 > 0 THEN "attempt" + 1 ELSE 2 END
+    END, "locked_until" = $6 FROM (SELECT * FROM rowq_due, generate_series(1, (SELECT 1)) AS
+    rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN rowq_id AND rowq_id RETURNING "id" AS c0,
+    "attempt" - 1 AS c1, "locked_until" AS c2, "id" AS c3, "account" AS c4, "cents" AS c5,
+    rowq_crashed AS c6, "id" AS o0) SELECT c0, c1, c2, c3, c4, c5, c6 FROM rowq_taken ORDER BY o0;
 
 -- ack: $1 id, $2 token
 DELETE FROM "jobs" WHERE "id" = $1 AND "locked_until" IS NOT DISTINCT FROM $2;
@@ -1323,15 +1394,15 @@ SELECT "id", "locked_until" FROM "jobs" WHERE "id" = $1;
 WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT *
     FROM unnest(CAST($1 AS bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id,
     rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN
-    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR UPDATE OF rowq_row
-    SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT * FROM
-    rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id" BETWEEN
-    rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL SELECT
-    rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS bigint[]),
-    CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1,
-    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND rowq_id AND
-    "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM
-    rowq_renewed));
+    rowq_id AND rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token FOR NO KEY UPDATE OF
+    rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "jobs" SET "locked_until" = $3 FROM (SELECT *
+    FROM rowq_free, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "id"
+    BETWEEN rowq_id AND rowq_id RETURNING rowq_id, "locked_until") TABLE rowq_renewed UNION ALL
+    SELECT rowq_id, rowq_token FROM "jobs" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS
+    bigint[]), CAST($2 AS timestamp with time zone[])) AS rowq_asked(rowq_id, rowq_token),
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list ON "id" BETWEEN rowq_id AND
+    rowq_id AND "locked_until" IS NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT
+    rowq_id FROM rowq_renewed));
 
 -- polling for due jobs: $1 ids, $2 lease cutoff, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS
@@ -1361,30 +1432,30 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 -- claim: $1 queue, $2 lease cutoff, $3 excluded ids, $4 limit -> id
 SELECT "The ""Id""" FROM "main"."Two ""Words""" WHERE "select" = $1 AND ("lease end" IS NULL OR
     "lease end" <= $2) AND COALESCE("The ""Id""" <> ALL($3), true) ORDER BY "The ""Id""" LIMIT $4
-    FOR UPDATE SKIP LOCKED;
+    FOR NO KEY UPDATE SKIP LOCKED;
 
 -- claim: $1 cursor id, $2 queue, $3 lease cutoff, $4 excluded ids, $5 limit -> id
 SELECT "The ""Id""" FROM "main"."Two ""Words""" WHERE ("The ""Id""") > ($1) AND "select" = $2 AND
     ("lease end" IS NULL OR "lease end" <= $3) AND COALESCE("The ""Id""" <> ALL($4), true) ORDER BY
-    "The ""Id""" LIMIT $5 FOR UPDATE SKIP LOCKED;
+    "The ""Id""" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED;
 
 -- claim: $1 queue, $2 lease cutoff, $3 excluded ids, $4 limit, $5 expiry -> id, token, payload
 WITH rowq_due AS MATERIALIZED (SELECT "The ""Id""" AS rowq_id FROM "main"."Two ""Words""" WHERE
     "select" = $1 AND ("lease end" IS NULL OR "lease end" <= $2) AND COALESCE("The ""Id""" <>
-    ALL($3), true) ORDER BY "The ""Id""" LIMIT $4 FOR UPDATE SKIP LOCKED), rowq_taken AS (UPDATE
-    "main"."Two ""Words""" SET "lease end" = $5 FROM (SELECT * FROM rowq_due, generate_series(1,
-    (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "The ""Id""" BETWEEN rowq_id AND rowq_id
-    RETURNING "The ""Id""" AS c0, "lease end" AS c1, "payload" AS c2, "The ""Id""" AS o0) SELECT c0,
-    c1, c2 FROM rowq_taken ORDER BY o0;
+    ALL($3), true) ORDER BY "The ""Id""" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED), rowq_taken AS
+    (UPDATE "main"."Two ""Words""" SET "lease end" = $5 FROM (SELECT * FROM rowq_due,
+    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "The ""Id""" BETWEEN
+    rowq_id AND rowq_id RETURNING "The ""Id""" AS c0, "lease end" AS c1, "payload" AS c2, "The
+    ""Id""" AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
 
 -- claim: $1 cursor id, $2 queue, $3 lease cutoff, $4 excluded ids, $5 limit, $6 expiry -> id, token, payload
 WITH rowq_due AS MATERIALIZED (SELECT "The ""Id""" AS rowq_id FROM "main"."Two ""Words""" WHERE
     ("The ""Id""") > ($1) AND "select" = $2 AND ("lease end" IS NULL OR "lease end" <= $3) AND
-    COALESCE("The ""Id""" <> ALL($4), true) ORDER BY "The ""Id""" LIMIT $5 FOR UPDATE SKIP LOCKED),
-    rowq_taken AS (UPDATE "main"."Two ""Words""" SET "lease end" = $6 FROM (SELECT * FROM rowq_due,
-    generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "The ""Id""" BETWEEN
-    rowq_id AND rowq_id RETURNING "The ""Id""" AS c0, "lease end" AS c1, "payload" AS c2, "The
-    ""Id""" AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
+    COALESCE("The ""Id""" <> ALL($4), true) ORDER BY "The ""Id""" LIMIT $5 FOR NO KEY UPDATE SKIP
+    LOCKED), rowq_taken AS (UPDATE "main"."Two ""Words""" SET "lease end" = $6 FROM (SELECT * FROM
+    rowq_due, generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS rowq_list WHERE "The ""Id"""
+    BETWEEN rowq_id AND rowq_id RETURNING "The ""Id""" AS c0, "lease end" AS c1, "payload" AS c2,
+    "The ""Id""" AS o0) SELECT c0, c1, c2 FROM rowq_taken ORDER BY o0;
 
 -- ack: $1 id, $2 token
 DELETE FROM "main"."Two ""Words""" WHERE "The ""Id""" = $1 AND "lease end" IS NOT DISTINCT FROM $2;
@@ -1430,14 +1501,14 @@ WITH rowq_free AS MATERIALIZED (SELECT rowq_id, rowq_token FROM "main"."Two ""Wo
     JOIN (SELECT * FROM unnest(CAST($1 AS uuid[]), CAST($2 AS timestamp without time zone[])) AS
     rowq_asked(rowq_id, rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET 0) AS
     rowq_list ON "The ""Id""" BETWEEN rowq_id AND rowq_id AND "lease end" IS NOT DISTINCT FROM
-    rowq_token FOR UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "main"."Two ""Words"""
-    SET "lease end" = $3 FROM (SELECT * FROM rowq_free, generate_series(1, (SELECT 1)) AS rowq_once
-    OFFSET 0) AS rowq_list WHERE "The ""Id""" BETWEEN rowq_id AND rowq_id RETURNING rowq_id, "lease
-    end") TABLE rowq_renewed UNION ALL SELECT rowq_id, rowq_token FROM "main"."Two ""Words""" AS
-    rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS uuid[]), CAST($2 AS timestamp without time
-    zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1, (SELECT 1)) AS rowq_once OFFSET
-    0) AS rowq_list ON "The ""Id""" BETWEEN rowq_id AND rowq_id AND "lease end" IS NOT DISTINCT FROM
-    rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM rowq_renewed));
+    rowq_token FOR NO KEY UPDATE OF rowq_row SKIP LOCKED), rowq_renewed AS (UPDATE "main"."Two
+    ""Words""" SET "lease end" = $3 FROM (SELECT * FROM rowq_free, generate_series(1, (SELECT 1)) AS
+    rowq_once OFFSET 0) AS rowq_list WHERE "The ""Id""" BETWEEN rowq_id AND rowq_id RETURNING
+    rowq_id, "lease end") TABLE rowq_renewed UNION ALL SELECT rowq_id, rowq_token FROM "main"."Two
+    ""Words""" AS rowq_row JOIN (SELECT * FROM unnest(CAST($1 AS uuid[]), CAST($2 AS timestamp
+    without time zone[])) AS rowq_asked(rowq_id, rowq_token), generate_series(1, (SELECT 1)) AS
+    rowq_once OFFSET 0) AS rowq_list ON "The ""Id""" BETWEEN rowq_id AND rowq_id AND "lease end" IS
+    NOT DISTINCT FROM rowq_token WHERE rowq_id <> ALL(ARRAY(SELECT rowq_id FROM rowq_renewed));
 
 -- polling for due jobs: $1 ids, $2 lease cutoff, $3 excluded ids -> seen
 SELECT rowq_number FROM (SELECT rowq_place - 1 AS rowq_number, rowq_group FROM unnest(CAST($1 AS

@@ -2,11 +2,11 @@
 
 -- claim: $1 excluded ids, $2 limit -> id, payload
 SELECT "id", "payload" FROM "jobs" WHERE COALESCE("id" <> ALL($1), true) ORDER BY "id" LIMIT $2 FOR
-    UPDATE SKIP LOCKED;
+    NO KEY UPDATE SKIP LOCKED;
 
 -- claim: $1 cursor id, $2 excluded ids, $3 limit -> id, payload
 SELECT "id", "payload" FROM "jobs" WHERE ("id") > ($1) AND COALESCE("id" <> ALL($2), true) ORDER BY
-    "id" LIMIT $3 FOR UPDATE SKIP LOCKED;
+    "id" LIMIT $3 FOR NO KEY UPDATE SKIP LOCKED;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -61,12 +61,12 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("id");
 -- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, attempt, due time, payload, retry_after
 SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", "retry_after" FROM "jobs" WHERE
     "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "retry_after",
-    "id" LIMIT $4 FOR UPDATE SKIP LOCKED;
+    "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED;
 
 -- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit -> id, attempt, due time, payload, retry_after
 SELECT "id", COALESCE("attempt", 1), "retry_after", "payload", "retry_after" FROM "jobs" WHERE
     ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND COALESCE("id" <>
-    ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED;
+    ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -118,23 +118,23 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 -- claim: $1 queue, $2 now, $3 excluded ids, $4 limit -> id, due time, payload, retry_after
 SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" WHERE "queue" = $1
     AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT
-    $4 FOR UPDATE SKIP LOCKED) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", "retry_after",
-    "payload", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" IS NULL AND
-    COALESCE("id" <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS
-    rowq_second LIMIT $4;
+    $4 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_first UNION ALL SELECT * FROM (SELECT "id",
+    "retry_after", "payload", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "retry_after" IS NULL
+    AND COALESCE("id" <> ALL($3), true) ORDER BY "retry_after", "id" LIMIT $4 FOR NO KEY UPDATE SKIP
+    LOCKED) AS rowq_second LIMIT $4;
 
 -- claim: $1 cursor retry_after, $2 cursor id, $3 queue, $4 now, $5 excluded ids, $6 limit -> id, due time, payload, retry_after
 SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" WHERE
     ("retry_after", "id") > ($1, $2) AND "queue" = $3 AND "retry_after" <= $4 AND COALESCE("id" <>
-    ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_range1
-    UNION ALL SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" WHERE
-    "id" > CASE WHEN CAST($1 AS timestamp with time zone) IS NULL THEN CAST($2 AS bigint) END AND
-    "queue" = $3 AND "retry_after" IS NULL AND COALESCE("id" <> ALL($5), true) ORDER BY
-    "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_range2 UNION ALL SELECT * FROM
-    (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" WHERE CAST($1 AS timestamp
-    with time zone) IS NOT NULL AND "queue" = $3 AND "retry_after" IS NULL AND COALESCE("id" <>
-    ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR UPDATE SKIP LOCKED) AS rowq_range3
-    LIMIT $6;
+    ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS
+    rowq_range1 UNION ALL SELECT * FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM
+    "jobs" WHERE "id" > CASE WHEN CAST($1 AS timestamp with time zone) IS NULL THEN CAST($2 AS
+    bigint) END AND "queue" = $3 AND "retry_after" IS NULL AND COALESCE("id" <> ALL($5), true) ORDER
+    BY "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_range2 UNION ALL SELECT *
+    FROM (SELECT "id", "retry_after", "payload", "retry_after" FROM "jobs" WHERE CAST($1 AS
+    timestamp with time zone) IS NOT NULL AND "queue" = $3 AND "retry_after" IS NULL AND
+    COALESCE("id" <> ALL($5), true) ORDER BY "retry_after", "id" LIMIT $6 FOR NO KEY UPDATE SKIP
+    LOCKED) AS rowq_range3 LIMIT $6;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -181,12 +181,15 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 SELECT set_config('rowq.group_taken', CAST(pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS
     text), CAST(CAST('"jobs"' AS regclass) AS bigint))) AS text), true);
 
--- claim: $1 queue, $2 now, $3 excluded ids -> id, attempt, due time, headers, payload, priority, retry_after
+-- claim: $1 now, $2 queue, $3 excluded ids -> id, attempt, due time, headers, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after"
-    FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = $1 AND "processed_at" IS NULL
-    ORDER BY "priority", "retry_after", "id" LIMIT 1) AND "queue" = $1 AND "retry_after" <= $2 AND
-    "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) AND
-    current_setting('rowq.group_taken') = 'true' FOR UPDATE SKIP LOCKED;
+    FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= $1 THEN "id" ELSE (SELECT "id" FROM
+    "jobs" WHERE "queue" = $2 AND "priority" > rowq_first."priority" AND "retry_after" <= $1 AND
+    "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id",
+    "priority", "retry_after" FROM "jobs" WHERE "queue" = $2 AND "processed_at" IS NULL ORDER BY
+    "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND "queue" = $2 AND "retry_after" <= $1
+    AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) AND
+    current_setting('rowq.group_taken') = 'true' FOR NO KEY UPDATE SKIP LOCKED;
 
 -- ack: $1 now, $2 id
 UPDATE "jobs" SET "processed_at" = $1 WHERE "id" = $2;
@@ -241,19 +244,27 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 -- claim: $1 now, $2 excluded ids -> id, attempt, due time, headers, queue, payload, priority, retry_after
 SELECT rowq_head.* FROM unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "retry_after",
-    "headers", "queue", "payload", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id"
-    FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority",
-    "retry_after", "id" LIMIT 1) AND "queue" = rowq_group AND "retry_after" <= $1 AND "processed_at"
-    IS NULL AND COALESCE("id" <> ALL($2), true) FOR UPDATE SKIP LOCKED) AS rowq_head;
+    "headers", "queue", "payload", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE
+    WHEN "retry_after" <= $1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND
+    "priority" > rowq_first."priority" AND "retry_after" <= $1 AND "processed_at" IS NULL ORDER BY
+    "queue", "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority",
+    "retry_after" FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY
+    "queue", "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND "queue" = rowq_group AND
+    "retry_after" <= $1 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($2), true) FOR NO KEY
+    UPDATE SKIP LOCKED) AS rowq_head;
 
 -- claim: $1 destination, $2 now, $3 excluded ids, $4 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups WHERE rowq_group IS NOT
     NULL), rowq_free AS MATERIALIZED (SELECT rowq_group FROM rowq_groups WHERE rowq_group <> $1 AND
-    CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" =
-    rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1)
-    AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true)) THEN
+    CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= $2 THEN
+    "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND "priority" >
+    rowq_first."priority" AND "retry_after" <= $2 AND "processed_at" IS NULL ORDER BY "queue",
+    "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM
+    "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority",
+    "retry_after", "id" LIMIT 1) AS rowq_first) AND "retry_after" <= $2 AND "processed_at" IS NULL
+    AND COALESCE("id" <> ALL($3), true)) THEN
     pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text), CAST(CAST('"jobs"' AS
     regclass) AS bigint))) END LIMIT $4) SELECT rowq_group FROM rowq_free WHERE (SELECT
     set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
@@ -263,24 +274,30 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "pr
     AND "queue" > $1 ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs" WHERE
     "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups WHERE
     rowq_group IS NOT NULL), rowq_free AS MATERIALIZED (SELECT rowq_group FROM rowq_groups WHERE
-    rowq_group <> $2 AND CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM
-    "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority",
-    "retry_after", "id" LIMIT 1) AND "retry_after" <= $3 AND "processed_at" IS NULL AND
-    COALESCE("id" <> ALL($4), true)) THEN pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group
-    AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM
-    rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true)
-    FROM rowq_free) IS NOT NULL;
+    rowq_group <> $2 AND CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT CASE WHEN
+    "retry_after" <= $3 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND
+    "priority" > rowq_first."priority" AND "retry_after" <= $3 AND "processed_at" IS NULL ORDER BY
+    "queue", "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority",
+    "retry_after" FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY
+    "queue", "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND "retry_after" <= $3 AND
+    "processed_at" IS NULL AND COALESCE("id" <> ALL($4), true)) THEN
+    pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text), CAST(CAST('"jobs"' AS
+    regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free WHERE (SELECT
+    set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
 
 -- claim: $1 queue, $2 destination, $3 now, $4 excluded ids, $5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "queue" FROM "jobs" WHERE "processed_at" IS NULL
     AND "queue" = $1 ORDER BY "queue" LIMIT 1)), rowq_free AS MATERIALIZED (SELECT rowq_group FROM
     rowq_groups WHERE rowq_group <> $2 AND CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" =
-    (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL ORDER BY "queue",
-    "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= $3 AND "processed_at" IS NULL AND
-    COALESCE("id" <> ALL($4), true)) THEN pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group
-    AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM
-    rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true)
-    FROM rowq_free) IS NOT NULL;
+    (SELECT CASE WHEN "retry_after" <= $3 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" =
+    rowq_group AND "priority" > rowq_first."priority" AND "retry_after" <= $3 AND "processed_at" IS
+    NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id",
+    "priority", "retry_after" FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL
+    ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND "retry_after" <=
+    $3 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($4), true)) THEN
+    pg_try_advisory_xact_lock(hashtextextended(CAST(rowq_group AS text), CAST(CAST('"jobs"' AS
+    regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free WHERE (SELECT
+    set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM rowq_free) IS NOT NULL;
 
 -- ack: $1 now, $2 id
 UPDATE "jobs" SET "processed_at" = $1 WHERE "id" = $2;
@@ -340,24 +357,24 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     (SELECT rowq_row.* FROM rowq_priorities CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1),
     "retry_after", "headers", "payload", "priority", "retry_after", CAST(ctid AS text) FROM "jobs"
     WHERE "priority" = rowq_priority AND "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <>
-    ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS
-    rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1),
+    ALL($3), true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED)
+    AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1),
     "retry_after", "headers", "payload", "priority", "retry_after", CAST(ctid AS text) FROM "jobs"
     WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND
     "queue" = $1 AND "retry_after" <= $2 AND COALESCE("id" <> ALL($3), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
+    "retry_after", "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
 
 -- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit -> id, attempt, due time, headers, payload, priority, retry_after, version
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after",
     CAST(ctid AS text) FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND
     "queue" = $4 AND "retry_after" <= $5 AND COALESCE("id" <> ALL($6), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED;
+    "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED;
 
 -- claim: $1 id, $2 version, $3 queue, $4 now, $5 excluded ids -> id, attempt, due time, headers, payload, priority, retry_after, version
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after",
     set_config('rowq.row', CAST(ctid AS text), true) FROM "jobs" WHERE "id" = $1 AND ctid =
     CAST(CAST($2 AS text) AS tid) AND "queue" = $3 AND "retry_after" <= $4 AND COALESCE("id" <>
-    ALL($5), true) FOR UPDATE SKIP LOCKED;
+    ALL($5), true) FOR NO KEY UPDATE SKIP LOCKED;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1 AND ctid = CAST(NULLIF(current_setting('rowq.row'), '') AS tid);
@@ -420,18 +437,18 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     rowq_priorities CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "retry_after",
     "headers", "payload", "priority", "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND
     "queue" = $1 AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3),
-    true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_row) AS
-    rowq_first UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after",
-    "headers", "payload", "priority", "retry_after" FROM "jobs" WHERE "priority" > (SELECT
-    rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND "retry_after"
-    <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $4 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
+    true) ORDER BY "priority", "retry_after", "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED) AS
+    rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1),
+    "retry_after", "headers", "payload", "priority", "retry_after" FROM "jobs" WHERE "priority" >
+    (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND
+    "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $4 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $4;
 
 -- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 queue, $5 now, $6 excluded ids, $7 limit -> id, attempt, due time, headers, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after"
     FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "queue" = $4 AND
     "retry_after" <= $5 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($6), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $7 FOR UPDATE SKIP LOCKED;
+    "priority", "retry_after", "id" LIMIT $7 FOR NO KEY UPDATE SKIP LOCKED;
 
 -- ack: $1 now, $2 id
 UPDATE "jobs" SET "processed_at" = $1 WHERE "id" = $2;
@@ -493,7 +510,7 @@ SELECT "id" FROM "jobs" WHERE "id" > $1 AND (false OR "queue" = $2 AND ("process
 -- redrive: lock: $1 ids, $2 constant, $3 now
 SELECT "id", NULL FROM "jobs" WHERE "id" = ANY($1) AND ((false OR "queue" = $2 AND ("processed_at"
     IS NULL AND "retry_after" > $3 OR "processed_at" IS NULL AND ("retry_after" IS NULL OR
-    "retry_after" <= $3)))) IS TRUE FOR UPDATE SKIP LOCKED;
+    "retry_after" <= $3)))) IS TRUE FOR NO KEY UPDATE SKIP LOCKED;
 
 -- redrive: change: $1 now, $2 ids, $3 constant
 UPDATE "jobs" SET "retry_after" = $1, "attempt" = 1, "processed_at" = NULL WHERE "id" = ANY($2) AND
@@ -536,13 +553,13 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     "retry_after", CAST("account" AS text), "payload", "priority", "retry_after" FROM "jobs" WHERE
     "priority" = rowq_priority AND "queue" = $1 AND COALESCE(CAST("account" AS text) <> ALL(CAST($2
     AS text[])), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4), true) ORDER BY
-    "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first
-    UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after", CAST("account" AS
-    text), "payload", "priority", "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority
-    FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND COALESCE(CAST("account" AS
-    text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND COALESCE("id" <> ALL($4),
-    true) ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR UPDATE SKIP LOCKED) AS rowq_rest
-    LIMIT $5;
+    "priority", "retry_after", "id" LIMIT $5 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS
+    rowq_first UNION ALL SELECT * FROM (SELECT "id", COALESCE("attempt", 1), "retry_after",
+    CAST("account" AS text), "payload", "priority", "retry_after" FROM "jobs" WHERE "priority" >
+    (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number = 100) AND "queue" = $1 AND
+    COALESCE(CAST("account" AS text) <> ALL(CAST($2 AS text[])), true) AND "retry_after" <= $3 AND
+    COALESCE("id" <> ALL($4), true) ORDER BY "priority", "retry_after", "id" LIMIT $5 FOR NO KEY
+    UPDATE SKIP LOCKED) AS rowq_rest LIMIT $5;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -592,14 +609,18 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_ordered
 
--- claim: $1 subscription queue, $2 now, $3 excluded ids -> id, attempt, due time, partition key, payload, priority, retry_after
+-- claim: $1 now, $2 subscription queue, $3 excluded ids -> id, attempt, due time, partition key, payload, priority, retry_after
 SELECT rowq_head.* FROM unnest(CAST(NULLIF(current_setting('rowq.groups', true), '') AS text[])) AS
     rowq_listed(rowq_group) CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "retry_after",
-    "account", "payload", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM
-    "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER BY
-    "account", "priority", "retry_after", "id" LIMIT 1) AND "queue" = $1 AND "account" = rowq_group
-    AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) FOR
-    UPDATE SKIP LOCKED) AS rowq_head;
+    "account", "payload", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN
+    "retry_after" <= $1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = $2 AND "account" =
+    rowq_group AND "priority" > rowq_first."priority" AND "retry_after" <= $1 AND "processed_at" IS
+    NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id",
+    "priority", "retry_after" FROM "jobs" WHERE "queue" = $2 AND "account" = rowq_group AND
+    "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AS
+    rowq_first) AND "queue" = $2 AND "account" = rowq_group AND "retry_after" <= $1 AND
+    "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true) FOR NO KEY UPDATE SKIP LOCKED) AS
+    rowq_head;
 
 -- claim: $1 subscription queue, $2 now, $3 excluded ids, $4 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
@@ -607,13 +628,16 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     WHERE "processed_at" IS NULL AND "queue" = $1 AND "account" > rowq_group ORDER BY "account"
     LIMIT 1) FROM rowq_groups WHERE rowq_group IS NOT NULL), rowq_free AS MATERIALIZED (SELECT
     rowq_group FROM rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT
-    "id" FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER
-    BY "account", "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= $2 AND
-    "processed_at" IS NULL AND COALESCE("id" <> ALL($3), true)) THEN
-    pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' || CAST(rowq_group AS text),
-    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $4) SELECT rowq_group FROM rowq_free
-    WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
-    rowq_free) IS NOT NULL;
+    CASE WHEN "retry_after" <= $2 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = $1 AND
+    "account" = rowq_group AND "priority" > rowq_first."priority" AND "retry_after" <= $2 AND
+    "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) END FROM
+    (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "account" =
+    rowq_group AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT
+    1) AS rowq_first) AND "retry_after" <= $2 AND "processed_at" IS NULL AND COALESCE("id" <>
+    ALL($3), true)) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' ||
+    CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $4) SELECT
+    rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS
+    text), true) FROM rowq_free) IS NOT NULL;
 
 -- claim: $1 subscription queue, $2 queue, $3 now, $4 excluded ids, $5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
@@ -621,25 +645,31 @@ WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "
     "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = $1 AND "account" > rowq_group
     ORDER BY "account" LIMIT 1) FROM rowq_groups WHERE rowq_group IS NOT NULL), rowq_free AS
     MATERIALIZED (SELECT rowq_group FROM rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM "jobs"
-    WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND
-    "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AND
-    "retry_after" <= $3 AND "processed_at" IS NULL AND COALESCE("id" <> ALL($4), true)) THEN
-    pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' || CAST(rowq_group AS text),
-    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free
-    WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
-    rowq_free) IS NOT NULL;
+    WHERE "id" = (SELECT CASE WHEN "retry_after" <= $3 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE
+    "queue" = $1 AND "account" = rowq_group AND "priority" > rowq_first."priority" AND "retry_after"
+    <= $3 AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1)
+    END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "account" =
+    rowq_group AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT
+    1) AS rowq_first) AND "retry_after" <= $3 AND "processed_at" IS NULL AND COALESCE("id" <>
+    ALL($4), true)) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' ||
+    CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT
+    rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS
+    text), true) FROM rowq_free) IS NOT NULL;
 
 -- claim: $1 subscription queue, $2 queue, $3 now, $4 excluded ids, $5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS ((SELECT "account" FROM "jobs" WHERE "processed_at" IS
     NULL AND "queue" = $1 AND "account" = $2 ORDER BY "account" LIMIT 1)), rowq_free AS MATERIALIZED
     (SELECT rowq_group FROM rowq_groups WHERE CASE WHEN EXISTS (SELECT 1 FROM "jobs" WHERE "id" =
-    (SELECT "id" FROM "jobs" WHERE "queue" = $1 AND "account" = rowq_group AND "processed_at" IS
-    NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= $3 AND
-    "processed_at" IS NULL AND COALESCE("id" <> ALL($4), true)) THEN
-    pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' || CAST(rowq_group AS text),
-    CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT rowq_group FROM rowq_free
-    WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS text), true) FROM
-    rowq_free) IS NOT NULL;
+    (SELECT CASE WHEN "retry_after" <= $3 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = $1
+    AND "account" = rowq_group AND "priority" > rowq_first."priority" AND "retry_after" <= $3 AND
+    "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) END FROM
+    (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = $1 AND "account" =
+    rowq_group AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT
+    1) AS rowq_first) AND "retry_after" <= $3 AND "processed_at" IS NULL AND COALESCE("id" <>
+    ALL($4), true)) THEN pg_try_advisory_xact_lock(hashtextextended(CAST($1 AS text) || ' ' ||
+    CAST(rowq_group AS text), CAST(CAST('"jobs"' AS regclass) AS bigint))) END LIMIT $5) SELECT
+    rowq_group FROM rowq_free WHERE (SELECT set_config('rowq.groups', CAST(array_agg(rowq_group) AS
+    text), true) FROM rowq_free) IS NOT NULL;
 
 -- ack: $1 now, $2 id
 UPDATE "jobs" SET "processed_at" = $1 WHERE "id" = $2;
@@ -686,17 +716,17 @@ WITH RECURSIVE rowq_priorities(rowq_priority, rowq_number) AS ((SELECT "priority
     rowq_priorities CROSS JOIN LATERAL (SELECT "id", COALESCE("attempt", 1), "retry_after",
     "headers", "payload", "priority", "retry_after" FROM "jobs" WHERE "priority" = rowq_priority AND
     "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY "priority", "retry_after", "id"
-    LIMIT $3 FOR UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM (SELECT
-    "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after"
-    FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE rowq_number =
-    100) AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY "priority",
-    "retry_after", "id" LIMIT $3 FOR UPDATE SKIP LOCKED) AS rowq_rest LIMIT $3;
+    LIMIT $3 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_row) AS rowq_first UNION ALL SELECT * FROM
+    (SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority",
+    "retry_after" FROM "jobs" WHERE "priority" > (SELECT rowq_priority FROM rowq_priorities WHERE
+    rowq_number = 100) AND "retry_after" <= $1 AND COALESCE("id" <> ALL($2), true) ORDER BY
+    "priority", "retry_after", "id" LIMIT $3 FOR NO KEY UPDATE SKIP LOCKED) AS rowq_rest LIMIT $3;
 
 -- claim: $1 cursor priority, $2 cursor retry_after, $3 cursor id, $4 now, $5 excluded ids, $6 limit -> id, attempt, due time, headers, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after"
     FROM "jobs" WHERE ("priority", "retry_after", "id") > ($1, $2, $3) AND "retry_after" <= $4 AND
-    COALESCE("id" <> ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR UPDATE
-    SKIP LOCKED;
+    COALESCE("id" <> ALL($5), true) ORDER BY "priority", "retry_after", "id" LIMIT $6 FOR NO KEY
+    UPDATE SKIP LOCKED;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;
@@ -791,11 +821,11 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("priority", "retry_after", "i
 
 -- claim: $1 excluded ids, $2 limit -> id, attempt, data, data, data
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents" FROM "jobs" WHERE COALESCE("id" <>
-    ALL($1), true) ORDER BY "id" LIMIT $2 FOR UPDATE SKIP LOCKED;
+    ALL($1), true) ORDER BY "id" LIMIT $2 FOR NO KEY UPDATE SKIP LOCKED;
 
 -- claim: $1 cursor id, $2 excluded ids, $3 limit -> id, attempt, data, data, data
 SELECT "id", COALESCE("attempt", 1), "id", "account", "cents" FROM "jobs" WHERE ("id") > ($1) AND
-    COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR UPDATE SKIP LOCKED;
+    COALESCE("id" <> ALL($2), true) ORDER BY "id" LIMIT $3 FOR NO KEY UPDATE SKIP LOCKED;
 
 -- ack: $1 id
 DELETE FROM "jobs" WHERE "id" = $1;

@@ -232,13 +232,16 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- lease_fifo
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids -> id, attempt, due time, headers, payload, priority, retry_after
+-- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids -> id, attempt, due time, headers, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload", "priority", "retry_after"
-    FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?1 AND "processed_at" IS NULL
-    ORDER BY "priority", "retry_after", "id" LIMIT 1) AND "queue" = ?1 AND "retry_after" <= ?2 AND
-    "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND NOT EXISTS (SELECT 1 FROM
-    "jobs" WHERE "queue" = ?1 AND "processed_at" IS NULL AND "locked_until" IS NOT NULL);
+    FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?1 THEN "id" ELSE (SELECT "id" FROM
+    "jobs" WHERE "queue" = ?2 AND "priority" > rowq_first."priority" AND "retry_after" <= ?1 AND
+    "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id",
+    "priority", "retry_after" FROM "jobs" WHERE "queue" = ?2 AND "processed_at" IS NULL ORDER BY
+    "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND "queue" = ?2 AND "retry_after" <= ?1
+    AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS NULL
+    OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND NOT EXISTS (SELECT 1 FROM
+    "jobs" WHERE "queue" = ?2 AND "processed_at" IS NULL AND "locked_until" IS NOT NULL);
 
 -- claim: ?1 queue, ?2 lease cutoff
 UPDATE "jobs" SET "locked_until" = NULL WHERE "queue" = ?1 AND "processed_at" IS NULL AND
@@ -309,14 +312,17 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- lease_fifo_all
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids -> id, attempt, due time, headers, queue, payload, priority, retry_after
+-- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids -> id, attempt, due time, headers, queue, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "queue", "payload", "priority",
-    "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?1 AND
-    "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) AND "queue" = ?1 AND
-    "retry_after" <= ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
-    ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND NOT
-    EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND "processed_at" IS NULL AND "locked_until" IS
-    NOT NULL);
+    "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?1 THEN "id" ELSE
+    (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "priority" > rowq_first."priority" AND
+    "retry_after" <= ?1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1)
+    END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = ?2 AND
+    "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND
+    "queue" = ?2 AND "retry_after" <= ?1 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
+    "locked_until" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
+    true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?2 AND "processed_at" IS NULL AND
+    "locked_until" IS NOT NULL);
 
 -- claim: ?1 queue, ?2 lease cutoff
 UPDATE "jobs" SET "locked_until" = NULL WHERE "queue" = ?1 AND "processed_at" IS NULL AND
@@ -332,24 +338,30 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WH
     IS NULL AND "queue" IS NOT NULL ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM
     "jobs" WHERE "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM
     rowq_groups WHERE rowq_group IS NOT NULL) SELECT rowq_group FROM rowq_groups WHERE rowq_group <>
-    ?1 AND EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" =
+    ?1 AND EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?2 THEN "id"
+    ELSE (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND "priority" > rowq_first."priority"
+    AND "retry_after" <= ?2 AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after",
+    "id" LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" =
     rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1)
-    AND "retry_after" <= ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until"
-    <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true))) AND
-    NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND
-    "locked_until" > ?3) LIMIT ?5;
+    AS rowq_first) AND "retry_after" <= ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
+    "locked_until" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
+    true))) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS
+    NULL AND "locked_until" > ?3) LIMIT ?5;
 
 -- claim: ?1 queue, ?2 destination, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" > ?1 ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs"
     WHERE "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups
     WHERE rowq_group IS NOT NULL) SELECT rowq_group FROM rowq_groups WHERE rowq_group <> ?2 AND
-    EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group
-    AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) AND
-    "retry_after" <= ?3 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
-    ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true))) AND NOT
-    EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS NULL AND
-    "locked_until" > ?4) LIMIT ?6;
+    EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?3 THEN "id" ELSE
+    (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND "priority" > rowq_first."priority" AND
+    "retry_after" <= ?3 AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id"
+    LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = rowq_group
+    AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) AS
+    rowq_first) AND "retry_after" <= ?3 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
+    "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)),
+    true))) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = rowq_group AND "processed_at" IS
+    NULL AND "locked_until" > ?4) LIMIT ?6;
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE "jobs" SET "processed_at" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;
@@ -642,14 +654,17 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- lease_ordered
 
--- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids -> id, attempt, due time, partition key, payload, priority, retry_after
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 lease cutoff, ?5 excluded ids -> id, attempt, due time, partition key, payload, priority, retry_after
 SELECT "id", COALESCE("attempt", 1), "retry_after", "account", "payload", "priority", "retry_after"
-    FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?1 AND "account" = ?2 AND
-    "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) AND "queue" = ?1 AND
-    "account" = ?2 AND "retry_after" <= ?3 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
-    "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)),
-    true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND "account" = ?2 AND
-    "processed_at" IS NULL AND "locked_until" IS NOT NULL);
+    FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?1 THEN "id" ELSE (SELECT "id" FROM
+    "jobs" WHERE "queue" = ?2 AND "account" = ?3 AND "priority" > rowq_first."priority" AND
+    "retry_after" <= ?1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1)
+    END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = ?2 AND "account" =
+    ?3 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) AS rowq_first)
+    AND "queue" = ?2 AND "account" = ?3 AND "retry_after" <= ?1 AND "processed_at" IS NULL AND
+    ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?5)), true)) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?2 AND
+    "account" = ?3 AND "processed_at" IS NULL AND "locked_until" IS NOT NULL);
 
 -- claim: ?1 subscription queue, ?2 queue, ?3 lease cutoff
 UPDATE "jobs" SET "locked_until" = NULL WHERE "queue" = ?1 AND "account" = ?2 AND "processed_at" IS
@@ -665,25 +680,32 @@ WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" 
     IS NULL AND "queue" = ?1 AND "account" IS NOT NULL ORDER BY "account" LIMIT 1) UNION ALL SELECT
     (SELECT "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = ?1 AND "account" >
     rowq_group ORDER BY "account" LIMIT 1) FROM rowq_groups WHERE rowq_group IS NOT NULL) SELECT
-    rowq_group FROM rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM
-    "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER BY
-    "account", "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= ?2 AND "processed_at"
-    IS NULL AND ("locked_until" IS NULL OR "locked_until" <= ?3) AND (?4 IS NULL OR COALESCE("id"
-    NOT IN (SELECT value FROM json_each(?4)), true))) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE
-    "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" > ?3)
-    LIMIT ?5;
+    rowq_group FROM rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT CASE WHEN
+    "retry_after" <= ?2 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?1 AND "account" =
+    rowq_group AND "priority" > rowq_first."priority" AND "retry_after" <= ?2 AND "processed_at" IS
+    NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id",
+    "priority", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND
+    "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AS
+    rowq_first) AND "retry_after" <= ?2 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR
+    "locked_until" <= ?3) AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)),
+    true))) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND
+    "processed_at" IS NULL AND "locked_until" > ?3) LIMIT ?5;
 
 -- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 AND "account" > ?2 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT
     "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = ?1 AND "account" > rowq_group
     ORDER BY "account" LIMIT 1) FROM rowq_groups WHERE rowq_group IS NOT NULL) SELECT rowq_group
-    FROM rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE
-    "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER BY "account",
-    "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= ?3 AND "processed_at" IS NULL AND
-    ("locked_until" IS NULL OR "locked_until" <= ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT
-    value FROM json_each(?5)), true))) AND NOT EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND
-    "account" = rowq_group AND "processed_at" IS NULL AND "locked_until" > ?4) LIMIT ?6;
+    FROM rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after"
+    <= ?3 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND
+    "priority" > rowq_first."priority" AND "retry_after" <= ?3 AND "processed_at" IS NULL ORDER BY
+    "account", "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority",
+    "retry_after" FROM "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS
+    NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND
+    "retry_after" <= ?3 AND "processed_at" IS NULL AND ("locked_until" IS NULL OR "locked_until" <=
+    ?4) AND (?5 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?5)), true))) AND NOT
+    EXISTS (SELECT 1 FROM "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS
+    NULL AND "locked_until" > ?4) LIMIT ?6;
 
 -- ack: ?1 now, ?2 id, ?3 token
 UPDATE "jobs" SET "processed_at" = ?1, "locked_until" = NULL WHERE "id" = ?2 AND "locked_until" = ?3;

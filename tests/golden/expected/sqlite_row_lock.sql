@@ -181,18 +181,24 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "retry_after", "id")
 
 ---- row_lock_fifo
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids -> id, priority, retry_after
-SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE
-    "queue" = ?1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) AND
-    "queue" = ?1 AND "retry_after" <= ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR COALESCE("id"
-    NOT IN (SELECT value FROM json_each(?3)), true));
+-- claim: ?1 now, ?2 queue, ?3 excluded ids -> id, priority, retry_after
+SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <=
+    ?1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "priority" >
+    rowq_first."priority" AND "retry_after" <= ?1 AND "processed_at" IS NULL ORDER BY "priority",
+    "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
+    "queue" = ?2 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) AS
+    rowq_first) AND "queue" = ?2 AND "retry_after" <= ?1 AND "processed_at" IS NULL AND (?3 IS NULL
+    OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
 -- claim: ?1 ids, ?2 queue, ?3 now, ?4 excluded ids -> id, attempt, due time, headers, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "payload" FROM (SELECT value AS
     rowq_id FROM json_each(?1)) CROSS JOIN "jobs" WHERE "id" = rowq_id AND "queue" = ?2 AND
     "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
-    value FROM json_each(?4)), true)) AND "id" = (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND
-    "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1);
+    value FROM json_each(?4)), true)) AND "id" = (SELECT CASE WHEN "retry_after" <= ?3 THEN "id"
+    ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "priority" > rowq_first."priority" AND
+    "retry_after" <= ?3 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1)
+    END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = ?2 AND
+    "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) AS rowq_first);
 
 -- ack: ?1 now, ?2 id
 UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
@@ -244,39 +250,51 @@ CREATE INDEX IF NOT EXISTS "jobs_claim_pending" ON "jobs" ("queue", "priority", 
 
 ---- row_lock_fifo_all
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids -> id, queue, priority, retry_after
-SELECT "id", "queue", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs"
-    WHERE "queue" = ?1 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1)
-    AND "queue" = ?1 AND "retry_after" <= ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
+-- claim: ?1 now, ?2 queue, ?3 excluded ids -> id, queue, priority, retry_after
+SELECT "id", "queue", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN
+    "retry_after" <= ?1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "priority" >
+    rowq_first."priority" AND "retry_after" <= ?1 AND "processed_at" IS NULL ORDER BY "priority",
+    "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE
+    "queue" = ?2 AND "processed_at" IS NULL ORDER BY "priority", "retry_after", "id" LIMIT 1) AS
+    rowq_first) AND "queue" = ?2 AND "retry_after" <= ?1 AND "processed_at" IS NULL AND (?3 IS NULL
+    OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true));
 
 -- claim: ?1 destination, ?2 now, ?3 excluded ids, ?4 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" IS NOT NULL ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM
     "jobs" WHERE "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM
     rowq_groups WHERE rowq_group IS NOT NULL) SELECT rowq_group FROM rowq_groups WHERE rowq_group <>
-    ?1 AND EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" =
+    ?1 AND EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?2 THEN "id"
+    ELSE (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND "priority" > rowq_first."priority"
+    AND "retry_after" <= ?2 AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after",
+    "id" LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" =
     rowq_group AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1)
-    AND "retry_after" <= ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR COALESCE("id" NOT IN
-    (SELECT value FROM json_each(?3)), true))) LIMIT ?4;
+    AS rowq_first) AND "retry_after" <= ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true))) LIMIT ?4;
 
 -- claim: ?1 queue, ?2 destination, ?3 now, ?4 excluded ids, ?5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "queue" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" > ?1 ORDER BY "queue" LIMIT 1) UNION ALL SELECT (SELECT "queue" FROM "jobs"
     WHERE "processed_at" IS NULL AND "queue" > rowq_group ORDER BY "queue" LIMIT 1) FROM rowq_groups
     WHERE rowq_group IS NOT NULL) SELECT rowq_group FROM rowq_groups WHERE rowq_group <> ?2 AND
-    EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group
-    AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) AND
-    "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
-    value FROM json_each(?4)), true))) LIMIT ?5;
+    EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after" <= ?3 THEN "id" ELSE
+    (SELECT "id" FROM "jobs" WHERE "queue" = rowq_group AND "priority" > rowq_first."priority" AND
+    "retry_after" <= ?3 AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id"
+    LIMIT 1) END FROM (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = rowq_group
+    AND "processed_at" IS NULL ORDER BY "queue", "priority", "retry_after", "id" LIMIT 1) AS
+    rowq_first) AND "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id"
+    NOT IN (SELECT value FROM json_each(?4)), true))) LIMIT ?5;
 
 -- claim: ?1 ids, ?2 now, ?3 excluded ids -> id, attempt, due time, headers, queue, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "headers", "queue", "payload" FROM (SELECT value
     AS rowq_id FROM json_each(?1)) CROSS JOIN "jobs" AS rowq_row WHERE "id" = rowq_id AND "queue" =
     rowq_row."queue" AND "retry_after" <= ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR
-    COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) AND "id" = (SELECT "id" FROM
-    "jobs" WHERE "queue" = rowq_row."queue" AND "processed_at" IS NULL ORDER BY "queue", "priority",
-    "retry_after", "id" LIMIT 1);
+    COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true)) AND "id" = (SELECT CASE WHEN
+    "retry_after" <= ?2 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = rowq_row."queue" AND
+    "priority" > rowq_first."priority" AND "retry_after" <= ?2 AND "processed_at" IS NULL ORDER BY
+    "queue", "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority",
+    "retry_after" FROM "jobs" WHERE "queue" = rowq_row."queue" AND "processed_at" IS NULL ORDER BY
+    "queue", "priority", "retry_after", "id" LIMIT 1) AS rowq_first);
 
 -- ack: ?1 now, ?2 id
 UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;
@@ -594,41 +612,55 @@ CREATE INDEX IF NOT EXISTS "jobs_claim" ON "jobs" ("queue", "priority", "retry_a
 
 ---- row_lock_ordered
 
--- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 excluded ids -> id, partition key, priority, retry_after
-SELECT "id", "account", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs"
-    WHERE "queue" = ?1 AND "account" = ?2 AND "processed_at" IS NULL ORDER BY "priority",
-    "retry_after", "id" LIMIT 1) AND "queue" = ?1 AND "account" = ?2 AND "retry_after" <= ?3 AND
-    "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM
-    json_each(?4)), true));
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 excluded ids -> id, partition key, priority, retry_after
+SELECT "id", "account", "priority", "retry_after" FROM "jobs" WHERE "id" = (SELECT CASE WHEN
+    "retry_after" <= ?1 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND "account" =
+    ?3 AND "priority" > rowq_first."priority" AND "retry_after" <= ?1 AND "processed_at" IS NULL
+    ORDER BY "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority",
+    "retry_after" FROM "jobs" WHERE "queue" = ?2 AND "account" = ?3 AND "processed_at" IS NULL ORDER
+    BY "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND "queue" = ?2 AND "account" = ?3
+    AND "retry_after" <= ?1 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN
+    (SELECT value FROM json_each(?4)), true));
 
 -- claim: ?1 subscription queue, ?2 now, ?3 excluded ids, ?4 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 AND "account" IS NOT NULL ORDER BY "account" LIMIT 1) UNION ALL SELECT
     (SELECT "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = ?1 AND "account" >
     rowq_group ORDER BY "account" LIMIT 1) FROM rowq_groups WHERE rowq_group IS NOT NULL) SELECT
-    rowq_group FROM rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM
-    "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER BY
-    "account", "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= ?2 AND "processed_at"
-    IS NULL AND (?3 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?3)), true))) LIMIT
-    ?4;
+    rowq_group FROM rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT CASE WHEN
+    "retry_after" <= ?2 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?1 AND "account" =
+    rowq_group AND "priority" > rowq_first."priority" AND "retry_after" <= ?2 AND "processed_at" IS
+    NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id",
+    "priority", "retry_after" FROM "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND
+    "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AS
+    rowq_first) AND "retry_after" <= ?2 AND "processed_at" IS NULL AND (?3 IS NULL OR COALESCE("id"
+    NOT IN (SELECT value FROM json_each(?3)), true))) LIMIT ?4;
 
 -- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> queue
 WITH RECURSIVE rowq_groups(rowq_group) AS (SELECT (SELECT "account" FROM "jobs" WHERE "processed_at"
     IS NULL AND "queue" = ?1 AND "account" > ?2 ORDER BY "account" LIMIT 1) UNION ALL SELECT (SELECT
     "account" FROM "jobs" WHERE "processed_at" IS NULL AND "queue" = ?1 AND "account" > rowq_group
     ORDER BY "account" LIMIT 1) FROM rowq_groups WHERE rowq_group IS NOT NULL) SELECT rowq_group
-    FROM rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT "id" FROM "jobs" WHERE
-    "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS NULL ORDER BY "account",
-    "priority", "retry_after", "id" LIMIT 1) AND "retry_after" <= ?3 AND "processed_at" IS NULL AND
-    (?4 IS NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true))) LIMIT ?5;
+    FROM rowq_groups WHERE EXISTS (SELECT 1 FROM "jobs" WHERE "id" = (SELECT CASE WHEN "retry_after"
+    <= ?3 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND
+    "priority" > rowq_first."priority" AND "retry_after" <= ?3 AND "processed_at" IS NULL ORDER BY
+    "account", "priority", "retry_after", "id" LIMIT 1) END FROM (SELECT "id", "priority",
+    "retry_after" FROM "jobs" WHERE "queue" = ?1 AND "account" = rowq_group AND "processed_at" IS
+    NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) AS rowq_first) AND
+    "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS NULL OR COALESCE("id" NOT IN (SELECT
+    value FROM json_each(?4)), true))) LIMIT ?5;
 
 -- claim: ?1 ids, ?2 subscription queue, ?3 now, ?4 excluded ids -> id, attempt, due time, partition key, payload
 SELECT "id", COALESCE("attempt", 1), "retry_after", "account", "payload" FROM (SELECT value AS
     rowq_id FROM json_each(?1)) CROSS JOIN "jobs" AS rowq_row WHERE "id" = rowq_id AND "queue" = ?2
     AND "account" = rowq_row."account" AND "retry_after" <= ?3 AND "processed_at" IS NULL AND (?4 IS
-    NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND "id" = (SELECT "id"
-    FROM "jobs" WHERE "queue" = ?2 AND "account" = rowq_row."account" AND "processed_at" IS NULL
-    ORDER BY "account", "priority", "retry_after", "id" LIMIT 1);
+    NULL OR COALESCE("id" NOT IN (SELECT value FROM json_each(?4)), true)) AND "id" = (SELECT CASE
+    WHEN "retry_after" <= ?3 THEN "id" ELSE (SELECT "id" FROM "jobs" WHERE "queue" = ?2 AND
+    "account" = rowq_row."account" AND "priority" > rowq_first."priority" AND "retry_after" <= ?3
+    AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after", "id" LIMIT 1) END FROM
+    (SELECT "id", "priority", "retry_after" FROM "jobs" WHERE "queue" = ?2 AND "account" =
+    rowq_row."account" AND "processed_at" IS NULL ORDER BY "account", "priority", "retry_after",
+    "id" LIMIT 1) AS rowq_first);
 
 -- ack: ?1 now, ?2 id
 UPDATE "jobs" SET "processed_at" = ?1 WHERE "id" = ?2;

@@ -4,15 +4,11 @@
 #include <rowq/admin.hpp>
 #include <rowq/rowq.hpp>
 
-constexpr auto jobs = rowq::table("jobs")
-                          .id("id", rowq::generated)
-                          .queue("queue")
-                          .payload("payload")
-                          .created_at("created_at");
+constexpr auto jobs =
+    rowq::table("jobs").id("id", rowq::generated).queue("queue").payload("payload");
 
 int main() {
-    support::sql("CREATE TABLE jobs (id INTEGER PRIMARY KEY, queue TEXT NOT NULL, payload TEXT,"
-                 " created_at TEXT)");
+    support::sql("CREATE TABLE jobs (id INTEGER PRIMARY KEY, queue TEXT NOT NULL, payload TEXT)");
 
     rowq::Broker broker{support::url};
     const rowq::Admin admin{broker, jobs};

@@ -20,7 +20,7 @@ std::set<std::string_view> parts_of_secrets(std::span<const std::string> secrets
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
     std::set<std::string_view> parts;
     for (std::string_view rest : secrets) {
-        if (!rest.empty()) parts.insert(rest);
+        if (rest.size() >= min_secret_part) parts.insert(rest);
         while (!rest.empty()) {
             const auto run = rest.substr(0, rest.find_first_not_of(alphanumeric));
             const auto size = std::clamp(run.size(), min_secret_part, max_secret_part);

@@ -54,12 +54,14 @@ void TableAgent::read_directives(Time now) try {
 } catch (const Error& error) {
     if (!control::is_unavailable(error)) throw;
     available_ = false;
-    if (error.cause() == ErrorCause::permission_denied)
+    if (error.cause() == ErrorCause::permission_denied) {
+        if (!has_directives_) apply({}); // ends a wait for a restore
         return warn_once(
             "read", fmt::format(
                         "the database user may not read rowq's control tables, so this process "
                         "ignores pause, resume and cancel: {}",
                         shared_.grants()));
+    }
     warn_once(
         "find", fmt::format(
                     "a control table is missing, so this process keeps to the pauses and limits "
@@ -99,6 +101,7 @@ void TableAgent::apply(control::Directives directives) {
             cancelled, config.table.all_groups() ? paused : consume::JobSupervisor::Names());
     }
     requests_ = std::move(directives.requests);
+    has_directives_ = true;
 }
 
 bool TableAgent::is_paused(const std::string& queue, const consume::JobSupervisor::Names& paused) {

@@ -57,6 +57,7 @@ private:
     LimitAgent limits_;
     HeartbeatSender heartbeats_{consumers_, shared_};
     bool available_ = false;
+    bool has_directives_ = false;
     enum class Start : std::uint8_t { unchecked, waiting, done };
     Start start_ = Start::unchecked;
     Time next_search_{};

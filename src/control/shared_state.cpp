@@ -187,7 +187,10 @@ Directives SharedState::directives(const sql::LimitSql* limits) {
             auto limit = decode_record_subject(name);
             const Key key(static_cast<std::size_t>(kind - record_kinds.begin()), limit.queue);
             limit.per_key = *kind == record_kinds.back();
-            records[key] = {integer_at(rows, i, 3), action == record_action(key.first, true)};
+            const auto revision = integer_at(rows, i, 3); // the next write resets a damaged one
+            records[key] = {
+                revision > max_stored_milliseconds ? 0 : revision,
+                action == record_action(key.first, true)};
             if (action == record_action(key.first, false) &&
                 (key.first == pause_kind || limit.concurrency || limit.rate))
                 in_effect_.try_emplace(key, InEffect{std::move(limit), time_at(rows, i, 3)});

@@ -1,5 +1,7 @@
 #include "cron/due_runs.hpp"
 
+#include "base/value_conversions.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -90,7 +92,6 @@ std::string Progress::encode(std::int64_t revision, std::optional<Timestamp> nex
 
 bool Progress::decode(
     const std::string& stored, std::int64_t& revision, std::optional<Timestamp>& next) {
-    constexpr std::int64_t end_of_9999 = 253'402'300'799'000;
     std::istringstream in(stored);
     const auto number = [&](std::int64_t max) {
         std::int64_t value = 0;
@@ -98,7 +99,7 @@ bool Progress::decode(
         in.setstate(std::ios::failbit);
         return std::int64_t{0};
     };
-    const auto time = [&] { return Timestamp(number(end_of_9999) * run_step); };
+    const auto time = [&] { return Timestamp(number(max_stored_milliseconds) * run_step); };
     revision = number(INT64_MAX);
     passes_ = number(INT32_MAX);
     done_.resize(static_cast<std::size_t>(number(max_done_spans)));

@@ -88,6 +88,7 @@ sql::Catalog read_catalog(db::Database& database, const Table& table) {
         catalog.kind = kind == "view" ? view : kind == "parent" ? parent : partitioned;
     }
     catalog.ids_may_repeat = dialect.checks_ids() && catalog.kind != sql::TableKind::plain &&
+                             catalog.kind != sql::TableKind::view &&
                              !catalog.is_unique({table.column(Role::id)});
     return catalog;
 }

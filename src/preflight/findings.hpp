@@ -8,7 +8,9 @@
 
 namespace rowq::detail::preflight {
 
-enum class Severity { warning, error }; // an error prevents startup
+// An error prevents startup. A notice is logged like a warning, but describes a risk that a table may
+// have to live with, so the doctor lists it as information.
+enum class Severity { notice, warning, error };
 
 struct Finding {
     ErrorCode code;

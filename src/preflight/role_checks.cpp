@@ -170,26 +170,54 @@ std::optional<Finding> check_unique_id(const sql::TableSql& t) {
             "describe the table behind this view, with the view's condition as its where"};
     auto ddl = t.dialect.index_ddl(t.table, {"_unique_id", "(" + t.id + ")", ""});
     ddl.insert(ddl.find("INDEX"), "UNIQUE ");
+    // An index of that name is one whose creation failed, and must not be taken for a success.
+    constexpr std::string_view if_missing = "IF NOT EXISTS ";
+    if (const auto at = ddl.find(if_missing); at != std::string::npos)
+        ddl.erase(at, if_missing.size());
     return Finding{
         ErrorCode::schema, message, "describe a unique column as the id, or add: " + ddl};
 }
 
-std::optional<Finding> check_id_reuse(const sql::TableSql& t) {
-    if (!t.needs_stamp() || t.table.has_binary_ids() || sql::has_uuid_type(*t.find(Role::id)))
+namespace {
+
+// SQLite's columns have no precision, but its time functions drop the fraction unless asked for it.
+bool has_sqlite_default_in_seconds(const sql::CatalogColumn& column) {
+    const auto value = sql::lower(column.default_value.value_or(""));
+    const auto has = [&](std::string_view word) { return value.find(word) != std::string::npos; };
+    return !has("%f") && !has("subsec") &&
+           (has("current_timestamp") || has("datetime") || has("unixepoch") || has("strftime"));
+}
+
+} // namespace
+
+// A lease's token tells two claims apart, and otherwise the job's stamp does.
+std::optional<Finding> check_id_reuse(const sql::TableSql& t, db::Kind kind) {
+    const bool leased = t.uses(ClaimStrategy::lease);
+    if ((!leased && !t.needs_stamp()) || t.table.has_binary_ids() ||
+        sql::has_uuid_type(*t.find(Role::id)))
         return std::nullopt;
-    const auto* created = t.find(Role::created_at);
-    const bool whole_seconds =
-        created != nullptr &&
-        (t.table.time(Role::created_at).step >= std::chrono::seconds(1) ||
-         (!t.table.time(Role::created_at).is_epoch && t.dialect.time_precision(*created) == 0));
-    if (created != nullptr && !whole_seconds) return std::nullopt;
+    const Role role = leased ? Role::locked_until : Role::created_at;
+    std::string when;
+    if (const auto* column = t.find(role)) {
+        const auto& time = t.table.time(role);
+        const bool whole_seconds =
+            time.step >= std::chrono::seconds(1) ||
+            (!time.is_epoch && t.dialect.time_precision(*column) == 0) ||
+            (kind == db::Kind::sqlite && has_sqlite_default_in_seconds(*column));
+        if (!whole_seconds) return std::nullopt;
+        when = fmt::format(" within the second in which it was {}", leased ? "claimed" : "created");
+    }
     return Finding{
         ErrorCode::schema,
         fmt::format(
             "if a running job is deleted and a new job reuses its id{}, as after a TRUNCATE, "
             "the table cannot tell them apart, and the new job gets the outcome of the old one",
-            whole_seconds ? " within the second in which it was created" : ""),
-        "describe a created_at column with fractional seconds, or use leases", Severity::warning};
+            when),
+        fmt::format(
+            "stop the workers before you restart the ids, or describe a {} column with fractional "
+            "seconds",
+            leased ? "lease" : "created_at"),
+        Severity::notice};
 }
 
 std::optional<Finding> check_lease_length(const Table& table) {

@@ -1,6 +1,7 @@
 // Checks the options of column roles against the columns, in the same way for every database.
 #pragma once
 
+#include "db/database.hpp"
 #include "preflight/findings.hpp"
 #include "sql/table_sql.hpp"
 
@@ -17,7 +18,7 @@ namespace rowq::detail::preflight {
 [[nodiscard]] std::optional<Finding> check_unique_id(const sql::TableSql& t);
 
 // Returns a warning if a settlement could change a later job that has reused its job's id.
-[[nodiscard]] std::optional<Finding> check_id_reuse(const sql::TableSql& t);
+[[nodiscard]] std::optional<Finding> check_id_reuse(const sql::TableSql& t, db::Kind kind);
 
 // Returns a warning if a subscription overrides the lease length of a locked_at column.
 [[nodiscard]] std::optional<Finding> check_lease_length(const Table& table);

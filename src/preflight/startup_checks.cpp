@@ -79,7 +79,7 @@ Findings StartupChecks::schema_warnings(const Table& table) const {
     for (auto& warning : role_warnings(table, catalog_)) warnings.push_back(std::move(warning));
     for (const auto& advice : dialect_.schema_warnings(table, catalog_))
         warnings.push_back({ErrorCode::schema, advice, {}, Severity::warning});
-    if (auto warning = check_id_reuse({dialect_, table, catalog_}))
+    if (auto warning = check_id_reuse({dialect_, table, catalog_}, database_.kind()))
         warnings.push_back(std::move(*warning));
     for (auto& warning : reference_warnings(table)) warnings.push_back(std::move(warning));
     return warnings;

@@ -36,8 +36,8 @@ ScheduleSql::ScheduleSql(const ControlSql& control) {
         table;
     const auto change = [&](const std::string& more) {
         return db::Query(fmt::format(
-            "UPDATE {} SET revision = revision + 1, error = NULL, next_ms = {}{}{}", table, p(3),
-            more, unchanged));
+            "UPDATE {} SET revision = revision % {} + 1, error = NULL, next_ms = {}{}{}", table,
+            INT64_MAX, p(3), more, unchanged));
     };
 
     select_now = db::Query("SELECT " + now);

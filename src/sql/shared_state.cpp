@@ -1,5 +1,7 @@
 #include "sql/shared_state.hpp"
 
+#include "base/value_conversions.hpp"
+
 #include <fmt/format.h>
 
 namespace rowq::detail::sql {
@@ -65,8 +67,11 @@ SharedStateSql::SharedStateSql(const ControlSql& control) {
         "INSERT INTO {requests} (table_name, id, action, job_id, fingerprint, requested_ms)"
         " VALUES ({table}, {1}, {2}, {3}, {now}, {now})" +
         control.on_duplicate(
-            "table_name, id", "action = {2}, job_id = {3}, requested_ms = {now},"
-                              " fingerprint = {greatest}(rowq_requests.fingerprint + 1, {now})"));
+            "table_name, id",
+            "action = {2}, job_id = {3}, requested_ms = {now},"
+            " fingerprint = CASE WHEN rowq_requests.fingerprint BETWEEN {now} AND " +
+                std::to_string(max_stored_milliseconds) +
+                " THEN rowq_requests.fingerprint + 1 ELSE {now} END"));
     delete_records = query("DELETE FROM {requests} WHERE table_name = {table} AND action = {1}");
     prune_records = query("DELETE FROM {requests} WHERE table_name = {table}"
                           " AND action LIKE 'ended %' AND requested_ms < {now} - {retention}");

@@ -77,6 +77,10 @@ TEST_P(Hostile, extreme_values_in_control_tables_stop_no_command) {
     const auto schedules = output_of("rowq schedule ls --json");
     EXPECT_TRUE(has(schedules, R"("every_seconds":3600)") && has(schedules, "cannot read"));
     EXPECT_FALSE(has(schedules, R"("every_seconds":0)")) << schedules;
+    output_of("rowq pause");
+    session().run("UPDATE rowq_requests SET fingerprint = " + max);
+    session().run("UPDATE rowq_schedules SET revision = " + max);
+    output_of("rowq resume && rowq schedule add good --every 2h x");
     const auto worker = start("exec " + work("--listen 127.0.0.1:0 --exec 'echo ran >>log'"));
     EXPECT_TRUE(eventually_logs("ran"));
     worker->signal(SIGTERM);

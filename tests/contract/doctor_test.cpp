@@ -73,8 +73,7 @@ public:
         std::string problems;
         for (std::size_t i = 0; i < report_.findings.size(); ++i) {
             const auto& finding = report_.findings[i];
-            if (finding.severity != Severity::info && !server_wide.contains(finding.code) &&
-                !is_about_id_reuse(finding.message))
+            if (finding.severity != Severity::info && !server_wide.contains(finding.code))
                 problems += lines_[i] + "\n";
         }
         return problems;

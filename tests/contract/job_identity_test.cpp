@@ -60,6 +60,17 @@ TEST_P(SharedIds, are_refused_at_startup) {
     EXPECT_EQ(refusal(), "");
 }
 
+TEST_P(SharedIds, may_differ_only_in_case) {
+    if (!sqlite()) return;
+    create("");
+    session().run(
+        "ALTER TABLE jobs DROP id; ALTER TABLE jobs ADD id text NOT NULL DEFAULT '' COLLATE NOCASE;"
+        "CREATE UNIQUE INDEX exact_ids ON jobs (id COLLATE BINARY)");
+    EXPECT_NE(refusal(), "");
+    session().run("CREATE UNIQUE INDEX all_ids ON jobs (id)");
+    EXPECT_EQ(refusal(), "");
+}
+
 TEST_P(SharedIds, are_not_adopted) {
     create(", PRIMARY KEY (tenant, id)");
     EXPECT_TRUE(error_of([&] { static_cast<void>(adopted_id()); }));
@@ -80,7 +91,7 @@ TEST_P(SharedIds, stop_an_action_on_one_id) {
 TEST_P(SharedIds, may_hide_behind_a_view) {
     create(", PRIMARY KEY (tenant, id)");
     session().run("CREATE VIEW visible AS SELECT * FROM jobs");
-    const auto reason = mysql() ? "the table behind this view" : "may be NULL";
+    const auto reason = sqlite() ? "may be NULL" : "the table behind this view";
     EXPECT_NE(refusal("visible").find(reason), std::string::npos) << refusal("visible");
 }
 
@@ -162,6 +173,10 @@ TEST_P(ReusedIds, cause_a_warning_if_the_table_cannot_tell_the_jobs_apart) {
     EXPECT_FALSE(warns(jobs().created_at("created_at")));
     session().run("ALTER TABLE jobs ADD COLUMN second bigint");
     EXPECT_EQ(warns(jobs().created_at(epoch_seconds("second"))), !lease());
+    const auto type = of("timestamptz(0)", "TEXT", "datetime");
+    session().run("ALTER TABLE jobs ADD COLUMN made " + type + " DEFAULT CURRENT_TIMESTAMP");
+    EXPECT_EQ(warns(jobs().created_at("made")), !lease());
+    EXPECT_TRUE(warns(describe(ClaimStrategy::row_lock).locked_until(epoch_seconds("second"))));
 }
 
 TEST_P(ReusedIds, do_not_keep_a_handler_from_changing_its_row_or_time_zone) {

@@ -119,6 +119,21 @@ TEST_P(PrivilegesOnPostgres, default_lock_key_needs_the_registration) {
     EXPECT_NE(error_with_default_key(url_).find("GRANT SELECT"), std::string::npos);
 }
 
+TEST_P(PrivilegesOnPostgres, a_wait_for_a_restore_ends_without_the_control_tables) {
+    add({.id = 1});
+    Broker owner = broker();
+    migrate(owner, {.table = "jobs"});
+    session().run(
+        "GRANT ALL ON jobs TO " + role_ +
+        "; ALTER TABLE rowq_pauses DROP CONSTRAINT rowq_pauses_pkey");
+    Broker worker(url_, options());
+    open(worker, {}, "dead");
+    worker.start();
+    ASSERT_TRUE(worker.health().subscriptions.at(0).paused);
+    session().run("ALTER TABLE rowq_pauses ADD PRIMARY KEY (table_name, queue)");
+    EXPECT_TRUE(eventually_settled(Outcome::Kind::ack)) << recorder->troubles();
+}
+
 class PrivilegesOnMysql : public Rights {};
 
 ROWQ_CASES(PrivilegesOnMysql, cases_where([](const Case& c) {

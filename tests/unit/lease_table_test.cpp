@@ -52,13 +52,17 @@ TEST_F(LeaseTableTest, ABlockedLeaseEndsWithItsGuard) {
     EXPECT_EQ(ids(leases.ended(start + length)), std::vector<std::int64_t>{2});
     EXPECT_FALSE(leases.has_ended(guarded, start + length));
     EXPECT_EQ(leases.next_expiry(), start + 60s);
+    EXPECT_EQ(leases.oldest_expiry(), start + length);
 
     // A guard that comes after the lease has ended does not revive it.
     leases.guarded(leases.blocked_ids(), start + 90s, start + 50s);
     EXPECT_TRUE(leases.has_ended(unguarded, start + 50s));
     EXPECT_TRUE(leases.ended(start + 60s).empty());
+    leases.remove(unguarded);
+    EXPECT_EQ(leases.oldest_expiry(), Timestamp::max()) << "others' leases may be taken over";
 
     leases.guarded({}, start + 110s, start + 70s);
+    EXPECT_EQ(leases.oldest_expiry(), start + length);
     EXPECT_EQ(ids(leases.ended(start + 70s)), std::vector<std::int64_t>{1});
     EXPECT_EQ(leases.next_expiry(), std::nullopt);
 }

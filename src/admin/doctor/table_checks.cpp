@@ -68,13 +68,10 @@ void add_startup_findings(
                 Severity::error, "the database user cannot run workers", finding.hint);
             continue;
         }
-        const bool is_error = finding.severity == preflight::Severity::error;
-        exam.add(
-            {code,
-             is_error ? Severity::error : Severity::warning,
-             reason_of(error),
-             {},
-             finding.hint});
+        const auto severity = finding.severity == preflight::Severity::notice    ? Severity::info
+                              : finding.severity == preflight::Severity::warning ? Severity::warning
+                                                                                 : Severity::error;
+        exam.add({code, severity, reason_of(error), {}, finding.hint});
     }
 }
 

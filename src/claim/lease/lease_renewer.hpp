@@ -102,9 +102,9 @@ public:
         LeaseGuard guard_{queue_}; // used without the mutex by the thread that set guarding_
         bool guarding_ = false;
         bool abandoned_ = false;
-        // Whether the database answered the last round, but left a lease unrenewed. A handler can
-        // cause that by locking its row, so an expiry then uses an attempt.
-        bool renewal_refused_ = false;
+        // When the first round began that the database has not answered. Only an expiry after that
+        // is blamed on an outage: a handler can cause the others, so they use an attempt.
+        Timestamp unanswered_since_ = Timestamp::max();
 
         // When each Task is scheduled in the renewer; max() if it is not. Written under
         // the renewer's mutex.

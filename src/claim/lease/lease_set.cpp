@@ -129,8 +129,9 @@ void LeaseRenewer::LeaseSet::report_expiries() {
     if (lease_table_.next_expiry() && queue_.database.held_write_lock_within(queue_.lease / 2))
         return renewer_.schedule(
             *this, Task::report_expiries, queue_.clock.now() + queue_.lease / 8);
-    const auto ended = lease_table_.ended(queue_.clock.now());
-    const bool in_outage = !renewal_refused_;
+    const auto now = queue_.clock.now();
+    const auto ended = lease_table_.ended(now);
+    const bool in_outage = unanswered_since_ < now - queue_.lease / 8;
     schedule_tasks();
     lock.unlock();
     for (const auto& [id, signal] : ended) {
@@ -145,6 +146,7 @@ void LeaseRenewer::LeaseSet::renew() {
     const auto due = lease_table_.next_round();
     if (abandoned_ || !due || *due > now) return schedule_tasks();
     const auto round = lease_table_.begin_round(now);
+    unanswered_since_ = std::min(unanswered_since_, now);
     Timestamp expiry;
     std::map<Id, Timestamp> tokens;
     std::optional<Error> error;
@@ -178,6 +180,7 @@ void LeaseRenewer::LeaseSet::guard_blocked_leases() {
     guarding_ = false;
     const auto now = queue_.clock.now();
     lease_table_.guarded(held, until, now);
+    *queue_.oldest_lease = lease_table_.oldest_expiry();
     schedule(Task::renew, now + RenewalTiming{queue_.lease}.pause());
     schedule_tasks();
 }
@@ -379,7 +382,7 @@ void LeaseRenewer::LeaseSet::apply_results(
             ++renewed;
         }
     }
-    renewal_refused_ = renewed + lost.size() < round.size();
+    unanswered_since_ = Timestamp::max();
     end_round();
     lock.unlock();
     if (renewed > 0) callbacks_.renewed(renewed);
@@ -393,8 +396,9 @@ void LeaseRenewer::LeaseSet::failed(
     Lock& lock, const Round& round, const Error& error, Timestamp expiry) {
     const auto unconfirmed = error.outcome_unknown() ? std::optional(expiry) : std::nullopt;
     for (const auto& renewal : round) lease_table_.failed(renewal.number, unconfirmed);
-    renewal_refused_ = !error.connection_lost() && error.code() != ErrorCode::connect &&
-                       error.cause() != ErrorCause::read_only;
+    if (!error.connection_lost() && error.code() != ErrorCode::connect &&
+        error.cause() != ErrorCause::read_only)
+        unanswered_since_ = Timestamp::max();
     end_round();
     lock.unlock();
     if (error.cause() == ErrorCause::lock_not_available || error.cause() == ErrorCause::conflict)

@@ -182,10 +182,16 @@ bool LeaseTable::begin_settling(Number number) {
 }
 
 Timestamp LeaseTable::oldest_expiry() const noexcept {
-    const auto first = [](const auto& ends) {
-        return ends.empty() ? Timestamp::max() : ends.begin()->first;
+    const auto is_guarded = [&](Number number) {
+        const auto blocked = blocked_.find(number);
+        return blocked != blocked_.end() && blocked->second.guarded_until != Timestamp{};
     };
-    return std::min(first(by_expiry_), first(settling_expiries_));
+    const auto settling =
+        settling_expiries_.empty() ? Timestamp::max() : settling_expiries_.begin()->first;
+    for (const auto& [expiry, numbers] : by_expiry_) {
+        if (!std::ranges::all_of(numbers, is_guarded)) return std::min(expiry, settling);
+    }
+    return settling;
 }
 
 void LeaseTable::resume(Number number) {

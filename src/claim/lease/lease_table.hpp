@@ -111,7 +111,8 @@ public:
     // The tokens that the lease's row may hold, starting with the last confirmed one.
     [[nodiscard]] Tokens tokens(Number number) const;
 
-    // The earliest expiry of any held, renewing or settling lease; max() if there is none.
+    // The earliest expiry of any held, renewing or settling lease; max() if there is none. Guarded
+    // leases do not count, because claims leave their jobs alone anyway.
     [[nodiscard]] Timestamp oldest_expiry() const noexcept;
 
     [[nodiscard]] std::size_t size() const noexcept { return leases_.size(); }

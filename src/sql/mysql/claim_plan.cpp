@@ -83,9 +83,9 @@ Statement lock_due_rows(const TableSql& t, const Sql& range = {}) {
         selected.push_back(column.name + " AS " + order.back());
     }
     Sql recheck = conjunction({in_queue(t), is_claimable(t)});
-    Sql search = where({range, recheck});
+    Sql search = t.hinted(t.claim_index().index) + where({range, recheck});
     if (t.table.fifo()) {
-        search = where({in_queue(t), may_be_head(t)}) + " ORDER BY " + t.claim_order() + " LIMIT 1";
+        search = rows_by_id(t) + " WHERE " + t.id + " = " + head_id(t) + " LIMIT 1";
         recheck = conjunction(
             {recheck, holds_group(t), group_has_no(t, Leases::active_or_expired),
              follows_no_dead_job(t)});
@@ -95,8 +95,7 @@ Statement lock_due_rows(const TableSql& t, const Sql& range = {}) {
     }
     if (!t.table.fifo()) recheck = conjunction({recheck, is_unguarded(t)});
     return t.select(
-        locked_columns(t), "(SELECT " + joined(selected, ", ") + " FROM " +
-                               t.hinted(t.claim_index().index) + search +
+        locked_columns(t), "(SELECT " + joined(selected, ", ") + " FROM " + search +
                                ") AS rowq_due STRAIGHT_JOIN " + rows_by_id(t) + " ON " + t.id +
                                " = " + order.back() + " WHERE " + recheck + " ORDER BY " +
                                joined(order, ", ") + " LIMIT " + Parameter::limit + skip_locked);

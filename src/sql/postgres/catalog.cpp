@@ -66,8 +66,8 @@ Statement postgres_unique_keys(const Dialect& dialect, const Table& table) {
 
 Statement postgres_table_kind(const Dialect& dialect, const Table& table) {
     return {
-        "SELECT CASE relkind WHEN 'p' THEN 'partitioned' ELSE 'parent' END FROM pg_class"
-        " WHERE (relkind = 'p' OR EXISTS (SELECT FROM pg_inherits WHERE inhparent = oid))"
+        "SELECT CASE relkind WHEN 'p' THEN 'partitioned' WHEN 'v' THEN 'view' ELSE 'parent' END"
+        " FROM pg_class WHERE (relkind IN ('p', 'v') OR EXISTS (SELECT FROM pg_inherits WHERE inhparent = oid))"
         " AND oid = to_regclass(" +
         literal(dialect.quote_table(table.name())) + ")"};
 }

@@ -49,12 +49,24 @@ Statement sqlite_indexes(const Dialect& dialect, const Table& table) {
     return text.build(dialect);
 }
 
-Statement sqlite_unique_keys(const Dialect&, const Table& table) {
+// An index does not cover a column whose own collation treats more values as equal. No pragma gives
+// a column's collation, so this looks for an explicit BINARY on a table that names another.
+Statement sqlite_unique_keys(const Dialect& dialect, const Table& table) {
+    const auto schema = table.schema().empty() ? "" : dialect.quote(table.schema()) + ".";
+    const auto definition = [&](const std::string& name) {
+        return "(SELECT sql FROM " + schema + "sqlite_master WHERE name = " + name +
+               " COLLATE NOCASE)";
+    };
+    const auto of_table = definition(literal(table.relation()));
+    const auto is_stricter = "upper(x.coll) = 'BINARY' AND (" + of_table +
+                             " LIKE '%collate%nocase%' OR " + of_table +
+                             " LIKE '%collate%rtrim%') AND COALESCE(" + definition("l.name") +
+                             ", " + of_table + ") LIKE '%collate%binary%'";
     return {
-        "SELECT l.name, x.name FROM " + pragma("pragma_index_list", table) +
-        " l JOIN pragma_index_info(l.name" +
+        "SELECT l.name, CASE WHEN " + is_stricter + " THEN NULL ELSE x.name END FROM " +
+        pragma("pragma_index_list", table) + " l JOIN pragma_index_xinfo(l.name" +
         (table.schema().empty() ? "" : ", " + literal(table.schema())) +
-        ") x WHERE l.\"unique\" AND NOT l.partial UNION ALL SELECT '(rowid)', name FROM " +
+        ") x WHERE l.\"unique\" AND NOT l.partial AND x.key UNION ALL SELECT '(rowid)', name FROM " +
         pragma("pragma_table_xinfo", table) + " WHERE " + is_rowid(table) + " ORDER BY 1"};
 }
 

@@ -269,14 +269,19 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `retry_after`, `id`);
 
 ---- lease_fifo
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
+-- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
-    `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
-    `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due
-    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
+    `id` AS rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN
+    `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` =
+    ?2 AND `processed_at` IS NULL ORDER BY `queue` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE
+    (SELECT `id` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `priority` >
+    `jobs`.`priority` AND `retry_after` <= ?1 AND `processed_at` IS NULL ORDER BY `priority`,
+    `retry_after`, `id` LIMIT 1) END FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?2 AND
+    `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) LIMIT 1) AS rowq_due
+    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?2 AND `retry_after` <= ?1 AND
     `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id`
     NOT IN (?4...), true) AND @rowq_group_taken = 1 AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE
-    `queue` = ?1 AND `processed_at` IS NULL AND `locked_until` IS NOT NULL) ORDER BY rowq_1, rowq_2,
+    `queue` = ?2 AND `processed_at` IS NULL AND `locked_until` IS NOT NULL) ORDER BY rowq_1, rowq_2,
     rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 queue
@@ -371,13 +376,18 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- lease_fifo_all
 
--- claim: ?1 queue, ?2 now, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
+-- claim: ?1 now, ?2 queue, ?3 lease cutoff, ?4 excluded ids, ?5 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
-    `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
-    `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due
-    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND
+    `id` AS rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN
+    `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` =
+    ?2 AND `processed_at` IS NULL ORDER BY `queue` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE
+    (SELECT `id` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `priority` >
+    `jobs`.`priority` AND `retry_after` <= ?1 AND `processed_at` IS NULL ORDER BY `priority`,
+    `retry_after`, `id` LIMIT 1) END FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?2 AND
+    `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) LIMIT 1) AS rowq_due
+    STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?2 AND `retry_after` <= ?1 AND
     `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <= ?3) AND COALESCE(`id`
-    NOT IN (?4...), true) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?1 AND `processed_at`
+    NOT IN (?4...), true) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?2 AND `processed_at`
     IS NULL AND `locked_until` IS NOT NULL) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP
     LOCKED;
 
@@ -771,15 +781,21 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- lease_ordered
 
--- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, priority, retry_after
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 lease cutoff, ?5 excluded ids, ?6 limit -> id, priority, retry_after
 SELECT `id`, `priority`, `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2,
-    `id` AS rowq_3 FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `account` = ?2 AND
-    `retry_after` <= ?3 AND `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1)
-    AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?1 AND `account` = ?2 AND
-    `retry_after` <= ?3 AND `processed_at` IS NULL AND (`locked_until` IS NULL OR `locked_until` <=
-    ?4) AND COALESCE(`id` NOT IN (?5...), true) AND NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` =
-    ?1 AND `account` = ?2 AND `processed_at` IS NULL AND `locked_until` IS NOT NULL) ORDER BY
-    rowq_1, rowq_2, rowq_3 LIMIT ?6 FOR UPDATE SKIP LOCKED;
+    `id` AS rowq_3 FROM `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN
+    `priority` = (SELECT `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` =
+    ?2 AND `account` = ?3 AND `processed_at` IS NULL ORDER BY `account` DESC, `priority` DESC LIMIT
+    1) THEN NULL ELSE (SELECT `id` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` =
+    ?2 AND `account` = ?3 AND `priority` > `jobs`.`priority` AND `retry_after` <= ?1 AND
+    `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) END FROM `jobs` FORCE
+    INDEX (`claim`) WHERE `queue` = ?2 AND `account` = ?3 AND `processed_at` IS NULL ORDER BY
+    `priority`, `retry_after`, `id` LIMIT 1) LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` =
+    rowq_3 WHERE `queue` = ?2 AND `account` = ?3 AND `retry_after` <= ?1 AND `processed_at` IS NULL
+    AND (`locked_until` IS NULL OR `locked_until` <= ?4) AND COALESCE(`id` NOT IN (?5...), true) AND
+    NOT EXISTS (SELECT 1 FROM `jobs` WHERE `queue` = ?2 AND `account` = ?3 AND `processed_at` IS
+    NULL AND `locked_until` IS NOT NULL) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?6 FOR UPDATE SKIP
+    LOCKED;
 
 -- claim: ?1 subscription queue, ?2 queue, ?3 lease cutoff
 UPDATE (SELECT `id` AS rowq_id FROM `jobs` WHERE `queue` = ?1 AND `account` = ?2 AND `processed_at`

@@ -149,12 +149,17 @@ SELECT MAX(GET_LOCK(SHA2(CONCAT('rowq group ', LOWER(DATABASE()), '.jobs ',
     HEX(WEIGHT_STRING(RTRIM(rowq_group)))), 256), 0)) INTO @rowq_group_taken FROM (SELECT
     COALESCE(?1, `queue`) AS rowq_group FROM `jobs` LIMIT 1) AS rowq_named;
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, payload, priority, retry_after
+-- claim: ?1 now, ?2 queue, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `payload`, `priority`, `retry_after`
-    FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
-    INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL ORDER BY
-    `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
-    `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN
+    FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` WHERE
+    `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority` = (SELECT `priority` FROM
+    `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `processed_at` IS NULL ORDER
+    BY `queue` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT `id` FROM `jobs` AS rowq_later
+    FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `priority` > `jobs`.`priority` AND `retry_after` <=
+    ?1 AND `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) END FROM `jobs`
+    FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `processed_at` IS NULL ORDER BY `priority`,
+    `retry_after`, `id` LIMIT 1) LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE
+    `queue` = ?2 AND `retry_after` <= ?1 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN
     (?3...), true) AND @rowq_group_taken = 1 ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE
     SKIP LOCKED;
 
@@ -207,12 +212,17 @@ CREATE INDEX `jobs_claim_pending` ON `jobs` (`queue`, `processed_at`, `priority`
 
 ---- row_lock_fifo_all
 
--- claim: ?1 queue, ?2 now, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, queue, payload, priority, retry_after
+-- claim: ?1 now, ?2 queue, ?3 excluded ids, ?4 limit -> id, attempt, due time, headers, queue, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `headers`, `queue`, `payload`, `priority`,
     `retry_after` FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM
-    `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS
-    NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id`
-    = rowq_3 WHERE `queue` = ?1 AND `retry_after` <= ?2 AND `processed_at` IS NULL AND COALESCE(`id`
+    `jobs` WHERE `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority` = (SELECT
+    `priority` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `processed_at`
+    IS NULL ORDER BY `queue` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT `id` FROM `jobs`
+    AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `priority` > `jobs`.`priority` AND
+    `retry_after` <= ?1 AND `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1)
+    END FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `processed_at` IS NULL ORDER BY
+    `priority`, `retry_after`, `id` LIMIT 1) LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` =
+    rowq_3 WHERE `queue` = ?2 AND `retry_after` <= ?1 AND `processed_at` IS NULL AND COALESCE(`id`
     NOT IN (?3...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?4 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 queue, ?2 destination, ?3 now, ?4 excluded ids, ?5 limit -> queue
@@ -497,14 +507,19 @@ CREATE INDEX `jobs_claim` ON `jobs` (`queue`, `priority`, `retry_after`, `id`);
 
 ---- row_lock_ordered
 
--- claim: ?1 subscription queue, ?2 queue, ?3 now, ?4 excluded ids, ?5 limit -> id, attempt, due time, partition key, payload, priority, retry_after
+-- claim: ?1 now, ?2 subscription queue, ?3 queue, ?4 excluded ids, ?5 limit -> id, attempt, due time, partition key, payload, priority, retry_after
 SELECT `id`, COALESCE(`attempt`, 1), `retry_after`, `account`, `payload`, `priority`, `retry_after`
-    FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` FORCE
-    INDEX (`claim`) WHERE `queue` = ?1 AND `account` = ?2 AND `retry_after` <= ?3 AND `processed_at`
-    IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON
-    `id` = rowq_3 WHERE `queue` = ?1 AND `account` = ?2 AND `retry_after` <= ?3 AND `processed_at`
-    IS NULL AND COALESCE(`id` NOT IN (?4...), true) ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR
-    UPDATE SKIP LOCKED;
+    FROM (SELECT `priority` AS rowq_1, `retry_after` AS rowq_2, `id` AS rowq_3 FROM `jobs` WHERE
+    `id` = (SELECT CASE WHEN `retry_after` <= ?1 THEN `id` WHEN `priority` = (SELECT `priority` FROM
+    `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `account` = ?3 AND
+    `processed_at` IS NULL ORDER BY `account` DESC, `priority` DESC LIMIT 1) THEN NULL ELSE (SELECT
+    `id` FROM `jobs` AS rowq_later FORCE INDEX (`claim`) WHERE `queue` = ?2 AND `account` = ?3 AND
+    `priority` > `jobs`.`priority` AND `retry_after` <= ?1 AND `processed_at` IS NULL ORDER BY
+    `priority`, `retry_after`, `id` LIMIT 1) END FROM `jobs` FORCE INDEX (`claim`) WHERE `queue` =
+    ?2 AND `account` = ?3 AND `processed_at` IS NULL ORDER BY `priority`, `retry_after`, `id` LIMIT
+    1) LIMIT 1) AS rowq_due STRAIGHT_JOIN `jobs` ON `id` = rowq_3 WHERE `queue` = ?2 AND `account` =
+    ?3 AND `retry_after` <= ?1 AND `processed_at` IS NULL AND COALESCE(`id` NOT IN (?4...), true)
+    ORDER BY rowq_1, rowq_2, rowq_3 LIMIT ?5 FOR UPDATE SKIP LOCKED;
 
 -- claim: ?1 queue, ?2 subscription queue, ?3 now, ?4 excluded ids, ?5 limit -> queue
 SELECT rowq_group FROM (SELECT DISTINCT `account` AS rowq_group, `queue` AS rowq_queue FROM `jobs`

@@ -112,8 +112,9 @@ Table with_registered_key(db::Database& database, Table table) {
     if (registration_of(table).lock_key != plain_lock_key) return table;
     Schema schema(database, table.name());
     const auto found = look_up_registration(schema);
-    if (found.denied ||
-        (!found.registration && database.kind() == db::Kind::mysql && may_be_hidden(schema)))
+    const bool hides_tables =
+        database.kind() == db::Kind::mysql || database.kind() == db::Kind::mariadb;
+    if (found.denied || (!found.registration && hides_tables && may_be_hidden(schema)))
         throw Error(
             ErrorCode::schema,
             "the lock key {id} stands for the table's registered key, which the database user may "

@@ -91,8 +91,7 @@ TEST_P(SharedIds, stop_an_action_on_one_id) {
 TEST_P(SharedIds, may_hide_behind_a_view) {
     create(", PRIMARY KEY (tenant, id)");
     session().run("CREATE VIEW visible AS SELECT * FROM jobs");
-    const auto reason = sqlite() ? "may be NULL" : "the table behind this view";
-    EXPECT_NE(refusal("visible").find(reason), std::string::npos) << refusal("visible");
+    EXPECT_NE(refusal("visible").find("the table behind this view"), std::string::npos);
 }
 
 // A parent's primary key does not cover its children.

@@ -80,6 +80,12 @@ public:
     Statement catalog_unique_keys(const Table& table) const override {
         return sqlite_unique_keys(*this, table);
     }
+    std::optional<Statement> catalog_kind(const Table& table) const override {
+        return Statement(
+            "SELECT type FROM " + (table.schema().empty() ? "" : quote(table.schema()) + ".") +
+            "sqlite_master WHERE type = 'view' AND name = " + literal(table.relation()) +
+            " COLLATE NOCASE");
+    }
     std::string list_of(std::span<const Id> ids) const override { return sqlite_list(ids); }
     std::string list_of(
         std::span<const Id>, std::span<const Timestamp> tokens,

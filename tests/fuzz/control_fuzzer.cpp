@@ -50,7 +50,8 @@ void check_definition(std::string_view input) try {
 
 // An empty line is NULL.
 db::Result limit_row(std::string_view input) {
-    db::Result row{.columns = 7};
+    db::Result row;
+    row.columns = 7;
     while (row.values.size() < row.columns) {
         const auto line = input.substr(0, input.find('\n'));
         input.remove_prefix(std::min(line.size() + 1, input.size()));

@@ -21,7 +21,12 @@ Sql first_of_group(
 // only the later priorities remain. MySQL cannot start a correlated scan there, so it first checks
 // that there are any.
 Sql head_id(const TableSql& t, std::string_view group) {
-    if (t.table.strict_order() || !t.scans_by_priority() || t.nullable(Role::retry_after))
+    // A statement with hints is regenerated when its index is dropped, and must keep its parameters.
+    const bool hints = t.dialect.index_features().hints;
+    const bool by_priority =
+        hints ? t.has(Role::priority) && t.sorts_by_due_time() && !t.nullable(Role::priority)
+              : t.scans_by_priority();
+    if (t.table.strict_order() || !by_priority || t.nullable(Role::retry_after))
         return first_of_group(t, group, t.id, may_be_head(t));
     const std::string priority = t.column(Role::priority);
     const auto first_due_after = [&](const TableSql& source, const std::string& first) {
@@ -29,7 +34,7 @@ Sql head_id(const TableSql& t, std::string_view group) {
         return first_of_group(source, group, t.id, conjunction({is_later, may_be_head(t)}));
     };
     Sql head = "CASE WHEN " + has_due_time(t) + " THEN " + t.id;
-    if (!t.dialect.index_features().hints) {
+    if (!hints) {
         // With this expression in the scan's own select list, PostgreSQL may sort the group.
         const std::string columns = t.id + ", " + priority + ", " + t.column(Role::retry_after);
         return "(SELECT " + head + " ELSE " + first_due_after(t, "rowq_first") + " END FROM " +

@@ -63,7 +63,9 @@ TEST_P(DeadJobs, init_keeps_done_jobs_if_asked) {
 TEST_P(DeadJobs, a_table_from_an_earlier_init_still_works) {
     session().run("CREATE TABLE earlier AS SELECT id, queue, priority, retry_after, attempt, "
                   "locked_until, headers, payload, created_at FROM rowq_jobs");
-    session().run("CREATE UNIQUE INDEX earlier_id ON earlier (id)");
+    session().run(
+        GetParam().server == Server::postgres ? "ALTER TABLE earlier ADD PRIMARY KEY (id)"
+                                              : "CREATE UNIQUE INDEX earlier_id ON earlier (id)");
     output("rowq --table earlier stats && rowq --table earlier init");
     output(work("--table earlier --drain --exec true"));
 }

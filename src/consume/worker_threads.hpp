@@ -1,7 +1,7 @@
 // The worker threads of one subscription.
 #pragma once
 
-#include "base/thread_pool.hpp"
+#include "runtime/thread_pool.hpp"
 
 #include <atomic>
 #include <chrono>

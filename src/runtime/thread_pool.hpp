@@ -1,4 +1,4 @@
-// A pool of reusable threads that a broker's subscriptions share.
+// A pool of reusable threads, for the workers of all subscriptions or the steps of all services.
 #pragma once
 
 #include <condition_variable>

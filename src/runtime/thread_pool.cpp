@@ -1,5 +1,5 @@
 // Starts a thread whenever no idle one is available, so a task never waits for another task.
-#include "base/thread_pool.hpp"
+#include "runtime/thread_pool.hpp"
 
 #include <chrono>
 #include <utility>
